@@ -1,15 +1,18 @@
 #!/bin/sh
 # Sets up, builds and runs the checks that need nothing but Node, and ends with a count.
 # Without an argument: house rules, types and the quick tests. With "heavy": the heavy ones too. With "long": the tests that those leave out.
+# With "checks": all of "heavy" but the packages' tests.
 set -eu
 cd "$(dirname "$0")/.."
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1 QUORATE_TESTS="${1:-quick}"
 export QUORATE_HEAVY=skip
 [ "$QUORATE_TESTS" != heavy ] || QUORATE_TESTS=quick QUORATE_HEAVY=run
+steps="test:scripts tidy unused check:scripts check:exports docs:check check"
 case $QUORATE_TESTS in
-  quick) steps="test:scripts tidy unused check:scripts check:exports docs:check check test:packages" ;;
+  checks) QUORATE_HEAVY=run ;;
+  quick) steps="$steps test:packages" ;;
   long) steps="test:packages" ;;
-  *) echo "usage: npm test [-- heavy], or npm run test:long" >&2; exit 2 ;;
+  *) echo "usage: npm test [-- heavy | checks], or npm run test:long" >&2; exit 2 ;;
 esac
 sh scripts/setup.sh
 log=$(mktemp)

@@ -40,7 +40,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        sections: ["--all", "tools binary etcd-releases"]
+        sections: ["--all", "tools etcd-releases"]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -1,6 +1,17 @@
+import { defaultExclude } from "vitest/config";
 import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
+/** The folders that test a member without its bundle. */
+const core = "core|cluster|member|features|front";
+/** What each task of turbo.json leaves to the others. The script `test` runs all folders. */
+const otherFolders: Readonly<Record<string, string[]>> = {
+  "test:core": [`test/!(${core})/**`, "test/*.ts"],
+  "test:proxy": ["test/!(proxy)/**", "test/*.ts"],
+  "test:process": [`test/@(${core}|proxy)/**`],
+};
+
 export default sharedConfig({
+  exclude: [...defaultExclude, ...(otherFolders[process.env.npm_lifecycle_event ?? ""] ?? [])],
   // Its tests take half of `npm test`, and would otherwise run last on one core.
   ...(process.env.QUORATE_TESTS === "quick" && { maxWorkers: 2 }),
   long: [

@@ -30,6 +30,13 @@ export function countResults(output) {
   return counts;
 }
 
+/**
+ * The skipped tests that the output names, each with its reason.
+ * @param {string} output
+ */
+export const namedSkips = (output) =>
+  outputLines(output).flatMap(({ text }) => /^(?:SKIPPED|skipped|﹣):? (.*)/.exec(text)?.[1] ?? []);
+
 if (process.argv[1] === import.meta.filename) {
   const { passed, failed, skipped } = countResults(readFileSync(process.argv[2], "utf8"));
   console.log(`${passed} ${failed} ${skipped}`);

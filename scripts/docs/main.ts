@@ -10,6 +10,7 @@ import { cliSections } from "./sections/cli.ts";
 import { differenceSections } from "./sections/differences.ts";
 import { flagSections } from "./sections/flags.ts";
 import { metricSections } from "./sections/metrics.ts";
+import { suiteSections } from "./sections/suites.ts";
 import { spanListProblems } from "./span-names.ts";
 
 const [, , mode] = process.argv;
@@ -21,6 +22,7 @@ if (mode !== "write" && mode !== "check") {
 const root = join(import.meta.dirname, "../..");
 const repository = openRepository(root);
 const pages: Readonly<Record<string, Sections>> = {
+  "CONTRIBUTING.md": suiteSections(),
   "docs/reference/api.md": apiSections(repository),
   "docs/reference/cli.md": cliSections(),
   "docs/reference/differences.md": differenceSections(repository),

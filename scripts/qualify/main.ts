@@ -1,16 +1,21 @@
 // Builds the single executable of a clean commit and tests that file (docs/releases.md).
 import { execFileSync, spawnSync } from "node:child_process";
-import { chmodSync, copyFileSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
+import { chmodSync, copyFileSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { install } from "../suites/needs.ts";
+import { suiteEnvironment } from "../suites/run-suite.ts";
+import { runAll } from "../suites/schedule.ts";
+import { changedSince, readTasks, select } from "../suites/select.ts";
+import { needsOf } from "../suites/suite.ts";
 import { buildCandidate, cloneCandidate, newestEtcd, previousExecutable, previousRelease } from "./candidate.ts";
 import { defects } from "./defects.ts";
 import { checksumOf, fingerprintOf } from "./fingerprint.ts";
 import { figureText } from "./regressions.ts";
 import { pendingStages, problemOf, type Report, readReport, record, reportFile, writeReport } from "./report.ts";
-import { runBatch } from "./run-batch.ts";
-import { type Stage, stagesOf } from "./stages.ts";
+import { runStage } from "./run-stage.ts";
+import { omittedStages, type Stage, stages } from "./stages.ts";
 
 const usage = `usage: npm run qualify -- VERSION [STAGE...] [--status] [--again] [--short] [--plant ${Object.keys(defects).join("|")}]`;
 const root = join(import.meta.dirname, "../..");
@@ -32,13 +37,12 @@ function readOptions() {
 
 /** A name selects one stage, or a group such as `ci`. */
 function choose(names: readonly string[], isShort: boolean): Stage[] {
-  const all = stagesOf(root);
   const named = names.flatMap((name) => {
-    const found = all.filter((stage) => `${stage.name}/`.startsWith(`${name}/`));
+    const found = stages.filter((stage) => `${stage.name}/`.startsWith(`${name}/`));
     if (found.length === 0) throw new Error(`there is no stage ${name}; --status lists them\n${usage}`);
     return found;
   });
-  const chosen = names.length > 0 ? [...new Set(named)] : all.filter(({ short }) => !isShort || short);
+  const chosen = names.length > 0 ? [...new Set(named)] : stages.filter(({ short }) => !isShort || short);
   return chosen.map((stage) =>
     isShort && stage.short ? { ...stage, command: `${stage.command} ${stage.short}` } : stage,
   );
@@ -60,6 +64,7 @@ async function qualify({
   const previous = previousRelease(root, version);
   const product = fingerprintOf(clone);
   const saved = isShort ? undefined : readReport(root);
+  const findAffected = () => select(changedSince(root, previous.commit), readTasks(root)).chosen;
   const fresh = {
     version,
     previousVersion: previous.version,
@@ -67,13 +72,15 @@ async function qualify({
     node: process.version,
     product,
     sha256: "",
+    omitted: isShort ? [] : omittedStages(version, previous.version, findAffected),
     stages: {},
   };
   let report: Report = saved?.product === product ? saved : fresh;
   const problem = (stage: Stage): string | undefined => problemOf(root, report, stage);
   const show = (stage: Stage): void => {
     const { seconds, summary = "", figures = [] } = report.stages[stage.name] ?? {};
-    console.log(`${stage.name.padEnd(26)} ${problem(stage) ?? `passed in ${seconds} s`}`);
+    const state = seconds === undefined ? "is not needed for this patch release" : `passed in ${seconds} s`;
+    console.log(`${stage.name.padEnd(26)} ${problem(stage) ?? state}`);
     for (const line of [...summary.split("\n"), ...figures.map(figureText)])
       if (line !== "") console.log(`    ${line}`);
   };
@@ -83,9 +90,9 @@ async function qualify({
   if (pending.length > 0) {
     if (!isShort) Reflect.deleteProperty(process.env, "TURBO_CACHE_DIR"); // No result may come from another run.
     const needs = (variable: string): boolean => pending.some(({ command }) => command.includes(variable));
-    const PEER_ETCD = needs("$PEER_ETCD") || pending.some(({ batch }) => batch) ? newestEtcd(root) : "";
+    const PEER_ETCD = needs("$PEER_ETCD") || pending.some(({ suite }) => suite) ? newestEtcd(root) : "";
     const PREVIOUS = needs("$PREVIOUS") ? previousExecutable(root, previous, join(work.path, "previous")) : "";
-    const env = { ...buildCandidate(clone, report.commit, defect), PEER_ETCD, PREVIOUS };
+    const env = { ...suiteEnvironment(buildCandidate(clone, report.commit, defect), work.path), PEER_ETCD, PREVIOUS };
     const checksum = (): string => checksumOf(join(clone, "dist/quorate"));
     report = { ...report, sha256: report.sha256 || checksum() };
     const requireSameFile = (): void => {
@@ -93,29 +100,29 @@ async function qualify({
         throw new Error(`the executable is not the one in ${reportFile}; delete that to start again`);
     };
     requireSameFile();
-    mkdirSync(logs, { recursive: true });
-    for (const [name, stages] of Map.groupBy(pending, ({ name, batch }) => (batch ? `ci/${batch}` : name))) {
-      const [logFile, resultFile] = [join(logs, `${name.replace("/", "-")}.log`), join(work.path, "result.json")];
-      console.log(`\n=== ${stages.map((stage) => stage.name).join(" ")}\nlog: ${logFile}`);
-      const outcomeOf = await runBatch(stages, { cwd: clone, env, logFile, resultFile });
+    const tools = pending.flatMap(({ suite }) => (suite ? needsOf(suite) : []));
+    const missing = install(tools, { cwd: clone, env });
+    if (missing.length > 0) throw new Error(`could not install ${missing.join(", ")}`);
+    const jobs = pending.map((stage) => ({ stage, ...(stage.suite ?? { lock: "machine" as const }) }));
+    await runAll(jobs, async ({ stage }) => {
+      const [logFile, resultFile] = [join(logs, `${stage.name.replace("/", "-")}.log`), join(work.path, "result.json")];
+      console.log(`\n=== ${stage.name}\nlog: ${logFile}`);
+      const outcome = await runStage(stage, { cwd: clone, env, logFile }, resultFile);
       requireSameFile();
-      for (const stage of stages) {
-        const outcome = outcomeOf(stage);
-        record(report, stage, commit, outcome);
-        show(stage);
-        if (isShort) continue;
-        if (stage.results && outcome.hasSucceeded) {
-          copyFileSync(resultFile, join(root, `bench/results/${stage.results}.json`));
-          // An interrupted run must leave a manual that matches the results. A failure is reported at the end.
-          spawnSync(process.execPath, ["bench/report.mjs"], { cwd: root });
-        }
-        writeReport(root, report);
+      record(report, stage, commit, outcome);
+      show(stage);
+      if (isShort) return;
+      if (stage.results && outcome.hasSucceeded) {
+        copyFileSync(resultFile, join(root, `bench/results/${stage.results}.json`));
+        // An interrupted run must leave a manual that matches the results. A failure is reported at the end.
+        spawnSync(process.execPath, ["bench/report.mjs"], { cwd: root });
       }
-    }
+      writeReport(root, report);
+    });
   }
 
   if (!isShort && !isStatus) execFileSync(process.execPath, ["bench/report.mjs"], { cwd: root, stdio: "inherit" });
-  const left = stagesOf(root).filter(problem).length;
+  const left = stages.filter(problem).length;
   if (isShort) console.log("\nA shortened run is not recorded, and qualifies nothing.");
   else
     console.log(

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fingerprintOf } from "./fingerprint.ts";
 import { type Figure, figureText, unexplainedRegressions } from "./regressions.ts";
-import { type Stage, stagesOf } from "./stages.ts";
+import { type Stage, stages } from "./stages.ts";
 
 export const reportFile = "bench/results/qualification.json";
 
@@ -23,6 +23,8 @@ export type Report = Readonly<{
   /** The product's fingerprint. */
   product: string;
   sha256: string;
+  /** The stages that this patch release does not need. One that runs anyway must pass. */
+  omitted?: readonly string[];
   /** `commit` is that of the tests that the stage ran. `runs` makes a pass after failures visible. */
   stages: Record<string, Outcome & Readonly<{ command: string; commit: string; date: string; runs: number }>>;
 }>;
@@ -46,7 +48,7 @@ export function record(report: Report, { name, command }: Stage, commit: string,
 /** Why a stage has not passed, or undefined. */
 export function problemOf(root: string, report: Report, stage: Stage): string | undefined {
   const outcome = report.stages[stage.name];
-  if (outcome === undefined) return "has not run";
+  if (outcome === undefined) return report.omitted?.includes(stage.name) ? undefined : "has not run";
   // A shortened stage never stands for the full one.
   if (outcome.command !== stage.command) return "ran with another command";
   if (!outcome.hasSucceeded) return "failed";
@@ -71,7 +73,7 @@ export function requireQualification(root: string, version: string): Report {
       `the source, the dependencies or Node differ from the qualified ones (${report.commit}, Node ${report.node})`,
     );
   }
-  const problems = stagesOf(root).flatMap((stage) => {
+  const problems = stages.flatMap((stage) => {
     const problem = problemOf(root, report, stage);
     return problem === undefined ? [] : [`  ${stage.name} ${problem}`];
   });

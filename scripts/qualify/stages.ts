@@ -1,20 +1,17 @@
 // The stages of a qualification, in the order in which they run.
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import type { Suite } from "../suites/suite.ts";
+import { everything } from "../suites/table.ts";
 
 export type Stage = Readonly<{
   name: string;
-  /** A section of .ci/run, or a shell command. That finds the other programs in $PEER_ETCD and $PREVIOUS, and may write JSON to $RESULT. */
+  /** A shell command. It finds the other programs in $PEER_ETCD and $PREVIOUS, and may write JSON to $RESULT. */
   command: string;
   /** What `--short` appends to the command. Without it, such a run has the stage only if it is named. */
   short?: string;
   /** The file in bench/results that keeps $RESULT. */
   results?: string;
-  /** Sections of one batch share a call of .ci/run, which runs some of them in parallel. */
-  batch?: string;
+  suite?: Suite;
 }>;
-
-export const stageSecondsMax = 90 * 60;
 
 const peer = '--peer "$PEER_ETCD"';
 const pods = `main.mjs pods ${peer}`;
@@ -49,40 +46,29 @@ function measurement(name: string, script: string, more: Pick<Stage, "short" | "
   return { name, command: `node bench/${script} --json "$RESULT"`, ...more };
 }
 
-export function stagesOf(root: string): Stage[] {
-  return [
-    { name: "reproducible", command: "sh scripts/qualify/build-again.sh" },
-    measurement("previous/footprint", 'footprint.ts --peer "$PREVIOUS"', { short: "--seconds 10" }),
-    measurement("previous/requests", 'release.ts --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
-    measurement("soak", 'soak/main.ts --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
-    ...sectionsOf(readFileSync(join(root, ".ci/run"), "utf8")),
-    ...Object.entries(benchmarks).map(([results, script]) => measurement(`bench/${results}`, script, { results })),
-  ];
-}
+export const stages: readonly Stage[] = [
+  { name: "reproducible", command: "sh scripts/qualify/build-again.sh" },
+  measurement("previous/footprint", 'footprint.ts --peer "$PREVIOUS"', { short: "--seconds 10" }),
+  measurement("previous/requests", 'release.ts --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
+  measurement("soak", 'soak/main.ts --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
+  // `copies` checks test data against files outside the repository.
+  ...everything
+    .filter(({ name }) => name !== "copies")
+    .map((suite) => ({ name: `ci/${suite.name}`, command: suite.command, suite })),
+  ...Object.entries(benchmarks).map(([results, script]) => measurement(`bench/${results}`, script, { results })),
+];
 
-/** The default run is one batch. The time limits of the sections in any other batch add up to at most that of a stage. */
-function sectionsOf(script: string): Stage[] {
-  const slow = [...script.matchAll(/^(?:slow|opt_in)="(.*)"$/gm)].flatMap(([, names = ""]) => names.split(" "));
-  const stages: Stage[] = [];
-  let batch = { name: "slow", seconds: 0 };
-  for (const [, name = "", limit] of script.matchAll(/^ *section ([\w-]+) (\d+)/gm)) {
-    // Every batch runs tools, long-tests includes recorded, and copies checks test data against files outside the repository.
-    if (["tools", "recorded", "copies"].includes(name)) continue;
-    const isSlow = slow.includes(name);
-    if (isSlow && batch.seconds + Number(limit) > stageSecondsMax) batch = { name, seconds: 0 };
-    if (isSlow) batch.seconds += Number(limit);
-    stages.push({ name: `ci/${name}`, command: name, batch: isSlow ? batch.name : "default" });
-  }
-  return stages;
-}
-
-/** Reads the summary of .ci/run. A section that has skipped all its tests has not passed. */
-export function sectionOutcome(log: string, section: string) {
-  const line = new RegExp(`^${section} +(\\d+) passed, +(\\d+) failed, +(\\d+) skipped, +(\\d+) s$`, "m");
-  const [, passed = 0, failed = 0, skipped = 0, seconds = 0] = line.exec(log)?.map(Number) ?? [];
-  return {
-    hasSucceeded: passed > 0 && failed === 0,
-    seconds,
-    summary: `${passed} passed, ${failed} failed, ${skipped} skipped`,
-  };
+/** A patch release keeps the published figures, and omits the slow suites that its changes cannot break. */
+export function omittedStages(
+  version: string,
+  previousVersion: string,
+  findAffected: () => readonly Suite[],
+): string[] {
+  if (!version.startsWith(previousVersion.replace(/\d+$/, ""))) return [];
+  const affected = findAffected();
+  const isNeeded = (suite: Suite) =>
+    suite.tier === "default" || suite.name === "long-tests" || affected.includes(suite);
+  return stages
+    .filter(({ name, suite }) => (suite ? !isNeeded(suite) : name.startsWith("bench/")))
+    .map(({ name }) => name);
 }

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { countResults } from "../ci/count-results.mjs";
+import { countResults, namedSkips } from "../ci/count-results.mjs";
 import { outputLines } from "../ci/output-lines.mjs";
 
 const [program, ...words] = process.argv.slice(2);
@@ -13,7 +13,7 @@ for (const input of [child.stdout, child.stderr]) {
   createInterface({ input }).on("line", (line) => {
     const [{ writer, text }] = outputLines(line);
     const isCount = Object.values(countResults(line)).some((count) => count > 0);
-    if (isCount || /^(?:↓|SKIPPED) /.test(text)) console.log(writer + text);
+    if (isCount || namedSkips(line).length > 0) console.log(writer + text);
     else held.push({ writer, text, line });
   });
 }

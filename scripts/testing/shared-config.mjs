@@ -1,7 +1,7 @@
 // @ts-check
 import { globSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { defaultExclude } from "vitest/config";
+import { configDefaults, defaultExclude } from "vitest/config";
 import { heavyTests } from "./heavy-tests.mjs";
 
 /** Only a test that hangs reaches this limit, however busy the machine is. */
@@ -13,6 +13,15 @@ const mode = process.env.QUORATE_TESTS;
 const runsShortened = /"fast-check"|QUORATE_TESTS/;
 /** Such a file replaces modules or global state, or measures the memory of its process. */
 const needsOwnProcess = /vi\.(mock|resetModules|stubGlobal)\(|setGlobal|memoryUsage|process\.env\.\w+ = /;
+
+/** @type {import("vitest/node").Reporter} Names skipped tests, so that `.ci/run` can refuse the unexpected ones. */
+const skipReporter = {
+  onTestModuleEnd({ children, project, relativeModuleId }) {
+    for (const test of project.globalConfig.testNamePattern ? [] : children.allTests("skipped"))
+      console.log(`SKIPPED ${relativeModuleId} > ${test.fullName} ${Reflect.get(test.result(), "note") ?? ""}`);
+  },
+};
+const reporters = [...configDefaults.reporters, skipReporter];
 
 function skippedHeavyFiles() {
   if (process.env.QUORATE_HEAVY !== "skip") return [];
@@ -47,7 +56,7 @@ export function sharedConfig({ long = [], exclude = defaultExclude, ...own } = {
     ...(mode === "long" && { include: [...long, ...testFilesWith(runsShortened)] }),
     ...own,
   };
-  if (mode !== "quick") return { resolve, test };
+  if (mode !== "quick") return { resolve, test: { ...test, reporters } };
   // A process for each file, and transforming the other packages' built files, would take a third of the time.
   const shared = {
     ...test,
@@ -55,10 +64,10 @@ export function sharedConfig({ long = [], exclude = defaultExclude, ...own } = {
     server: { deps: { external: [/\/(packages|apps|tests)\/[^/]+\/dist\//] } },
   };
   const isolated = testFilesWith(needsOwnProcess);
-  if (isolated.length === 0) return { resolve, test: shared };
+  if (isolated.length === 0) return { resolve, test: { ...shared, reporters } };
   const projects = [
     { extends: false, resolve, test: { ...shared, name: "shared", exclude: [...test.exclude, ...isolated] } },
     { extends: false, resolve, test: { ...test, name: "isolated", include: isolated } },
   ];
-  return { test: { passWithNoTests: test.passWithNoTests, projects } };
+  return { test: { passWithNoTests: test.passWithNoTests, coverage: test.coverage, reporters, projects } };
 }

@@ -11,8 +11,8 @@ import { filesToPlantIn } from "../defects.ts";
 import { fingerprintOf, partOf } from "../fingerprint.ts";
 import { unexplainedRegressions } from "../regressions.ts";
 import { pendingStages, record, requireQualification, writeReport } from "../report.ts";
-import { runBatch } from "../run-batch.ts";
-import { sectionOutcome, stagesOf } from "../stages.ts";
+import { runStage } from "../run-stage.ts";
+import { omittedStages, stages } from "../stages.ts";
 
 const project = join(import.meta.dirname, "../../..");
 const passed = { hasSucceeded: true, seconds: 1 };
@@ -25,11 +25,10 @@ function qualified(test) {
     git("add", ".");
     git("commit", "--allow-empty", "--message=Change");
   };
-  commit(".ci/run", 'slow="long"\nsection quick 60 true\nsection long 600 true\n');
   const clone = join(root, ".git/candidate");
   cloneCandidate(root, "1.0.0", clone);
   const report = { version: "1.0.0", previousVersion: "0.9.0", product: fingerprintOf(clone), stages: {} };
-  for (const stage of stagesOf(root)) record(report, stage, "a1", passed);
+  for (const stage of stages) record(report, stage, "a1", passed);
   mkdirSync(join(root, "bench/results"), { recursive: true });
   const release = (version = "1.0.0") => {
     writeReport(root, report);
@@ -69,8 +68,8 @@ it("the scripts that build the executable belong to the product, and those that 
 });
 
 it("a stage that is missing, failed, shortened or slower prevents the release", (test) => {
-  const { root, commit, report, release } = qualified(test);
-  const soak = stagesOf(root).find(({ name }) => name === "soak");
+  const { commit, report, release } = qualified(test);
+  const soak = stages.find(({ name }) => name === "soak");
   delete report.stages.soak;
   assert.throws(release, /soak has not run/);
   record(report, { ...soak, command: `${soak.command} ${soak.short}` }, "a1", passed);
@@ -86,13 +85,13 @@ it("a stage that is missing, failed, shortened or slower prevents the release", 
 
 it("a passed stage runs only with --again, and a failed repetition revokes its pass", (test) => {
   const { root, report, release } = qualified(test);
-  const chosen = stagesOf(root).filter(({ name }) => name.startsWith("ci/"));
+  const chosen = stages.filter(({ name }) => ["ci/npm-test", "ci/sim"].includes(name));
   const pending = (isAgain) => pendingStages(root, report, chosen, isAgain).map(({ name }) => name);
   assert.deepEqual(pending(false), []);
-  assert.deepEqual(pending(true), ["ci/quick", "ci/long"]);
+  assert.deepEqual(pending(true), ["ci/npm-test", "ci/sim"]);
   record(report, chosen[1], "a2", { ...passed, hasSucceeded: false });
-  assert.deepEqual(pending(false), ["ci/long"]);
-  assert.throws(release, /ci\/long failed/);
+  assert.deepEqual(pending(false), ["ci/sim"]);
+  assert.throws(release, /ci\/sim failed/);
 });
 
 it("a regression exceeds a tenth and the noise, and needs a reason under its own release", () => {
@@ -108,22 +107,33 @@ it("a regression exceeds a tenth and the noise, and needs a reason under its own
   assert.equal(fails([2], [1], "\n## 0.9.0 - 2026-01-01\nRegression in `cpu`: an old reason"), true);
 });
 
-it("a section passes only with a passed test and no failed one", () => {
-  const log = ["a  3 passed,  0 failed", "b  3 passed,  1 failed", "c  0 passed,  0 failed"]
-    .map((line) => `${line},  1 skipped,  9 s\n`)
-    .join("");
+it("a patch release omits the benchmarks and the slow suites that it cannot break", (test) => {
+  const findAffected = () => [stages.find(({ name }) => name === "ci/sim").suite];
+  assert.deepEqual(omittedStages("0.10.0", "0.1.0", findAffected), []);
+  const omitted = omittedStages("0.9.1", "0.9.0", findAffected);
+  const names = ["soak", "previous/requests", "ci/chaos", "ci/long-tests", "ci/sim", "ci/kubelet", "bench/pods"];
   assert.deepEqual(
-    [..."abcd"].map((name) => sectionOutcome(log, name).hasSucceeded),
-    [true, false, false, false],
+    names.filter((name) => omitted.includes(name)),
+    ["ci/kubelet", "bench/pods"],
   );
+  const { report, release } = qualified(test);
+  report.omitted = omitted;
+  report.stages["ci/kubelet"].hasSucceeded = false;
+  assert.throws(release, /kubelet failed/);
+  for (const name of omitted) delete report.stages[name];
+  release();
 });
 
-it("a measurement passes only with status 0 and a complete result", {
+it("a measurement passes only with status 0 and a complete result, and a suite only with a passed test", {
   skip: process.platform !== "linux" && "needs Linux",
 }, async (test) => {
   const { root } = repository(test);
   const place = { cwd: root, env: process.env, logFile: join(root, "log"), resultFile: join(root, "result") };
-  const passes = async (command) => (await runBatch([{ command }], place))().hasSucceeded;
+  const passes = async (command, suite) => (await runStage({ command, suite }, place, place.resultFile)).hasSucceeded;
+  for (const counts of ["3 passed, 0 failed", "3 passed, 1 failed", "0 passed, 0 failed"]) {
+    const suite = { command: `echo ${counts}, 1 skipped`, seconds: 1, needs: ["history"] };
+    assert.equal(await passes("", suite), counts === "3 passed, 0 failed");
+  }
   assert.equal(await passes('echo {} >"$RESULT"'), true);
   for (const command of ["false", 'true "$RESULT"', `echo '{"skipped":{"quorate cluster":""}}' >"$RESULT"`]) {
     assert.equal(await passes(command), false, command);
@@ -138,12 +148,11 @@ it("a process in another group ends with its stage", {
   const place = { cwd: root, env: process.env, logFile: join(root, "log"), resultFile: join(root, "result") };
   const section = "trap 'echo ended' TERM; echo started; sleep 60 & wait";
   const stage = 'timeout 60 sh -c "$0" & until grep -q started log; do sleep 0.05; done';
-  await runBatch([{ command: `sh -c '${stage}' "${section}"` }], place);
+  await runStage({ command: `sh -c '${stage}' "${section}"` }, place, place.resultFile);
   while (!read("log").includes("ended")) await sleep(20);
 });
 
 it("the stages renew the published results and include the slow sections, and defects can be planted", () => {
-  const stages = stagesOf(project);
   // A full run supersedes the partial ones.
   const exempt = /^(go-client|headline|qualification)/;
   const files = readdirSync(join(project, "bench/results")).filter((file) => !exempt.test(file));

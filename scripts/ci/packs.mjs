@@ -1,2 +1,0 @@
-// Checks the packed packages; ../packs/checks/main.ts describes the arguments.
-import "../packs/checks/main.ts";

@@ -1,0 +1,203 @@
+// Every suite, declared once. `.ci/run`, the qualification and the table in CONTRIBUTING.md derive from this file.
+import type { Suite } from "./suite.ts";
+
+const inServer = (folders: string): string => `apps/server/src/${folders}/**`;
+const inPackages = (names: string): string => `packages/${names}/src/**`;
+const script = (name: string, words: string): string => `pnpm --filter @quorate/tests-${name} run ${words}`;
+const vitest = (name: string, files: string): string => `pnpm --filter @quorate/${name} exec vitest run ${files}`;
+const node = (file: string): string => `node tests/system/${file}`;
+
+const [cli, proxy, webConsole] = [
+  "apps/ctl/{src/**,scripts/**,*.json}",
+  inServer("proxy"),
+  "apps/console/{src/**,scripts/**,*.json}",
+];
+/** A member runs without these, so they select only their package's tests and the suites that name them. */
+export const separatePrograms = [cli, proxy, webConsole];
+/** Other packages use these by path, so they select everything, like a path that no suite names. */
+export const sharedFiles = ["bin/**", "packages/*/test/{fixtures,testdata}/**", "tests/compat/go/go.*"];
+
+/** The suites that are most likely to find a defect in an area. A change there selects them, and runs them early. */
+export const areas: Readonly<Record<string, readonly [suites: string, ...paths: string[]]>> = {
+  "responses, errors, watches, leases": [
+    "recorded differential clients kubernetes-storage",
+    inPackages("{state-machine,lease,proto}"),
+    inServer("{front,gateway,core/read,core/watch,core/lease}"),
+  ],
+  "Raft, failover, forwarding": [
+    "sim chaos gray-histories",
+    inPackages("raft"),
+    inServer("{core/lead,core/peers,core/propose,core/availability,front/failover}"),
+  ],
+  "WAL, store, snapshots": [
+    "crash chaos sim bit-flips differential",
+    inPackages("{wal,mvcc}"),
+    inServer("core/{snapshot,apply}"),
+  ],
+  "file formats, peer protocol": ["upgrade data-format exchange", inPackages("{datadir,bbolt}"), inServer("core/wire")],
+  "start, join, repair": ["false-corruption join-released hosts-files", inServer("{start,join,features/integrity}")],
+  "TLS, HTTP/2, authentication": [
+    "certificates configurations interop secure-clients",
+    inPackages("{transport,auth}"),
+    inServer("{listen,certificates}"),
+  ],
+  "memory, scheduling": [
+    "go-load crash-loop smallest-limit memory-limit cpu-limit",
+    inServer("{process,ports,core/schedule}"),
+  ],
+  "gRPC proxy": [
+    "proxy-processes proxied-client proxied-clients proxied-answers go-load hosts-files binary guides",
+    proxy,
+  ],
+  backup: ["s3 backup-chaos", inPackages("backup"), inServer("features/backup")],
+  "migration from etcd": ["kubernetes-swap migration etcd-releases", inServer("{etcd-peers,features/migration}")],
+  "client library": ["client packs", inPackages("client")],
+  CLI: ["etcdctl command-line binary guides", cli],
+  console: ["console binary", webConsole],
+  packaging: ["binary installed single-file packs programs", "scripts/release/**", "apps/*/scripts/**"],
+  deployment: ["systemd chart programs kubeadm kube-bench kubelet", "contrib/{container,helm,systemd}/**"],
+  manual: ["guides", "docs/*.md"],
+};
+
+const quickSkips: NonNullable<Suite["skips"]> = {
+  always: /real-member\.test/, // The suite `client` runs it.
+  "raft-scripts": /RAFT_TESTDATA/,
+  linux: /^/,
+  etcd: /etcd/,
+  pwsh: /PowerShell/,
+  python: /(launcher|journal-socket|systemd-notify|ctl\/\w+)\.test/,
+  utilities: /(launcher|notify|repair)\.test/,
+  ipv6: /::1/,
+  "local-tmp": /free-in-steps\.test/,
+  "user-namespaces": /namespaces|mount-point\.test/,
+};
+/** Of the packages' tests at their full size. */
+export const packageSkips: NonNullable<Suite["skips"]> = {
+  ...quickSkips,
+  ip: /namespaces/,
+  openssl: /openssl/,
+  promtool: /promtool|masked-fault-alert\.test/,
+  shells: /completion\.test/,
+  weed: /SeaweedFS/,
+  strace: /strace/,
+  ptrace: /strace/,
+  descriptors: /connections\.test/,
+  mkfs: /(full-disk|defragmentation)\.test/,
+  "loop-mounts": /(full-disk|defragmentation)\.test/,
+  "old-etcd": /v2 keys/,
+};
+/** Estimates for the test tasks that take more than 20 seconds at their full size. */
+export const packageSeconds: Readonly<Record<string, number>> = {
+  ...{ "server:test:core": 600, "server:test:process": 700, "ctl:test": 90, "mvcc:test": 300, "transport:test": 180 },
+  ...{ "wal:test": 50, "client:test": 50, "datadir:test": 60, "backup:test": 40, "replica:test": 150 },
+  ...{ "tests-compat:test": 1200, "tests-chaos:test": 500, "tests-sim:test": 600, "tests-certificates:test": 120 },
+};
+
+const compat = ["@tests-compat", "tests/compat/{clients,go,java,python,rust,testdata}/**"];
+const chaos = ["@tests-chaos"];
+const programs = ["@tests-programs", "tests/programs/**"];
+const system = ["@tests-chaos", "tests/system/**", "bench/{*,load/*}"];
+const offline = "apps/ctl/src/offline/**";
+const sandbox = "tests/system/{sandbox,binary,chart}/**";
+const proxied = "scripts/ci/proxied-member.mjs";
+const realMember = vitest("client", "test/real-member.test.ts");
+const client = ["@server", "packages/client/test/real-member.test.ts"];
+
+type Options = Omit<Suite, "tier" | "name" | "seconds" | "command" | "inputs">;
+const alone = { lock: "machine" } as const;
+const limited: Options = { ...alone, needs: ["cgroups"] };
+const released: Options = { lock: "releases", needs: ["history"] };
+const clients: Options = {
+  lock: "clients",
+  needs: ["etcd", "go", "python"],
+  skips: { always: /has no --count-only|aetcd cannot ask for/ },
+};
+const toolchains = ["etcd", "go", "python", "cargo", "protoc", "java", "openssl"] as const;
+const allClients: Options = {
+  lock: "clients",
+  needs: toolchains,
+  skips: { always: /python: election/ },
+};
+const deployed = (...needs: NonNullable<Suite["needs"]>): Options => ({
+  usesExecutable: true,
+  needs: ["ip", "namespaces", "openssl", ...needs],
+});
+
+// Suites start in this order, two at a time. Those that follow `long-tests` tolerate its load.
+// biome-ignore format: one row for each suite
+const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, command: string, inputs: string[], Options?])[] = [
+  ["default", "npm-test", 600, "npm test -- heavy", [], { ...alone, skips: quickSkips }],
+  ["part", "checks", 120, "npm test -- checks", ["**/*.md", "{docs,bench,.github}/**", "*/*/bench/**", "{biome,knip}.json", "scripts/*/test/**",
+    "scripts/{cluster,docs,qualify,released,tidy}/**", "tests/released/**"], { ...alone, needs: ["linux"] }],
+  ["default", "fresh-start", 50, node("fresh-start.ts"), ["@server"], alone],
+  ["default", "copies", 1, node("copies.ts"), ["**/testdata/**"], { needs: ["originals"] }],
+  ["slow", "long-tests", 2160, "QUORATE_TESTS=long pnpm run test:packages --only --force", [], { skips: packageSkips }],
+  ["slow", "sim", 790, `seeds=\${SIM_SEEDS:-200}; nice pnpm sim --from \${SEED:-1} --seeds $seeds $([ $seeds -lt 100 ] || echo --coverage)`, ["@tests-sim"]],
+  ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "packages/*/README.md", "docs/libraries.md"]],
+  ["slow", "bit-flips", 240, script("chaos", "bit-flips"), chaos],
+  ["slow", "exchange", 200, script("compat", "exchange"), [...compat, offline], { needs: ["etcd"] }],
+  ["slow", "installed", 130, node("installed.mjs"), system],
+  ["slow", "single-file", 360, node("single-file.mjs"), ["@client", "@transport", "apps/ctl/src/process/**"], { needs: ["etcd", "python", "shells", "pwsh", "utilities"] }],
+  ["slow", "oldest-node", 190, node("oldest-node.mjs"), system, { needs: ["ip", "user-namespaces"] }],
+  ["default", "recorded", 300, vitest("tests-compat", "test/replay/api.test.ts test/replay/http.test.ts test/replay/expectations.test.ts"), []],
+  ["part", "command-line", 250, `${vitest("tests-compat", "test/replay/ctl.test.ts test/ctl/ etcd-tools stored-data")} && ${vitest("tests-certificates", "command-line")}`, [], { skips: packageSkips }],
+  ["part", "proxy-processes", 120, `${vitest("tests-compat", "proxies watch-message-size")} && ${vitest("tests-certificates", "programs")} && ${vitest("tests-chaos", "certificate-expiry")}`, [], { skips: packageSkips }],
+  ["part", "documented", 40, `${vitest("server", "embed/host-process")} && ${vitest("tests-compat", "glibc")}`, ["docs/{embedding,install}.md"], { needs: ["linux"] }],
+  ["default", "crash", 180, `ROUNDS=\${ROUNDS:-50} ${script("crash", "crash")}`, ["@tests-crash"]],
+  ["default", "chaos", 180, `CHAOS_ROUNDS=\${CHAOS_ROUNDS:-20} ${script("chaos", "chaos")}`, chaos],
+  ["default", "clients", 170, script("compat", "clients"), compat, clients],
+  ["default", "upgrade", 95, script("chaos", "upgrade"), chaos, released],
+  ["slow", "secure-clients", 330, script("compat", "secure-clients"), compat, allClients],
+  ["slow", "migration", 410, script("chaos", "migration"), chaos, { needs: ["etcd", "openssl"] }],
+  ["slow", "sessions", 220, script("compat", "sessions"), compat, allClients],
+  ["slow", "upgrade-older", 210, `for commit in 6d452fd6 a478c781 ee92b513 b2d5f8c; do ${script("chaos", "upgrade")} $commit || exit; done`, chaos, released],
+  ["slow", "console", 315, script("console", "browser"), [...compat, "tests/console/**"], { needs: ["chromium", "etcd", "openssl"] }],
+  ["slow", "replica-upgrade", 65, `${node("replica-released.ts 0.2.0")} && ${node("replica-released.ts 0.3.0")}`, ["@replica"], released],
+  ["slow", "data-format", 70, node("data-format.ts"), system, released],
+  ["slow", "digest-released", 50, node("digest-released.ts"), system, released],
+  ["slow", "join-released", 100, node("join-released.ts"), system, released],
+  // The programs mostly wait, so they run side by side while the container's image is built.
+  ["slow", "programs", 360, `export QUORATE_DIST=dist; ${node("container.mjs")} & ${script("programs", '--no-bail "/^(kubernetes|coredns|patroni)$/"')}; status=$?; wait $! && exit $status`,
+    [...programs, ...system], deployed("etcd", "kubernetes", "coredns", "postgres", "python", "podman", "cgroups")],
+  ["slow", "chart", 230, node("chart.ts"), [...system, "docs/kubernetes.md", "{scripts/guides,contrib/prometheus}/**"], deployed("helm", "kubernetes")],
+  ["slow", "kubeadm", 390, node("kubeadm.ts"), ["tests/programs/**", "docs/kubeadm.md", inServer("{config,start}")], { lock: "etcd", needs: ["ip", "namespaces", "go", "kubernetes", "kubeadm"] }],
+  ["slow", "kube-bench", 160, node("systemd.ts --kube-bench"), [sandbox, "tests/system/systemd/**", "docs/deploy.md"], deployed("systemd", "cgroup-v1", "go")],
+  ["slow", "guides", 150, "node scripts/guides/main.ts", ["@server", "{scripts/guides,contrib}/**"],
+    { needs: ["ip", "user-namespaces", "etcd", "old-etcd", "curl", "openssl"], skips: { always: /(tracing\.md:\d|(libraries|embedding)\.md)/ } }],
+  ["slow", "backup-chaos", 120, script("chaos", "backup"), [...chaos, offline], { needs: ["weed"] }],
+  ["slow", "proxied-client", 20, `node scripts/ci/with-member.mjs --binary=${proxied} ${realMember}`, client],
+  ["slow", "proxied-clients", 20, `QUORATE_BINARY="$PWD/${proxied}" ${script("compat", "clients etcdctl etcd3")}`, [...compat, proxied], clients],
+  ["slow", "proxied-answers", 50, script("compat", "proxied"), [...compat, proxied]],
+  ["slow", "go-load", 70, script("compat", "load"), compat, { needs: ["go"] }],
+  ["slow", "hosts-files", 45, node("hosts-files.mjs"), system, { needs: ["ip", "user-namespaces", "ipv6"] }],
+  ["default", "binary", 75, node("binary.ts --built"), system, { ...deployed(), skips: { x64: /needs x64/ } }],
+  ["default", "etcdctl", 65, script("compat", "etcdctl"), compat, { needs: ["etcd"] }],
+  ["default", "false-corruption", 55, script("chaos", "false-corruption"), chaos, released],
+  ["default", "interop", 40, script("interop", "interop"), ["@tests-interop", "tests/interop/**"], { needs: ["go"] }],
+  ["default", "certificates", 40, script("certificates", "compare"), ["@tests-certificates", "tests/certificates/go/**"], { needs: ["go"] }],
+  ["default", "client", 30, `node scripts/ci/with-member.mjs ${realMember}`, client],
+  ["default", "s3", 30, vitest("backup", "test/store/s3-server.test.ts"), ["@backup"], { needs: ["weed"] }],
+  ["default", "kubernetes-swap", 30, script("programs", "kubernetes-swap"), programs, { needs: ["kubernetes", "etcd", "openssl"] }],
+  ["default", "systemd", 10, node("systemd.ts"), [...system, "docs/deploy.md"], deployed("systemd", "cgroup-v1")],
+  ["default", "differential", 255, "pnpm differential", ["@tests-differential"], { ...alone, needs: ["go", "history"] }],
+  ["slow", "configurations", 80, script("differential", "configurations"), ["@tests-differential"], { ...alone, needs: ["go", "openssl"] }],
+  ["slow", "memory-limit", 100, node("memory-limit.ts"), system, limited],
+  ["slow", "smallest-limit", 25, node("smallest-limit.ts"), system, limited],
+  ["slow", "cpu-limit", 180, node("cpu-limit.ts"), system, limited],
+  ["slow", "crash-loop", 130, node("crash-loop.ts"), system, { ...alone, needs: ["cgroups", "history"] }],
+  ["slow", "large-data", 220, node("large-data/main.ts"), system, limited],
+  ["slow", "gray-histories", 480, node("gray-histories/main.ts"), [...system, "bench/gray-failures/go/**"], { ...alone, needs: ["go", "ip", "namespaces", "tun", "etcd", "history"] }],
+  ["slow", "kubernetes-storage", 710, node("kubernetes-storage.ts"), ["tests/programs/**", inPackages("mvcc")], { ...alone, needs: ["go"] }],
+  ["slow", "partitions", 600, script("programs", "partitions"), ["tests/programs/**", inServer("{core/availability,front/failover}")],
+    { ...alone, needs: [...toolchains, "kubernetes", "postgres", "ip", "namespaces", "iptables", "connection-marks"] }],
+  ["release", "kubelet", 400, node("kubelet.ts"), [sandbox, "tests/system/{kubelet/**,podman.ts}", "docs/{kubeadm,kubernetes}.md"],
+    { ...alone, ...deployed("kubernetes", "kubeadm", "containerd", "podman", "helm", "coredns", "cgroup-v1"), skips: { "new-etcd": /needs etcd 3\.6/ } }],
+  ["release", "etcd-releases", 2080, node("etcd-releases.ts"), ["tests/chaos/src/migration/**", "docs/migration.md"], { ...alone, needs: ["go", "etcd", "ip", "openssl"] }],
+];
+
+export const suites: readonly Suite[] = rows.map(([tier, name, seconds, command, inputs, options]) => {
+  return { tier, name, seconds, command, inputs, ...options };
+});
+
+/** Every check. `long-tests` includes `recorded`. */
+export const everything = suites.filter(({ tier, name }) => tier !== "part" && name !== "recorded");

@@ -186,6 +186,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "cpu-limit", 180, node("cpu-limit.ts"), system, limited],
   ["slow", "crash-loop", 130, node("crash-loop.ts"), system, { ...alone, needs: ["cgroups", "history"] }],
   ["slow", "large-data", 220, node("large-data/main.ts"), system, limited],
+  ["slow", "holding", 200, node("holding.ts"), system, limited],
   ["slow", "gray-histories", 480, node("gray-histories/main.ts"), [...system, "bench/gray-failures/go/**"], { ...alone, needs: ["go", "ip", "namespaces", "tun", "etcd", "history"] }],
   ["slow", "kubernetes-storage", 710, node("kubernetes-storage.ts"), ["tests/programs/**", inPackages("mvcc")], { ...alone, needs: ["go"] }],
   ["slow", "partitions", 600, script("programs", "partitions"), ["tests/programs/**", inServer("{core/availability,front/failover}")],

@@ -119,6 +119,7 @@ export function startAttempt(tracer: Tracer, call: Span, endpoint: Endpoint, rea
 
 /** Ends the span. A refusal is named and is no failure of the span; a broken connection or a lost answer is. */
 export function endCall(span: Span, error: ClientError | undefined): void {
+  if (!span.isRecording()) return span.end();
   if (error === undefined) span.setAttributes(conventions.status(0));
   else {
     if (error.status !== undefined)

@@ -159,7 +159,7 @@ class GrpcTransport implements Transport {
       );
       this.#open.add(call);
       if (signal?.aborted === true) abort();
-      else signal?.addEventListener("abort", abort, { once: true });
+      else signal?.addEventListener("abort", abort);
     });
   }
 

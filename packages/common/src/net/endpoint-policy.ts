@@ -110,7 +110,8 @@ export class EndpointPolicy<Endpoint> {
 
   /** The next of the preferred endpoints. @param previous has just failed this call, which goes on behind it. */
   pick(previous?: Endpoint, excluded?: readonly Endpoint[]): Endpoint {
-    const preferred = this.#all.length > 1 ? this.preferred(excluded) : [];
+    const areAlike = !excluded?.length && this.#all.every((one) => isServing(one) && one.probe === undefined);
+    const preferred = this.#all.length > 1 && !areAlike ? this.preferred(excluded) : [];
     const first = previous === undefined ? this.#turn : this.#all.findIndex((one) => one.endpoint === previous) + 1;
     for (let index = first; ; index += 1) {
       const { endpoint } = this.#all[index % this.#all.length] as Health<Endpoint>;

@@ -28,6 +28,7 @@ export default sharedConfig({
     "test/features/diagnosis/link-faults.test.ts",
     "test/cluster/{migrating,catch-up,insight,change-times}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.
-    "test/ports/{spare-memory,resident-file}.test.ts",
+    "test/ports/resident-file.test.ts",
+    "test/process/real-runtime.test.ts",
   ],
 });

@@ -60,6 +60,8 @@ export interface World {
   readonly clock: Clock;
   /** The wall clock, for what people read. */
   now(): Date;
+  /** The memory that is left beside a member in the same container. */
+  spareBytes?(): number;
   /** @throws Error as node:fs does. */
   readFile(path: string): Uint8Array;
   /** Makes a file that only its owner may read, or empties the one that is there. @throws Error as node:fs does. */

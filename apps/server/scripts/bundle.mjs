@@ -20,7 +20,6 @@ const threads = {
   "read-worker": beside("@quorate/mvcc", "./body/threads/read-worker.js"),
   "copy-worker": beside("@quorate/mvcc", "./body/threads/copy-worker.js"),
   "conversion-worker": beside("@quorate/datadir", "./conversion/conversion-worker.js"),
-  "etcd-copy-worker": beside("@quorate/datadir", "./etcd-copy-worker.js"),
 };
 
 // Not needed by a member that serves gRPC on plain sockets with usual settings.
@@ -37,6 +36,9 @@ const rare = new Set([
     "tls",
     "zlib",
   ].map((name) => `node:${name}`),
+  // Most threads import these without using them.
+  "node:crypto",
+  "node:v8",
   // Not built for every system. `run-bundled.ts` loads it at the start where it is.
   "@node-rs/bcrypt",
 ]);
@@ -85,6 +87,12 @@ const parts = await bundle(input, {
   cleanDir: true,
 });
 
+// This thread starts for each snapshot, also when memory is short. From shared files it would load several times as much code.
+const copyParts = await bundle(
+  { ...input, input: beside("@quorate/datadir", "./etcd-copy-worker.js"), treeshake: { moduleSideEffects: false } },
+  { dir: directory, sourcemap: true },
+);
+
 // What runs the other files from memory is one file that requires none of them, since each thread begins with its text.
 const loaderParts = await bundle(
   { input: { program: `${root}dist/process/run-bundled.js` }, treeshake: { moduleSideEffects: false } },
@@ -104,7 +112,7 @@ const embedParts = [
   )),
 ];
 writeFileSync(`${directory}/embed.d.cts`, embedTypes());
-const output = [...parts, ...loaderParts, ...embedParts];
+const output = [...parts, ...copyParts, ...loaderParts, ...embedParts];
 
 const daemon = output.find(({ name, isEntry }) => isEntry && name === "daemon");
 const main = `// The size of the heap is set by now. V8 takes no code that was compiled with other flags, Node's own included, so the flag is taken back.

@@ -34,16 +34,16 @@ import { observeCore } from "./metrics/observe-core.js";
 import { WatchedPrefixes } from "./metrics/watched-prefixes.js";
 import { watchCpuLimit } from "./ports/cpu-limit.js";
 import { measureWorkTime } from "./ports/work-time.js";
-import type { MemoryGuard } from "./ports/memory-guard.js";
 import { openNoteFile } from "./ports/note-file.js";
 import { ResidentFile } from "./ports/resident-file.js";
+import { batchBackgroundThreads } from "./process/batch-threads.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
 import { DiskRoom } from "./process/disk-room.js";
-import { adaptHeapGrowth, type HeapGrowth } from "./process/heap-growth.js";
-import type { LoadWatch } from "./process/load-tuning.js";
 import { type ListenerWorld, MemberListeners } from "./process/member-listeners.js";
-import { checkBlockFile, followLoad, guardMemory } from "./process/member-memory.js";
+import { checkBlockFile } from "./process/member-memory.js";
 import { memberSettings, shownQuota, storageVersion } from "./process/member-settings.js";
+import { realRuntime } from "./process/real-runtime.js";
+import { Runtime } from "./process/runtime.js";
 import { hasLog, type Prepared } from "./start/prepare-start.js";
 import { DaemonHost } from "./process/start-host.js";
 import { watchForEtcd } from "./start/cluster/watch-for-etcd.js";
@@ -75,7 +75,9 @@ const quorumWaitElections = 3;
  */
 export function memberStarter(ports: ComposePorts): StartMember {
   return async (context) => {
-    const serving = new ServingMember(context, ports);
+    // The settings are frozen, but the memory budget follows the limit of the container.
+    const config = { ...context.config, memory: { ...context.config.memory } };
+    const serving = new ServingMember({ ...context, config }, ports);
     try {
       const failure = await serving.start();
       if (failure === undefined) return serving;
@@ -102,10 +104,9 @@ class ServingMember implements RunningMember {
   #member: Member | undefined;
   #repair: PeerRepair | undefined;
   #resident: ResidentFile | undefined;
-  #loadWatch: LoadWatch | undefined;
-  #cpuLimit: ReturnType<typeof watchCpuLimit>;
-  #guard: MemoryGuard | undefined;
-  #heapGrowth: HeapGrowth | undefined;
+  readonly #cpuLimit: ReturnType<typeof watchCpuLimit>;
+  readonly #runtime: Runtime | undefined;
+  #batching: Timer | undefined;
   #network: GrpcPeerNetwork | undefined;
   #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
   #mixed: MixedNetwork | undefined;
@@ -125,6 +126,11 @@ class ServingMember implements RunningMember {
       etcdPages: () => this.#mixed,
       history: () => this.#host.history?.(),
     });
+    this.#cpuLimit = watchCpuLimit(ports.clock);
+    if (ports.sharesProcess !== true) {
+      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads: this.#listeners.threads });
+      this.#runtime = new Runtime(host, { clock: ports.clock, logger });
+    }
     this.#directories = directoriesOf(config.dataDir, config.walDir);
     this.#files = new MemberFiles(this.#directories);
     this.#room = new DiskRoom([this.#directories.member, this.#directories.log], { clock: ports.clock, logger });
@@ -152,7 +158,6 @@ class ServingMember implements RunningMember {
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#checkNewPeer());
     if (failure !== undefined) return failure;
-    this.#cpuLimit = watchCpuLimit(this.#ports.clock);
     const prefixes = new WatchedPrefixes(config.metrics.prefixes, metrics);
     collectIntegrity(metrics, () => (this.#member?.core.integrity ?? this.#repair)?.condition());
     const member = await runStart(
@@ -269,11 +274,11 @@ class ServingMember implements RunningMember {
       cpuLimit: this.#cpuLimit,
       workTime: measureWorkTime(),
       memoryGauge: {
-        pressure: () => this.#guard?.pressure ?? "none",
+        pressure: () => this.#runtime?.guard.pressure ?? "none",
         unsentBytes: () => this.#listeners.clients.unsentBytes(),
         dropStalled: (stalledMs) => this.#listeners.clients.dropStalled(stalledMs),
-        allocated: (bytes) => this.#guard?.allocated(bytes),
-        receivingSnapshot: () => this.#heapGrowth?.expectBuffers(),
+        allocated: (bytes) => this.#runtime?.guard.allocated(bytes),
+        receivingSnapshot: () => this.#runtime?.receivingSnapshot(),
       },
       noteFile: openNoteFile(join(this.#directories.member, "changes")),
       // What a turn has to say leaves with it: left to the next one, it would wait for the event loop to look at all sockets again.
@@ -281,7 +286,7 @@ class ServingMember implements RunningMember {
         this.#ports.turn(() => {
           run();
           flush();
-          this.#guard?.worked();
+          this.#runtime?.guard.worked();
         }, after),
     };
   }
@@ -291,21 +296,17 @@ class ServingMember implements RunningMember {
   }
 
   #watchMemory(member: Member): void {
-    const { config, logger, metrics } = this.#context;
-    if (this.#ports.sharesProcess !== true) {
-      const ports = { ...this.#ports, logger, cpuLimit: this.#cpuLimit };
-      this.#guard = guardMemory(config, { member, threads: this.#listeners.threads }, ports);
-      this.#heapGrowth = adaptHeapGrowth(member.state.mvcc, config.memory.limitBytes, {
-        clock: this.#ports.clock,
-        // More frequent collections save memory only where there is CPU time for them.
-        isLight: () => this.#loadWatch?.isLight() === true && this.#cpuLimit?.isThrottled !== true,
-      });
+    const { config, metrics } = this.#context;
+    if (this.#runtime !== undefined) {
+      this.#runtime.opened(member.state.mvcc);
+      process.on("worker", this.#runtime.guard.threadStarts);
+      this.#batching = batchBackgroundThreads(this.#ports.clock);
     }
     const transport = () => ({
       requestBytes: this.#listeners.clients.requestBytes(),
       unsentBytes: this.#listeners.clients.unsentBytes(),
     });
-    collectMemory(metrics, { budget: config.memory, member, guard: this.#guard, transport });
+    collectMemory(metrics, { budget: config.memory, member, guard: this.#runtime?.guard, transport });
   }
 
   async #refuseToServe(error: Error): Promise<void> {
@@ -354,13 +355,6 @@ class ServingMember implements RunningMember {
     if (readiness === "no-quorum") return life.servingWithoutQuorum(member.id);
     this.#isReady = true;
     for (const plan of config.clientListeners) life.servingClients(plan);
-    if (this.#ports.sharesProcess !== true) {
-      this.#loadWatch = followLoad(
-        member,
-        { cpuLimit: this.#cpuLimit, limitBytes: config.memory.limitBytes },
-        this.#ports.clock,
-      );
-    }
     this.#tellReady();
   }
 
@@ -458,11 +452,10 @@ class ServingMember implements RunningMember {
     this.#quorumTimer?.cancel();
     this.#etcdWatch?.cancel();
     this.#listeners.view.stopWaiting();
-    this.#loadWatch?.cancel();
-    this.#guard?.stop();
-    if (this.#guard !== undefined) process.off("worker", this.#guard.threadStarts);
-    this.#cpuLimit?.cancel();
-    this.#heapGrowth?.cancel();
+    this.#batching?.cancel();
+    this.#runtime?.stop();
+    if (this.#runtime !== undefined) process.off("worker", this.#runtime.guard.threadStarts);
+    this.#cpuLimit.cancel();
     await this.#listeners.stopClients({ graceMs: 0 });
     await this.#member?.stop();
     this.#resident?.stop();

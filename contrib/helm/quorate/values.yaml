@@ -19,6 +19,7 @@ image:
 clusterDomain: cluster.local
 
 # A member derives its memory budget from the memory limit. The requests suit about 200 nodes (docs/sizing.md).
+# Keep the limit at 256Mi or more: commands that are run with `kubectl exec` share it.
 resources:
   requests:
     cpu: 250m

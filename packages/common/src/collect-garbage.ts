@@ -9,16 +9,22 @@ let collect: ((options?: { type: "minor" | "major"; flavor?: "last-resort" }) =>
  * `all-and-shrink` takes two or three times as long, and also returns the heap's free pages, which V8 otherwise keeps.
  */
 export function collectGarbage(scope: "young" | "all" | "all-and-shrink"): void {
+  collect ??= exposed();
   if (collect === undefined) {
     // Contexts that are created after the flag was set have the function. Another thread may
     // reset the flag in between; then the next call tries again.
     const { setFlagsFromString } = process.getBuiltinModule("node:v8");
     setFlagsFromString("--expose-gc");
-    collect = process.getBuiltinModule("node:vm").runInNewContext("globalThis.gc") as typeof collect;
+    collect = exposed();
     setFlagsFromString("--no-expose-gc");
   }
   if (scope === "all") collect?.();
   if (scope === "all-and-shrink") collect?.({ type: "major", flavor: "last-resort" });
   // After a full collection another thread frees the buffers. This one waits for it.
   collect?.({ type: "minor" });
+}
+
+/** The function, in a process that has `--expose-gc` set. Its flags are then left alone. */
+function exposed(): typeof collect {
+  return globalThis.gc ?? process.getBuiltinModule("node:vm").runInNewContext("globalThis.gc");
 }

@@ -1,5 +1,7 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { verificationErrorOf } from "./tls/openssl-verdict.js";
+export { cgroupsOf, type ReadText, readText } from "./system/cgroup.js";
+export { containerMemory } from "./system/container-memory.js";
 export { FileLocks, type Unlock } from "./system/file-locks.js";
 export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";
 export { checkOptionNames } from "./arguments.js";

@@ -110,6 +110,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
     ...(disks === "healthy" ? {} : { headBytesMax: diskRandom.pick([2048, 8192]) }),
     ...(mixed.length > 0 ? { limitsSeed: seed + 8_000_009, hasFlood: true } : {}),
     ...(hasMaintenance ? { hasMaintenance, hasBackup: seed % 3 > 0, hasOldFormat } : {}),
+    ...(hasMaintenance && disks !== "alone" && seed % 5 < 2 ? { hasMemoryPressure: true } : {}),
     ...(corruptions.length > 0 ? { hasCorruption: true } : {}),
     ...(disks === "alone" ? { checksProgress: true } : {}),
   };

@@ -125,6 +125,8 @@ export type Setting = Readonly<{
   hasCorruption?: boolean | undefined;
   /** The stores run their copies and scrubs in slices, and an operator keeps them busy. */
   hasMaintenance?: boolean | undefined;
+  /** Members come under memory pressure while the faults last. */
+  hasMemoryPressure?: boolean | undefined;
   /** The members upload a continuous backup. */
   hasBackup?: boolean | undefined;
   /** The first member accepts only data format 1 until it is restarted, so the records are converted during the run. */

@@ -66,9 +66,9 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "a read does not see what a member was told ahead to be committed, and has shown",
   },
   "lease-cut-short": {
-    file: "/apps/server/dist/core/lease/lease-expiry.js",
-    from: "promote(this.#clock.monotonicMs(), extendMs)",
-    to: "promote(this.#clock.monotonicMs(), -4000)",
+    file: "/packages/lease/dist/lessor.js",
+    from: "deadlineOf(lease, atMs + extendMs)",
+    to: "deadlineOf(lease, atMs - 4000)",
     why: "a new leader counts the time of leases from before it led",
   },
   "renew-before-apply": {

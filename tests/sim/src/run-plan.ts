@@ -59,6 +59,9 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     /** Periods of faults in which liveness was checked, and the attempts that members sent elsewhere. */
     livenessEpisodes?: number;
     redirects?: number;
+    /** Decisions that members made under memory pressure. */
+    highPressure?: number;
+    criticalPressure?: number;
   }>;
 
 export type RunResult = Readonly<{
@@ -133,7 +136,9 @@ class Run {
     try {
       await this.#world.found();
       if (this.#plan.setting.hasGuests === true) await this.#rooms.begin((ms) => this.#advance(ms));
+      this.#world.runtimes.isFaulty = true;
       await this.#suffer();
+      this.#world.runtimes.isFaulty = false;
       await this.#converge();
       this.#checkEnd();
       if (this.#plan.setting.hasMaintenance === true) await this.#checkRestores();
@@ -371,6 +376,7 @@ class Run {
       ...this.#flood.counts,
       ...this.#maintenance.counts,
       ...this.#restored,
+      ...this.#world.runtimes.counts,
       ...this.#liveness?.counts,
     };
   }

@@ -9,11 +9,12 @@ import {
   openMember,
   silentObserver,
 } from "@quorate/server";
-import { simulatedOptions } from "@quorate/server/internal";
+import { type Runtime, simulatedOptions } from "@quorate/server/internal";
 import type { MemberWorld, SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
 import type { SimStream, SimUnary } from "./call.js";
 import type { Setting } from "./plan.js";
+import type { SimRuntimes } from "./sim-runtime.js";
 import { SimTracer } from "./sim-tracer.js";
 import type { Trace } from "./trace.js";
 import type { Truth } from "./truth.js";
@@ -45,6 +46,7 @@ export class SimMember implements SimulatedProcess {
   /** Those that are open, or whose client has not read everything yet. */
   readonly #calls: Set<SimUnary | SimStream>;
 
+  #runtime: Runtime | undefined;
   readonly #isDatabaseFull: () => boolean;
   /** Present if slow and failed calls are kept for `trace`. */
   #recordingClock: MemberWorld["clock"] | undefined;
@@ -61,7 +63,7 @@ export class SimMember implements SimulatedProcess {
     world: MemberWorld,
     options: Partial<MemberOptions>,
     witness: MemberWitness,
-    ports: Partial<OpenPorts> = {},
+    { memory, ...ports }: Partial<OpenPorts> & { memory?: ReturnType<SimRuntimes["start"]> | undefined } = {},
   ): Promise<SimMember> {
     const { member: id, network, directory } = world;
     const { truth, trace, nowMs } = witness;
@@ -91,9 +93,10 @@ export class SimMember implements SimulatedProcess {
           });
         },
         memoryGauge: {
-          pressure: () => "none",
+          pressure: () => memory?.pressure() ?? "none",
           unsentBytes: () => [...calls].reduce((sum, { queuedBytes }) => sum + queuedBytes, 0),
-          allocated: () => {},
+          allocated: (bytes) => memory?.runtime.guard.allocated(bytes),
+          receivingSnapshot: () => memory?.runtime.receivingSnapshot(),
         },
         restart: (cause) => world.fatal(new RestartForRepair(`restart for a repair: ${cause.message}`)),
         passwords: plainPasswords,
@@ -121,6 +124,8 @@ export class SimMember implements SimulatedProcess {
     );
     void member.removed.then(() => witness.removed(id));
     const process = new SimMember(member, calls, () => hasWriteFailed);
+    process.#runtime = memory?.runtime;
+    memory?.runtime.opened(member.state.mvcc);
     if (options.slowRequestMs !== undefined) process.#recordingClock = world.clock;
     if (ports.tracer instanceof SimTracer) process.tracer = ports.tracer;
     return process;
@@ -135,6 +140,7 @@ export class SimMember implements SimulatedProcess {
     this.isStopping = true;
     this.member.endStreams();
     await this.member.handOver();
+    this.#runtime?.stop();
     await this.member.stop();
     const { flushed, durable } = this.databaseMark();
     assert(

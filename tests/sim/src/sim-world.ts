@@ -8,6 +8,7 @@ import { drawLimits } from "./drawn-limits.js";
 import type { Setting } from "./plan.js";
 import { SimArchive } from "./sim-archive.js";
 import { memberOptions, SimMember } from "./sim-member.js";
+import { SimRuntimes } from "./sim-runtime.js";
 import { SimTracer } from "./sim-tracer.js";
 import { type Pace, SlowReader } from "./slow-reader.js";
 import type { Trace } from "./trace.js";
@@ -35,6 +36,7 @@ export class SimWorld {
   readonly trace: Trace;
   readonly setting: Setting;
   readonly archive: SimArchive | undefined;
+  readonly runtimes = new SimRuntimes();
   /** For what clients draw while the run goes on. */
   readonly random: SimulatedRandom;
   /** Called for a member whose machine has lost its power by itself. */
@@ -81,6 +83,7 @@ export class SimWorld {
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
         return open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness, {
           ...this.#storePorts(world),
+          memory: this.setting.hasMemoryPressure ? this.runtimes.start(world.clock, this.random.fork()) : undefined,
           ...this.archive?.portsOf(world),
         });
       },

@@ -29,3 +29,15 @@ it("restores snapshots and the continuous backup after faults, and repeats that 
   expect(result.counts.restoredSnapshots).toBeGreaterThan(0);
   expect(await runPlan(plan)).toEqual(result);
 });
+
+it("reaches both stages of memory pressure, and recovers", async () => {
+  const reached = { high: 0, critical: 0 };
+  for (const plan of plans.filter(({ setting }) => setting.hasMemoryPressure)) {
+    const { failure, counts } = await runPlan(plan);
+    expect(failure).toBeUndefined();
+    reached.high += counts.highPressure ?? 0;
+    reached.critical += counts.criticalPressure ?? 0;
+    if (reached.high > 0 && reached.critical > 0) break;
+  }
+  expect(Math.min(reached.high, reached.critical)).toBeGreaterThan(0);
+});

@@ -1,5 +1,5 @@
 import { ClientError } from "@quorate/client";
-import { formatGoBytes, formatGoDuration } from "@quorate/common";
+import { collectGarbage, formatGoBytes, formatGoDuration } from "@quorate/common";
 import { CommandFailure } from "../command-failure.js";
 import { deadlineText, errorText, isLoginFailure, statusText } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";
@@ -7,6 +7,7 @@ import { systemText } from "../connection/tls-settings.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";
 import { quoteText } from "../frame/go-values.js";
+import { requireMemory } from "../frame/shared-container.js";
 import { logLine } from "../output/log-line.js";
 import { Progress } from "../output/progress.js";
 import type { OutputFile, World } from "../world.js";
@@ -17,6 +18,8 @@ import { restoreSpec, runOffline, statusSpec } from "./offline-forms.js";
 /** What a file has beyond whole pages when it ends with a SHA-256 digest. */
 const digestBytes = 32;
 const pageBytes = 512;
+/** V8 would let 64 MiB of received buffers accumulate. */
+const collectEveryBytes = 1024 * 1024;
 
 const snapshotSave = defineCommand({
   name: "save",
@@ -29,6 +32,7 @@ Unless --command-timeout is given, only the start of the transfer has a timeout.
 
 etcd's tools can restore the snapshot. It is for etcd 3.7, or during a migration for the cluster's etcd version;
 "quorateutl snapshot convert" writes it for another version. With --format sqlite, a Quorate member sends its native SQLite database instead.`,
+  memoryBytes: 20 * 1024 * 1024, // The member starts a thread.
   flags: { format: { kind: "string", default: "etcd", help: "snapshot format: etcd or sqlite" } },
   async run(context) {
     const [path = ""] = context.args;
@@ -92,7 +96,7 @@ async function save(path: string, fetch: Fetch, world: World): Promise<string> {
   try {
     info("created temporary db file", { path: part });
     const startMs = world.clock.nowMs();
-    const { version, size } = await fetchInto(file, part, fetch, info, new Progress(world));
+    const { version, size } = await fetchInto(file, part, fetch, info, world);
     info("fetched snapshot", {
       endpoint: fetch.session.endpoints[0] ?? "",
       size: formatGoBytes(size),
@@ -112,8 +116,9 @@ async function fetchInto(
   part: string,
   fetch: Fetch,
   info: Info,
-  progress: Progress,
+  world: World,
 ): Promise<{ version: string; size: number }> {
+  const progress = new Progress(world);
   let version = "";
   let size = 0;
   try {
@@ -130,6 +135,10 @@ async function fetchInto(
       if (size === 0) info("fetching snapshot", { endpoint: fetch.session.endpoints[0] ?? "" });
       if (chunk.version !== "") version = chunk.version;
       size += chunk.bytes.length;
+      if (size % collectEveryBytes < chunk.bytes.length) {
+        collectGarbage("young");
+        requireMemory(world, 0);
+      }
       const whole = size + Number(chunk.remainingBytes);
       progress.show(() => `${formatGoBytes(size)} of ${formatGoBytes(whole)}, ${Math.floor((size * 100) / whole)}%`);
       attempt(() => file.write(chunk.bytes), `could not write ${part} (write ${part}`);

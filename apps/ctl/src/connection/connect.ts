@@ -7,6 +7,7 @@ import type { World } from "../world.js";
 import type { TransportOptions } from "./transport-options.js";
 import { findEndpoints } from "./endpoints.js";
 import { Session } from "./session.js";
+import { responseBytesMax } from "../frame/shared-container.js";
 import { readTlsSettings } from "./tls-settings.js";
 
 const requestBytesMaxDefault = 2 * 1024 * 1024;
@@ -40,7 +41,7 @@ export async function openSession(
       timeoutMs: Math.max(1, globals["keepalive-timeout"]),
     },
     requestBytesMax: bytesMax(globals["max-request-bytes"], requestBytesMaxDefault),
-    answerBytesMax: bytesMax(globals["max-recv-bytes"], answerBytesMaxDefault),
+    answerBytesMax: bytesMax(globals["max-recv-bytes"], Math.min(answerBytesMaxDefault, responseBytesMax(world))),
   };
   const credentials = await readCredentials(globals, world);
   const patienceMs = Math.max(patienceMsMin, globals["command-timeout"]);

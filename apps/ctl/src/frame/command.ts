@@ -65,6 +65,8 @@ export interface CommandSpec<F extends FlagTable> {
   readonly commands?: readonly Command[];
   /** Variables of the environment that this command reads itself. */
   readonly variables?: readonly string[];
+  /** The memory that it needs in the container of a member, beyond what has been loaded. Default: that of the program, or 0. */
+  readonly memoryBytes?: number;
   /** The answer is printed in the form of --write-out; a number is the exit code. @throws CommandFailure, ClientError */
   run?(context: CommandContext<F>): Promise<Forms | number | undefined>;
 }

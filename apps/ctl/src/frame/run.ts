@@ -14,6 +14,7 @@ import type { FlagTable } from "./flag-table.js";
 import { type GlobalValues, globalFlags, globalsOf } from "./global-flags.js";
 import { helpFlag, helpText, usageText } from "./help.js";
 import { type ParsedArguments, parseArguments } from "./parse-flags.js";
+import { explainResponseLimit, requireMemory } from "./shared-container.js";
 
 /** Runs one command line. It never throws. @returns the exit code. */
 export async function runCommandLine(root: Command, argv: readonly string[], world: World): Promise<number> {
@@ -45,6 +46,7 @@ async function runFound(found: FoundCommand, world: World): Promise<number> {
     world.stdout.write(helpText(path, (heading) => styled(heading, "bold", world.stdout, world)));
     return ExitCode.Success;
   }
+  requireMemory(world, command.memoryBytes ?? path[0]?.memoryBytes ?? 0);
   const call = new Call(command, parsed, world);
   try {
     const result = await command.run(call);
@@ -66,7 +68,9 @@ function report(
   const failure = error instanceof ClientError ? failureOf(error) : error;
   try {
     const text = failure instanceof CommandFailure ? failureText(failure, found) : unexpectedText(failure, argv);
-    world.stderr.write(text.replace(/^Error:/, (word) => styled(word, "alarm", world.stderr, world)));
+    world.stderr.write(
+      text.replace(/^Error:/, (word) => styled(word, "alarm", world.stderr, world)) + explainResponseLimit(world, text),
+    );
   } catch {
     // Nobody can be told any more; the exit code still says it.
   }

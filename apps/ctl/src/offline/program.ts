@@ -18,6 +18,7 @@ export function offlineProgram(programName: string): Command {
   const root: Command = {
     name: programName,
     short: "An offline administration tool for data directories and snapshots of Quorate and etcd.",
+    memoryBytes: 32 * 1024 * 1024,
     globals: offlineFlags,
     commands: [
       defrag,

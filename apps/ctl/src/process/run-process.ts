@@ -3,6 +3,7 @@ import { ExitCode } from "../exit-codes.js";
 import type { Command } from "../frame/command.js";
 import { runCommandLine, unexpectedText } from "../frame/run.js";
 import { commandLine, realWorld } from "./real-world.js";
+import { spareBytesBesideMember } from "./spare-memory.js";
 
 /**
  * Runs a program with the arguments of this process, which it ends.
@@ -11,7 +12,7 @@ import { commandLine, realWorld } from "./real-world.js";
  */
 export function runProcess(program: (name: string, argv: readonly string[]) => Command, usualName: string): void {
   const { programName, argv } = commandLine(usualName);
-  const world = realWorld(programName);
+  const world = { ...realWorld(programName), spareBytes: spareBytesBesideMember };
   // What goes wrong outside of the command, in a socket's callback for instance, is told as the
   // rest is: in a sentence.
   const end = (error: unknown): void => {

@@ -53,6 +53,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
         frontThreads: settings["front-threads"],
       }),
       availableBytes,
+      configuredBytes: settings["memory-limit"] || undefined,
     },
     blockFile: { directory: settings["block-file-dir"] || undefined, bytesMax: settings["block-file-size"] },
     http: {

@@ -131,7 +131,8 @@ export type Config = Readonly<{
   limits: Limits & Readonly<{ concurrentStreamsMax: number; slowRequestMs: number }>;
   /** Threads that serve clients; 0: the main thread does. */
   frontThreads: number;
-  memory: MemoryBudget & Readonly<{ availableBytes: number }>;
+  /** `configuredBytes` is `--memory-limit`, if it is set. */
+  memory: MemoryBudget & Readonly<{ availableBytes: number; configuredBytes?: number | undefined }>;
   /** The temporary file of the block cache. Without a directory it lies beside the database. */
   blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;
   keepAlive: Readonly<{ clientMinMs: number; intervalMs: number; timeoutMs: number }>;

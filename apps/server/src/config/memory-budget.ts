@@ -89,3 +89,21 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     workerYoungBytes: share(64, 12),
   };
 }
+
+/** The shares that their consumers read at each use. The others keep their sizes until a restart. */
+export const resizable = ["limitBytes", "heapBytes", "responseBytes", "connectionBytes"] as const;
+
+/** Changes a budget in place when its container is resized. @returns whether its limit has changed. */
+export function resizeBudget(
+  {
+    memory,
+    frontThreads,
+  }: Readonly<{ memory: MemoryBudget & { configuredBytes?: number | undefined }; frontThreads: number }>,
+  availableBytes: number,
+): boolean {
+  const limitBytes = Math.min(memory.configuredBytes ?? availableBytes, availableBytes);
+  if (limitBytes === memory.limitBytes) return false;
+  const resized = divideMemory(limitBytes, { frontThreads });
+  for (const name of resizable) memory[name] = resized[name];
+  return true;
+}

@@ -349,10 +349,10 @@ export class MemberCore implements CoreLink {
 
   #tick(): void {
     if (!this.#isTicking) return;
-    this.#logParts.milestones.ticked();
+    const isCounted = this.#logParts.milestones.ticked();
     const nextMs = this.#tickIntervalMs();
     this.#kernel.conditions.ticked(nextMs);
-    this.#kernel.inbox.push({ kind: "tick" });
+    if (isCounted) this.#kernel.inbox.push({ kind: "tick" });
     this.#kernel.proposals.release();
     this.#served.writes.ticked();
     this.#kernel.report.tell();

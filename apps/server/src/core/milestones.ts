@@ -66,8 +66,8 @@ export class Milestones {
     this.#masksFaults = options.masksFaults !== false;
   }
 
-  /** A heartbeat interval has passed. Called before the consensus core gets its tick. */
-  ticked(): void {
+  /** A heartbeat interval has passed. @returns whether the consensus core gets its tick next. */
+  ticked(): boolean {
     const { inbox, stall, availability, failover, forwarded, leaderLease, leaseExpiry, gate } = this.#parts;
     if (stall.ticked()) {
       inbox.push({ kind: "stalled", isStalled: stall.isStalled, canPersist: stall.cause === "database" });
@@ -75,11 +75,13 @@ export class Milestones {
     }
     if (stall.isProlonged) gate.stalled();
     availability.ticked();
-    failover.ticked(stall);
+    const isCounted = !failover.excusesTick();
+    if (isCounted) failover.ticked(stall);
     forwarded.ticked();
     leaderLease.ticked();
     if (this.#isUpToDate()) this.#parts.features.upToDate();
     this.#parts.catchUp.ticked();
+    return isCounted;
   }
 
   /** The leader, or the role of this member, has changed. */

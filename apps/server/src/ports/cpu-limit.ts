@@ -1,8 +1,9 @@
 import type { Clock, Timer } from "@quorate/common";
-import { cgroupsOf, type ReadText, readText } from "./cgroup.js";
+import { cgroupsOf, type ReadText, readText } from "@quorate/common/internal";
 
 /** The CPU quota of this process, and how much the kernel has throttled it. */
 export interface CpuLimit {
+  /** 0 while there is no quota. */
   readonly millicores: number;
   /** Whether the quota has run out repeatedly within the last half second or so. */
   readonly isThrottled: boolean;
@@ -18,9 +19,13 @@ const sampleEveryMs = 500;
 const windowMs = 60_000;
 const throttledShareMin = 0.25;
 
-/** Watches the CPU quotas of this process's cgroups. @returns undefined if they have none. */
-export function watchCpuLimit(clock: Clock, read: ReadText = readText): (CpuLimit & Timer) | undefined {
-  const quotas = cgroupsOf("cpu", read).flatMap(({ directory, isV2 }): Quota[] => {
+/** Watches the CPU quotas of this process's cgroups, which can change at any time. */
+export function watchCpuLimit(clock: Clock, read: ReadText = readText): CpuLimit & Timer {
+  return new CgroupCpuLimit(clock, read);
+}
+
+function quotasOf(groups: ReturnType<typeof cgroupsOf>, read: ReadText): Quota[] {
+  return groups.flatMap(({ directory, isV2 }): Quota[] => {
     const fields = isV2
       ? (read(`${directory}/cpu.max`) ?? "").split(" ")
       : [read(`${directory}/cpu.cfs_quota_us`), read(`${directory}/cpu.cfs_period_us`)];
@@ -28,21 +33,20 @@ export function watchCpuLimit(clock: Clock, read: ReadText = readText): (CpuLimi
     if (!(quotaUs > 0 && periodUs > 0)) return [];
     return [{ directory, millicores: Math.round((1000 * quotaUs) / periodUs), periodMs: periodUs / 1000 }];
   });
-  return quotas.length === 0 ? undefined : new CgroupCpuLimit(quotas, clock, read);
 }
 
 class CgroupCpuLimit implements CpuLimit, Timer {
-  readonly millicores: number;
+  millicores = 0;
   isThrottled = false;
-  readonly #quotas: readonly Quota[];
+  readonly #groups: ReturnType<typeof cgroupsOf>;
   readonly #clock: Clock;
   readonly #read: ReadText;
   readonly #samples: Sample[] = [];
+  #source = "";
   #timer: Timer | undefined;
 
-  constructor(quotas: readonly Quota[], clock: Clock, read: ReadText) {
-    this.millicores = Math.min(...quotas.map(({ millicores }) => millicores));
-    this.#quotas = quotas;
+  constructor(clock: Clock, read: ReadText) {
+    this.#groups = cgroupsOf("cpu", read);
     this.#clock = clock;
     this.#read = read;
     this.#sample();
@@ -59,8 +63,14 @@ class CgroupCpuLimit implements CpuLimit, Timer {
   #sample(): void {
     this.#timer = this.#clock.after(sampleEveryMs, () => this.#sample(), "coarse");
     this.isThrottled = false;
+    const quotas = quotasOf(this.#groups, this.#read);
+    this.millicores = quotas.length === 0 ? 0 : Math.min(...quotas.map(({ millicores }) => millicores));
+    // Totals of different groups or periods cannot be compared.
+    const source = quotas.map(({ directory, periodMs }) => `${directory} ${periodMs}`).join();
+    if (source !== this.#source) this.#samples.length = 0;
+    this.#source = source;
     const sample = { atMs: this.#clock.monotonicMs(), throttledMs: 0 };
-    for (const { directory, periodMs } of this.#quotas) {
+    for (const { directory, periodMs } of quotas) {
       const periods = /^nr_throttled (\d+)/m.exec(this.#read(`${directory}/cpu.stat`) ?? "")?.[1];
       if (periods === undefined) return;
       sample.throttledMs += Number(periods) * periodMs;

@@ -7,6 +7,8 @@ export type MemoryPressure = "none" | "high" | "critical";
 export type GuardedMemory = Readonly<{
   /** Memory that the kernel cannot reclaim. */
   usedBytes(): number;
+  /** What the rest of its container leaves for a process that uses so much. */
+  roomBytes(usedBytes: number): number;
   /** The system does not report that figure. No request is refused because of an estimate. */
   isEstimated: boolean;
   /** The total time in which the main thread was not waiting for events. */
@@ -17,8 +19,8 @@ export type GuardedMemory = Readonly<{
   shrink(): void;
   /** The part of `usedBytes` that is in the main thread's buffers, including unused ones. */
   bufferBytes(): number;
-  /** Frees young garbage, and starts a `shrink` that does not stop the thread. If given, it replaces the other two while it can keep up. */
-  shrinkInSteps?: (() => void) | undefined;
+  /** Frees young garbage, and starts a `shrink` that does not stop the thread. */
+  shrinkInSteps(): void;
   /** Empties the caches. */
   evict(): void;
 }>;
@@ -29,10 +31,15 @@ const mebibyte = 1024 * 1024;
  * Where each stage begins. The rest of the limit is for the program's code, the page cache and sockets.
  * The runtime takes most of a small limit and cannot give that back, so the stages begin later there.
  */
-function stagesOf(limitBytes: number): Readonly<Record<"reclaim" | "high" | "critical", number>> {
+function stagesOf(
+  limitBytes: number,
+  roomBytes: number,
+): Readonly<Record<"limit" | "reclaim" | "high" | "critical", number>> {
+  const limit = Math.min(limitBytes, Math.max(roomBytes, 128 * mebibyte));
+  const missingBytes = Math.max(limit - roomBytes, 0);
   const from = (fraction: number, mebibytesMin: number): number =>
-    Math.max(limitBytes * fraction, mebibytesMin * mebibyte);
-  return { reclaim: from(0.62, 104), high: from(0.7, 108), critical: from(0.8, 114) };
+    Math.max(limit * fraction, mebibytesMin * mebibyte) - missingBytes;
+  return { limit, reclaim: from(0.62, 104), high: from(0.7, 108), critical: from(0.8, 114) };
 }
 
 /** The fastest growth that is expected; it sets how often the guard looks. */
@@ -63,12 +70,13 @@ export class MemoryGuard {
   pressure: MemoryPressure = "none";
   /** How often memory was reclaimed. */
   reclaims = 0;
-  readonly #limitBytes: number;
-  readonly #stages: ReturnType<typeof stagesOf>;
+  #limitBytes = Number.POSITIVE_INFINITY;
+  #stages = stagesOf(this.#limitBytes, this.#limitBytes);
+  #collectsInSteps = false;
   readonly #memory: GuardedMemory;
   readonly #ports: { clock: Clock; logger: Logger };
   #timer: Timer | undefined;
-  #reclaimed = { atMs: Number.NEGATIVE_INFINITY, usedBytes: 0 };
+  #reclaimed = { repeatAtMs: 0, usedBytes: 0 };
   #shrinkFromMs = Number.NEGATIVE_INFINITY;
   /** The buffers that were still in use after the last pause. */
   #neededBufferBytes = 0;
@@ -77,12 +85,17 @@ export class MemoryGuard {
   #dueActiveMs: number | undefined;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(limitBytes: number, memory: GuardedMemory, ports: { clock: Clock; logger: Logger }) {
-    this.#limitBytes = limitBytes;
-    this.#stages = stagesOf(limitBytes);
+  constructor(memory: GuardedMemory, ports: { clock: Clock; logger: Logger }) {
     this.#memory = memory;
     this.#ports = ports;
     this.#timer = ports.clock.after(0, () => this.#check());
+  }
+
+  /** @param options.collectsInSteps avoids pauses for as long as steps can keep up. */
+  configure(limitBytes: number, options: Readonly<{ collectsInSteps: boolean; usedBytes: number }>): void {
+    this.#limitBytes = limitBytes;
+    this.#collectsInSteps = options.collectsInSteps;
+    this.#updateStages(options.usedBytes);
   }
 
   stop(): void {
@@ -100,9 +113,11 @@ export class MemoryGuard {
 
   /** Makes room for a thread that is starting. It allocates faster than the stages could react. */
   readonly threadStarts = (): void => {
-    if (this.#memory.usedBytes() + threadBytes < this.#stages.critical) return;
+    const used = this.#memory.usedBytes();
+    this.#updateStages(used);
+    if (used + threadBytes < this.#stages.critical) return;
     this.#memory.evict();
-    if (this.#memory.shrinkInSteps !== undefined) this.#memory.shrinkInSteps();
+    if (this.#collectsInSteps) this.#memory.shrinkInSteps();
     else if (this.#ports.clock.monotonicMs() >= this.#shrinkFromMs) this.#shrink();
   };
 
@@ -114,25 +129,34 @@ export class MemoryGuard {
     this.#check();
   }
 
+  #updateStages(usedBytes: number): void {
+    const stages = stagesOf(this.#limitBytes, this.#memory.roomBytes(usedBytes));
+    // Memory that is taken away counts like growth.
+    if (this.#reclaimed.usedBytes > 0) this.#reclaimed.usedBytes += stages.reclaim - this.#stages.reclaim;
+    this.#stages = stages;
+  }
+
   #check(): void {
     this.#allocatedBytes = 0;
     const { clock } = this.#ports;
-    const limit = this.#limitBytes;
     const stages = this.#stages;
     let used = this.#memory.usedBytes();
     if (used < stages.reclaim) {
       this.pressure = "none";
       this.#reclaimed.usedBytes = 0;
     } else if (
-      used >= this.#reclaimed.usedBytes + limit * regrowth[this.pressure] ||
-      (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.atMs + repeatMs)
+      used >= this.#reclaimed.usedBytes + stages.limit * regrowth[this.pressure] ||
+      (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.repeatAtMs)
     ) {
+      const before = this.pressure;
       if (this.pressure !== "none") this.#memory.evict();
       used = this.#reclaimInSteps() ?? this.#reclaim();
       this.reclaims++;
-      this.#reclaimed = { atMs: clock.monotonicMs(), usedBytes: used };
       const isCritical = used >= stages.critical && !this.#memory.isEstimated;
       this.pressure = isCritical ? "critical" : used >= stages.high ? "high" : "none";
+      // What has outlasted an eviction is in use, as by connections. Nothing is refused for it, so there is no hurry.
+      const waitMs = before === "high" && this.pressure === "high" ? 5 * repeatMs : repeatMs;
+      this.#reclaimed = { repeatAtMs: clock.monotonicMs() + waitMs, usedBytes: used };
       if (this.pressure === "critical") this.#warn(used);
     }
     this.#schedule(Math.max((stages.reclaim - used) / growthBytesPerMs, intervalMsMin));
@@ -154,7 +178,7 @@ export class MemoryGuard {
   /** @returns the bytes in use after the first step, unless a pause is needed. */
   #reclaimInSteps(): number | undefined {
     const memory = this.#memory;
-    if (memory.shrinkInSteps === undefined) return undefined;
+    if (!this.#collectsInSteps) return undefined;
     const bufferBytes = memory.bufferBytes();
     this.#neededBufferBytes = Math.min(this.#neededBufferBytes, bufferBytes);
     const hasGarbage = bufferBytes - this.#neededBufferBytes >= this.#limitBytes * regrowth.high;

@@ -1,9 +1,10 @@
 import { getHeapStatistics } from "node:v8";
 import { readMemoryUsage } from "@quorate/telemetry";
-import { readText } from "./cgroup.js";
+import { readText } from "@quorate/common/internal";
 import { loadSystemCalls, type SystemCall } from "./system-calls.js";
 
 let trim: SystemCall | undefined;
+let trimAside: ((keptBytes: number) => unknown) | undefined;
 
 /** What the runtime, its other threads and SQLite are assumed to take beside the main thread's heap and buffers. */
 const unseenBytes = 48 * 1024 * 1024;
@@ -32,5 +33,15 @@ export function trimAllocator(): void {
     trim(0);
   } catch {
     trim = () => 0; // only glibc has the function, and needs it
+  }
+}
+
+/** The same in another thread. */
+export function trimAllocatorAside(): void {
+  try {
+    trimAside ??= loadSystemCalls().callAside("int malloc_trim(size_t kept)");
+    trimAside(0);
+  } catch {
+    trimAside = () => {};
   }
 }

@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import process from "node:process";
 import type { Worker } from "node:worker_threads";
-import type { Timer } from "@quorate/common";
-import { readText } from "../ports/cgroup.js";
+import type { Clock, Timer } from "@quorate/common";
+import { readText } from "@quorate/common/internal";
 import { loadSystemCalls } from "../ports/system-calls.js";
 
 /** V8's helpers and the store's threads. Older versions of Node do not name their threads. */
@@ -14,11 +14,16 @@ const policies = { usual: 0, batch: 3 };
  * Tells Linux that background threads, also later ones, need not interrupt a request when they wake up.
  * Their priority, and so their share of the CPU, stays the same: they cannot starve.
  */
-export function batchBackgroundThreads(): Timer {
+export function batchBackgroundThreads(clock: Clock): Timer {
   const started = (worker: Worker): void => void worker.once("online", setPolicies);
   process.on("worker", started);
-  setPolicies();
-  return { cancel: () => void process.off("worker", started) };
+  const timer = clock.after(700, setPolicies, "coarse"); // Loading the addon at once would delay the start.
+  return {
+    cancel: () => {
+      timer.cancel();
+      process.off("worker", started);
+    },
+  };
 }
 
 function declareCalls() {

@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 import process from "node:process";
-import { readText } from "../ports/cgroup.js";
+import { readText } from "@quorate/common/internal";
 
 /**
  * The kernel drops a signal for which PID 1 has no handler, and a container runtime sends only one SIGTERM.

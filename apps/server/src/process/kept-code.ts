@@ -14,8 +14,7 @@ type Loaded = { exports: unknown };
 type Wrapped = (exports: unknown, require: unknown, module: Loaded, filename: string, directory: string) => void;
 
 /**
- * Runs the files of a bundle with what V8 has compiled of them in an earlier start. Node can keep compiled code by itself, but only what is compiled while
- * a file is loaded: over a thousand functions that run for the first time later would be compiled again at each start.
+ * Runs the files of a bundle with what V8 has compiled of them in an earlier start. Node's own cache does not cover code that is run from memory.
  */
 export class KeptCode {
   readonly #directory: string;
@@ -65,14 +64,9 @@ export class KeptCode {
     return module.exports;
   }
 
-  /** Whether a file has run of which nothing is kept yet. */
-  get hasNew(): boolean {
-    return this.#fresh.size > 0;
-  }
-
   /** Keeps what is compiled by now, for files of which nothing was kept. A directory that cannot be written to only makes starts slower. */
   async keep(): Promise<void> {
-    if (this.#cache === undefined || !this.hasNew) return;
+    if (this.#cache === undefined || this.#fresh.size === 0) return;
     // Before the first wait: the caller may change V8's flags next, and code made after that would be rejected.
     const fresh = [...this.#fresh].map(([file, script]) => ({ file, code: script.createCachedData() }));
     this.#fresh.clear();

@@ -47,7 +47,14 @@ export function memberSettings(
     raft,
     store,
     memory: memoryOptionsOf(config, directories.member),
-    limits: { ...limits, watchersMax: countMax, leasesMax: countMax, heapShareBytes: config.memory.heapBytes },
+    limits: {
+      ...limits,
+      watchersMax: countMax,
+      leasesMax: countMax,
+      get heapShareBytes() {
+        return config.memory.heapBytes;
+      },
+    },
     bootstrap,
     auth: config.auth,
     maintenance,

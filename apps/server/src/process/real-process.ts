@@ -15,7 +15,7 @@ import { defaultHostOf } from "./default-host.js";
 import { endAtOnce } from "./end-at-once.js";
 import { afterPendingSignals, restartProcess } from "./restart-process.js";
 import { systemdNotify } from "./systemd-notify.js";
-import { availableMemoryBytes } from "../ports/available-memory.js";
+import { containerMemory } from "@quorate/common/internal";
 
 /** The process that runs this program. */
 export function realProcess(): ProcessWorld {
@@ -74,7 +74,7 @@ export function realMachine(): Pick<
       processors: availableParallelism(),
     },
     defaultHost: findDefaultHost(),
-    memoryBytes: availableMemoryBytes(),
+    memoryBytes: containerMemory().limitBytes(),
     clock: new RealClock(),
     askPeer,
     resolve: lookUpAddresses,

@@ -32,6 +32,16 @@ describe("the leadership moves", () => {
     expect([await load(10_000), elections()]).toEqual([[leader], 1]);
   });
 
+  it("from a silent leader under a CPU limit only after two election timeouts", async () => {
+    const cpuLimit = { millicores: 100, isThrottled: false, throttledShare: () => 0.5 };
+    const { leader, around, load, elections } = await faulty(await mustStart({ ports: () => ({ cpuLimit }) as never }));
+    around(leader, cut);
+    await load(1700);
+    expect(elections()).toBe(0);
+    await load(700);
+    expect(elections()).toBe(1);
+  });
+
   it("from a leader that is heard but hears nothing", async () => {
     const { harness, cluster, leader, followers, load, elections } = await faulty(await mustStart());
     for (const id of followers) cluster.network.impair(id, leader, cut);

@@ -1,10 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { parseByteSize } from "../../src/config/byte-size.js";
 import type { Config } from "../../src/config/config.js";
-import { divideMemory } from "../../src/config/memory-budget.js";
+import { resizeBudget, divideMemory } from "../../src/config/memory-budget.js";
 import { readConfig } from "../../src/config/read-config.js";
 import { storeMemoryOf } from "../../src/member/memory-shares.js";
-import { cgroupLimitBytes } from "../../src/ports/available-memory.js";
 import { memberSettings } from "../../src/process/member-settings.js";
 import { realMachine } from "../../src/process/real-process.js";
 
@@ -65,28 +64,8 @@ describe("divideMemory", () => {
   });
 });
 
-describe("cgroupLimitBytes", () => {
-  const limitOf = (files: Record<string, string>): number => cgroupLimitBytes((path) => files[path]);
-  const v2 = {
-    "/proc/self/mountinfo": "30 25 0:26 / /cg rw shared:4 - cgroup2 cgroup2 rw\n",
-    "/proc/self/cgroup": "0::/a/b\n",
-    "/cg/a/b/memory.max": "max\n",
-  };
-
-  it("is infinite without a limit", () => expect([limitOf({}), limitOf(v2)]).toEqual([Infinity, Infinity]));
-
-  it("takes the lowest memory.max or memory.high of the group and its ancestors", () => {
-    expect(limitOf({ ...v2, "/cg/a/memory.max": "900\n" })).toBe(900);
-    expect(limitOf({ ...v2, "/cg/a/memory.max": "900\n", "/cg/a/b/memory.high": "800\n" })).toBe(800);
-  });
-
-  it("reads v1 in a container, whose mount begins at its own group", () => {
-    const v1 = {
-      "/proc/self/mountinfo": "31 25 0:27 /docker/x /cg/memory ro - cgroup cgroup rw,memory\n",
-      "/proc/self/cgroup": "5:cpu:/other\n4:memory:/docker/x\n0::/\n",
-      "/cg/memory/memory.limit_in_bytes": "700\n",
-    };
-    expect(limitOf(v1)).toBe(700);
-    expect(limitOf({ ...v1, "/cg/memory/memory.stat": "rss 1\nhierarchical_memory_limit 600\n" })).toBe(600);
-  });
+it("resizes a budget, but not beyond --memory-limit", () => {
+  const config = { frontThreads: 0, memory: { ...divideMemory(3e8, { frontThreads: 0 }), configuredBytes: 6e8 } };
+  const after = (bytes: number) => [resizeBudget(config, bytes), config.memory.heapBytes];
+  expect([after(9e8), after(12e8), after(15e7)].flat()).toEqual([true, 2e8, false, 2e8, true, 5e7]);
 });

@@ -14,10 +14,10 @@ const v1 = {
   "/cg/cpu/x/cpu.cfs_period_us": "50000\n",
 };
 
-it.each<[Record<string, string>, number | undefined]>([
-  [{}, undefined],
-  [v1, undefined],
-  [v2, undefined],
+it.each<[Record<string, string>, number]>([
+  [{}, 0],
+  [v1, 0],
+  [v2, 0],
   [{ ...v1, "/cg/cpu/x/cpu.cfs_quota_us": "10000\n" }, 200],
   [{ ...v2, "/cg/a/b/cpu.max": "50000 100000\n", "/cg/a/cpu.max": "25000 100000\n" }, 250],
 ])("reads the lowest quota of the cgroup and its ancestors (%#)", (files, millicores) => {
@@ -40,4 +40,18 @@ it("reports current throttling, and that of the last minute", async () => {
   expect(await after(10_000)).toEqual([true, 1]);
   expect(await after(30_000)).toEqual([false, 0.25]);
   expect(await after(30_000)).toEqual([false, 0]);
+});
+
+it.each([
+  [v1, "/cg/cpu/x/cpu.cfs_quota_us", ["5000", "25000", "-1"]],
+  [v2, "/cg/a/b/cpu.max", ["10000 100000", "50000 100000", "max 100000"]],
+])("follows a quota that is added, raised and removed (%#)", async (given, path, texts) => {
+  const clock = new SimulatedClock();
+  const files: Record<string, string> = { ...given };
+  const limit = watchCpuLimit(clock, (name) => (name.endsWith("cpu.stat") ? "nr_throttled 7000\n" : files[name]));
+  for (const [at, millicores] of [100, 500, 0].entries()) {
+    files[path] = String(texts[at]);
+    await clock.advance(1000);
+    expect([limit.millicores, limit.throttledShare()]).toEqual([millicores, 0]);
+  }
 });

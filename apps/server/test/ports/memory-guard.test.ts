@@ -1,9 +1,19 @@
 import { silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
-import { MemoryGuard } from "../../src/ports/memory-guard.js";
+import { type GuardedMemory, MemoryGuard } from "../../src/ports/memory-guard.js";
 
 const mebibyte = 2 ** 20;
+
+function guardOf(
+  limitBytes: number,
+  memory: Omit<GuardedMemory, "roomBytes" | "shrinkInSteps"> & { shrinkInSteps?(): void },
+  ports: ConstructorParameters<typeof MemoryGuard>[1],
+) {
+  const guard = new MemoryGuard({ roomBytes: () => Infinity, shrinkInSteps() {}, ...memory }, ports);
+  guard.configure(limitBytes, { collectsInSteps: "shrinkInSteps" in memory, usedBytes: 0 });
+  return guard;
+}
 
 it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => {
   const memory = { live: 300, garbage: 0, cached: 50, pooled: 0 };
@@ -14,7 +24,7 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
     next = run;
     return { cancel: () => {} };
   };
-  const guard = new MemoryGuard(
+  const guard = guardOf(
     1000 * mebibyte,
     {
       usedBytes: () => (memory.live + memory.garbage + memory.cached + memory.pooled) * mebibyte,
@@ -41,6 +51,7 @@ it("reclaims garbage, then evicts and slows, then refuses, and recovers", () => 
   expect(step({ live: 700 })).toEqual(["high", 2, 50]);
   expect(step({})).toEqual(["high", 2, 50]);
   expect(step({}, 2000)).toEqual(["high", 3, 0]);
+  expect(step({}, 9000)).toEqual(["high", 3, 0]);
   expect(step({ live: 850 })).toEqual(["critical", 4, 0]);
   expect(step({ live: 300, garbage: 550 }, 2000)).toEqual(["none", 5, 0]);
   memory.garbage = 600;
@@ -63,7 +74,7 @@ function guardOf128({ activeShare = 0, isEstimated = false }) {
   };
   const activeMs = (): number => activeShare * clock.monotonicMs() + seen.burstMs;
   const memory = { usedBytes, bufferBytes: () => 0, isEstimated, activeMs, reclaim() {}, shrink() {}, evict() {} };
-  return { clock, seen, guard: new MemoryGuard(128 * mebibyte, memory, { clock, logger: silentLogger }) };
+  return { clock, seen, guard: guardOf(128 * mebibyte, memory, { clock, logger: silentLogger }) };
 }
 
 it.each([
@@ -102,7 +113,7 @@ it.each([
   const steps: string[] = [];
   const step = (name: string) => () => void steps.push(name);
   const memory = { usedBytes: () => used * mebibyte, bufferBytes: () => 0, isEstimated: false, activeMs: () => 0 };
-  const guard = new MemoryGuard(
+  const guard = guardOf(
     128 * mebibyte,
     { ...memory, reclaim: step("reclaim"), shrink: step("shrink"), evict: step("evict") },
     { clock: new SimulatedClock(), logger: silentLogger },
@@ -118,7 +129,7 @@ it("with little CPU time, stops the thread for a collection only at the last sta
   let [used, buffers] = [100, 12];
   const sizes = { usedBytes: () => used * mebibyte, bufferBytes: () => buffers * mebibyte };
   const memory = { ...sizes, isEstimated: false, activeMs: () => 0, evict: () => {} };
-  const guard = new MemoryGuard(
+  const guard = guardOf(
     128 * mebibyte,
     { ...memory, reclaim: step("reclaim"), shrink: step("shrink"), shrinkInSteps: step("in steps") },
     { clock: new SimulatedClock(), logger: silentLogger },

@@ -22,7 +22,7 @@ import { corruption } from "../body/verify/corruption.js";
 import { UsageScan } from "../body/read/usage-scan.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 
-const cacheBytes = 2 * 1024 * 1024;
+const cacheBytes = 1024 * 1024;
 const sliceRows = 2000;
 const slabBytes = 256 * 1024;
 const noRecord = new Uint8Array(0);
@@ -95,7 +95,8 @@ export class DatabaseReader {
     let count = 0;
     for (let fromSeq = -1, next = 0; next > fromSeq; ) {
       fromSeq = next;
-      for (const { seq, main, sub, kind, bytes, start, end } of scan.slice(fromSeq, this.#history.endSeq, sliceRows)) {
+      const rows = scan.slice(fromSeq, this.#history.endSeq, sliceRows, slabBytes);
+      for (const { seq, main, sub, kind, bytes, start, end } of rows) {
         const isDeletion = kind === rowKind.deletion;
         if (isCompressedAt(bytes, end)) {
           const writeTo = (target: Uint8Array): void =>

@@ -49,6 +49,7 @@ export class Availability {
   #leaderlessMs = 0;
   #unavailableMs = 0;
   #givingUpMs = 0;
+  #wasRefusing = false;
   #office: TermOfOffice | undefined;
   #transferTerm = 0;
   #resignedTerm = 0;
@@ -208,12 +209,13 @@ export class Availability {
 
   #serve(service: Service): void {
     const { logger } = this.#ports;
-    const wasServing = this.service.level === ServiceLevel.serving;
     this.service = service;
     const { level, cause } = service;
     if (level < ServiceLevel.unavailable) this.#unavailableMs = 0;
-    if (wasServing === (level === ServiceLevel.serving) || !this.#hasHadLeader) return;
-    if (wasServing) logger.warn("sending clients to other members", { cause, links: this.#describeLinks() });
+    const isRefusing = level !== ServiceLevel.serving && this.#hasHadLeader;
+    if (isRefusing === this.#wasRefusing) return;
+    this.#wasRefusing = isRefusing;
+    if (isRefusing) logger.warn("sending clients to other members", { cause, links: this.#describeLinks() });
     else logger.info("serving all clients");
   }
 

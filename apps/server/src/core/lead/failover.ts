@@ -42,7 +42,7 @@ type Attempt = {
 export class Failover {
   /** While set, this member's pre-votes lead to no candidacy. */
   abstains = false;
-  /** Its silence is probably a pause, so it keeps the longer timeout of Raft. */
+  /** Its silence is probably a pause, so it gets a second election timeout. */
   isLeaderThrottled = false;
   readonly #parts: Parts;
   readonly #options: Options;
@@ -51,7 +51,7 @@ export class Failover {
   readonly #slotMs: number;
   #attempt: Attempt | undefined;
   /** The last leader that this member has heard, and the ticks since then. */
-  readonly #heard = { leader: undefined as MemberId | undefined, term: 0, ticks: 0 };
+  readonly #heard = { leader: undefined as MemberId | undefined, term: 0, ticks: 0, excusedTicks: 0 };
 
   constructor(parts: Parts, options: Options, ports: { clock: Clock; logger: Logger }) {
     this.#parts = parts;
@@ -82,12 +82,16 @@ export class Failover {
     if (this.#attempt !== undefined) this.#attempt.ignoredTerm = this.#parts.raft.term;
   }
 
+  /** Whether this tick is withheld from the election timers. A slower clock never makes Raft unsafe. */
+  excusesTick(): boolean {
+    return this.isLeaderThrottled && this.#isMasking && this.#heard.excusedTicks++ < this.#options.electionTicks;
+  }
+
   /** Called before Raft gets its tick. A stalled member is left to Raft, which lets the others go first. */
   ticked({ isStalled }: { isStalled: boolean }): void {
     const { raft, inbox } = this.#parts;
     const heard = this.#heard;
-    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || this.isLeaderThrottled || !this.#isMasking)
-      return;
+    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || !this.#isMasking) return;
     inbox.stepNow();
     if (heard.ticks === 0 || heard.leader === undefined || heard.term !== raft.term) return;
     if (raft.confState.voters.includes(raft.id)) this.#replace(heard.leader);
@@ -121,6 +125,7 @@ export class Failover {
     this.#heard.leader = from;
     this.#heard.term = message.term;
     this.#heard.ticks = 0;
+    this.#heard.excusedTicks = 0;
   }
 
   /** Gives an election that is in progress time to finish. */

@@ -8,7 +8,7 @@ import { ThreadPace } from "../threads/thread-pace.js";
 
 /** A streamed copy travels through a ring of pieces in shared memory. Two numbers precede them. */
 export const ring = {
-  pieces: 4,
+  pieces: 3,
   pieceBytes: checkedPieceBytes,
   headerBytes: 8,
   /** How many pieces the reader has finished with. */

@@ -49,17 +49,17 @@ export class HistoryScan {
   }
 
   /** The next rows from `fromSeq` on and before `endSeq`: at most `limit`, and one at least if there is any. */
-  *slice(fromSeq: number, endSeq: number, limit: number): Generator<ScannedRow> {
-    let rows = Math.min(limit, Math.ceil(sliceBytesMax / this.#averageBytes));
+  *slice(fromSeq: number, endSeq: number, limit: number, bytesMax = sliceBytesMax): Generator<ScannedRow> {
+    let rows = Math.min(limit, Math.ceil(bytesMax / this.#averageBytes));
     // Earlier records may have been much smaller, and a slice is in memory twice.
-    while (rows > 1 && Number(this.#bytes.get(fromSeq, endSeq, rows)) > 1.5 * sliceBytesMax) rows >>= 1;
+    while (rows > 1 && Number(this.#bytes.get(fromSeq, endSeq, rows)) > 1.5 * bytesMax) rows >>= 1;
     const [bytes, text] = this.#rows.get(fromSeq, endSeq, rows) as [Uint8Array | null, string | null];
     if (bytes === null || text === null) return;
     const { starts, ends } = this.decoder.split(bytes);
     const numbers = text.split(",");
     if (numbers.length !== 4 * starts.length) throw corruption(this.#path, "a row of the history has no record");
     let [count, largeBytes] = [0, 0];
-    for (let last = fromSeq - 1; count < starts.length && largeBytes < sliceBytesMax; count++) {
+    for (let last = fromSeq - 1; count < starts.length && largeBytes < bytesMax; count++) {
       const seq = Number(numbers[4 * count]);
       if (!(seq > last)) throw corruption(this.#path, "the rows of the history are out of order");
       last = seq;

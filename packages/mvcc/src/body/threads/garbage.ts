@@ -2,7 +2,7 @@ import { getHeapStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
 import { collectGarbage } from "@quorate/common";
 
-const collectEveryBytes = 4 * 1024 * 1024;
+const collectEveryBytes = 2 * 1024 * 1024;
 
 let unreportedBytes = 0;
 /** The least memory that this thread's buffers have taken since its last full collection. */

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 
 /** The text of a file, or undefined when it cannot be read. */
@@ -28,7 +28,8 @@ function directoriesOf(group: string, { root, mountPoint }: { root: string; moun
 
 export function readText(path: string): string | undefined {
   try {
-    return readFileSync(path, "utf8");
+    // Files that are polled are often absent, and an exception costs far more than this check.
+    return existsSync(path) ? readFileSync(path, "utf8") : undefined;
   } catch {
     return undefined; // no such controller, or not Linux
   }

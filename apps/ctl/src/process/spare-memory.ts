@@ -1,0 +1,16 @@
+import { containerMemory, readText } from "@quorate/common/internal";
+
+/** The kernel needs this much of a container's limit for page tables and the code that is running. */
+const reservedBytes = 8 * 1024 * 1024;
+
+let container: ReturnType<typeof containerMemory> | undefined;
+
+/** The memory that this process can still take without getting a member in its container killed; infinite if there is none. */
+export function spareBytesBesideMember(): number {
+  container ??= containerMemory();
+  const unusedBytes = container.roomBytes(0);
+  const isMember = (pid: number): boolean => /^(quorate|etcd)(?!ctl|utl)/.test(readText(`/proc/${pid}/comm`) ?? "");
+  return Number.isFinite(unusedBytes) && container.processes().some(isMember)
+    ? unusedBytes - reservedBytes
+    : Number.POSITIVE_INFINITY;
+}

@@ -1,0 +1,81 @@
+import { availableParallelism } from "node:os";
+import { measureMemory } from "node:vm";
+import { collectGarbage, type Logger } from "@quorate/common";
+import { containerMemory, readText } from "@quorate/common/internal";
+import { readMemoryUsage } from "@quorate/telemetry";
+import type { Config } from "../config/config.js";
+import { resizeBudget } from "../config/memory-budget.js";
+import type { CpuLimit } from "../ports/cpu-limit.js";
+import { anonymousBytes, reportedAnonymousBytes, trimAllocator, trimAllocatorAside } from "../ports/process-memory.js";
+import { loadSystemCalls } from "../ports/system-calls.js";
+import type { FrontThreads } from "../threads/front-threads.js";
+import type { RuntimeHost } from "./runtime.js";
+import { flagWriter } from "./v8-flags.js";
+
+type Ports = Readonly<{ logger: Logger; cpuLimit: CpuLimit; threads: Pick<FrontThreads, "collectGarbage"> }>;
+
+/** This process, for a member that has it to itself. The memory budget of `config` follows the container's limit. */
+export function realRuntime(config: Config, { logger, cpuLimit, threads }: Ports): RuntimeHost {
+  const container = containerMemory();
+  const millicoresMax = 1000 * availableParallelism();
+  const free = (scope: "all" | "all-and-shrink") => (): void => {
+    threads.collectGarbage(scope);
+    collectGarbage(scope);
+    trimAllocator();
+  };
+  return {
+    limits: () => {
+      if (resizeBudget(config, container.limitBytes()))
+        logger.info("the memory limit has changed", { "memory-limit-bytes": config.memory.limitBytes });
+      return {
+        memoryBytes: config.memory.limitBytes,
+        millicores: Math.min(cpuLimit.millicores || millicoresMax, millicoresMax),
+      };
+    },
+    cpuMs: () => Object.values(process.cpuUsage()).reduce((sum, us) => sum + us) / 1000,
+    activeMs: () => performance.eventLoopUtilization().active,
+    cpuWaitMs: () => Number(readText("/proc/self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
+    isThrottled: () => cpuLimit.isThrottled,
+    usedBytes: anonymousBytes,
+    roomBytes: container.roomBytes,
+    bufferBytes: () => readMemoryUsage().arrayBuffers,
+    isEstimated: reportedAnonymousBytes() === undefined,
+    apply: flagWriter(),
+    reclaim: free("all"),
+    shrink: free("all-and-shrink"),
+    shrinkInSteps: () => {
+      collectGarbage("young");
+      trimAllocator();
+      void collectInSteps().then(trimAllocatorAside);
+    },
+    release: trimAllocatorAside,
+  };
+}
+
+let collecting: Promise<unknown> | undefined;
+let notifyPressure: (() => Promise<unknown>) | undefined;
+
+/** Runs an incremental full collection that also shrinks the heap. Node does not expose V8's function for that. */
+export function collectInSteps(): Promise<unknown> {
+  // This resolves after the next full collection. Without the notification, it starts one within 20 s.
+  collecting ??= measureMemory().finally(() => {
+    collecting = undefined;
+  });
+  try {
+    notifyPressure ??= bindNotification();
+  } catch {
+    notifyPressure = () => measureMemory({ execution: "eager" }); // This collection does not shrink.
+  }
+  void notifyPressure();
+  return collecting;
+}
+
+/** `v8::Isolate::MemoryPressureNotification(kModerate)`. Called from another thread, as V8 permits, it only schedules the work. */
+function bindNotification(): () => Promise<unknown> {
+  const system = loadSystemCalls();
+  const isolate = system.call("uintptr_t _ZN2v87Isolate10GetCurrentEv()")();
+  const notify = system.callAside(
+    "void _ZN2v87Isolate26MemoryPressureNotificationENS_19MemoryPressureLevelE(uintptr_t, int)",
+  );
+  return () => notify(isolate, 1).catch(() => {}); // A function without a result is reported as failed.
+}

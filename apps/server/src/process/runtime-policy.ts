@@ -1,0 +1,161 @@
+// Decides how V8 and the allocator are tuned. Decision 0061 gives the reasons, and bench/RESULTS.md the measurements.
+
+const mebibyte = 1024 * 1024;
+
+export type RuntimeLimits = Readonly<{ memoryBytes: number; millicores: number }>;
+
+/** Entries and durations are totals since any fixed moment. */
+export type LoadSample = Readonly<{
+  atMs: number;
+  entries: number;
+  cpuMs: number;
+  /** How long the main thread has had work, and how long it has waited for a CPU. */
+  activeMs: number;
+  cpuWaitMs: number;
+  isThrottled: boolean;
+  usedBytes: number;
+  /** Includes unused buffers that have not been collected yet. */
+  bufferBytes: number;
+  /** The average size of a key with its history; 0 in a small store. */
+  bytesPerKey: number;
+}>;
+
+/** `opening` includes the replay of the log. */
+export type Phase = "opening" | "receiving-snapshot" | "running";
+
+export type RuntimeSettings = Readonly<{
+  /** These take effect only at the start: the calls after which a function is optimized, and the new buffers that start a minor collection. */
+  fixed: Readonly<{ maglevCalls: number; turbofanCalls: number; youngBufferBytes: number }>;
+  /** How far the heap and its buffers grow beyond what is live before a full collection. */
+  heapGrowthPercent: number;
+  growsYoungGeneration: boolean;
+  runsTurbofan: boolean;
+  /** Whether the memory guard avoids pauses, which could outlast the election timeout. */
+  collectsInSteps: boolean;
+}>;
+
+export type Decision = Readonly<{
+  settings: RuntimeSettings;
+  /** `release` returns caches and free memory to the system. `collect` also runs a full collection, in steps. */
+  action: "none" | "release" | "collect";
+  history: History;
+}>;
+
+type History = Readonly<{
+  last: LoadSample;
+  /** The work beyond the rates of a light load. */
+  excess: Readonly<Record<keyof typeof lightLoad, number>>;
+  heavyUntilMs: number;
+  /** Consecutive samples in which the main thread has waited for a CPU. */
+  contendedSamples: number;
+  collectAtMs: number;
+  releaseAtMs: number;
+  releaseUntilMs: number;
+  /** The lowest use since memory last grew, and the fewest buffers since the last collection. */
+  restingBytes: number;
+  neededBufferBytes: number;
+}>;
+
+/** A light load stays below these rates, apart from a burst such as the start of an API server. */
+const lightLoad = {
+  entries: { perMs: 0.15, burst: 400 },
+  cpuMs: { perMs: 0.5, burst: 600 },
+  // A member that gets little CPU time is saturated without reaching the other two.
+  activeMs: { perMs: 0.8, burst: 4000 },
+};
+const heavyLastsMs = 15_000;
+/** TurboFan would take half of saturated CPUs. While the main thread waits for one, it runs only after every so many samples. */
+const contention = { waitShare: 0.2, turbofanEvery: 8 };
+/** A start leaves as much garbage as a heavy load. By then, clients have reconnected. */
+const collectAfterStartMs = 60_000;
+const garbageBytesMin = 64 * mebibyte;
+/** Releasing is repeated, because V8 frees its part only at later collections. */
+const release = { grownBytesMin: 2 * mebibyte, everyMs: 5000, lastsMs: 40_000 };
+/** A smaller limit has no space for larger young generations. */
+const spareMemoryFromBytes = 192 * mebibyte;
+/** TurboFan needs up to 40 MB for one function, in each of two threads. */
+const turbofanBytes = 96 * mebibyte;
+/** Garbage may take more memory up to this part of the limit, which is well below the guard's first stage. */
+const plentifulShare = 0.45;
+
+/** @param history that of the previous decision; undefined for the first one. */
+export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, history?: History): Decision {
+  const next = withLoad(history ?? firstHistory(sample), sample);
+  const isHeavy = sample.atMs < next.heavyUntilMs;
+  const hasSpace = limits.memoryBytes >= spareMemoryFromBytes;
+  const settings = {
+    fixed: { ...thresholdsOf(limits), youngBufferBytes: (hasSpace ? 16 : 4) * mebibyte },
+    heapGrowthPercent: heapGrowthOf(limits, phase, sample, isHeavy),
+    growsYoungGeneration: hasSpace && (isHeavy || phase !== "running"),
+    runsTurbofan:
+      hasSpace &&
+      sample.usedBytes + turbofanBytes <= limits.memoryBytes &&
+      next.contendedSamples % contention.turbofanEvery === 0,
+    collectsInSteps: limits.millicores < 500,
+  };
+  const isDue = phase === "running" && !isHeavy && sample.atMs >= next.releaseAtMs;
+  return { settings, ...(isDue ? decideRelease(next, sample) : { action: "none", history: next }) };
+}
+
+function firstHistory(last: LoadSample): History {
+  return {
+    last,
+    excess: { entries: 0, cpuMs: 0, activeMs: 0 },
+    heavyUntilMs: last.atMs,
+    contendedSamples: 0,
+    collectAtMs: last.atMs + collectAfterStartMs,
+    releaseAtMs: last.atMs + release.everyMs,
+    releaseUntilMs: last.atMs,
+    restingBytes: 0,
+    neededBufferBytes: 0,
+  };
+}
+
+function withLoad(history: History, sample: LoadSample): History {
+  const { last } = history;
+  const next = { ...history, last: sample, excess: { ...history.excess } };
+  const isContended = sample.cpuWaitMs - last.cpuWaitMs > contention.waitShare * (sample.atMs - last.atMs);
+  next.contendedSamples = isContended ? history.contendedSamples + 1 : 0;
+  for (const name of ["entries", "cpuMs", "activeMs"] as const) {
+    const { perMs, burst } = lightLoad[name];
+    const added = sample[name] - last[name] - perMs * (sample.atMs - last.atMs);
+    next.excess[name] = Math.min(Math.max(next.excess[name] + added, 0), burst);
+    // The end of a heavy load causes a full collection, so a pause within it does not earn a new burst.
+    if (next.excess[name] === burst || (last.atMs < history.heavyUntilMs && added > 0))
+      next.heavyUntilMs = next.collectAtMs = sample.atMs + heavyLastsMs;
+  }
+  return next;
+}
+
+/** V8's defaults are 400 and 3,000 calls. Without a spare core, a compiler takes its CPU time from requests. */
+function thresholdsOf({ millicores, memoryBytes }: RuntimeLimits): { maglevCalls: number; turbofanCalls: number } {
+  if (millicores >= 2000 && memoryBytes >= spareMemoryFromBytes) return { maglevCalls: 100, turbofanCalls: 1000 };
+  return { maglevCalls: millicores >= 200 ? 400 : 4000, turbofanCalls: 20_000 };
+}
+
+function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: LoadSample, isHeavy: boolean): number {
+  if (sample.usedBytes < memoryBytes * plentifulShare) {
+    // Nearly all garbage is buffers then, and 35% would cause a full collection for every 10 MB of them.
+    if (phase === "receiving-snapshot") return 150;
+    if (sample.bytesPerKey >= 2048) return 70;
+  }
+  // More frequent collections save memory only where there is CPU time for them.
+  return isHeavy || phase !== "running" || sample.isThrottled ? 35 : 20;
+}
+
+function decideRelease(history: History, { atMs, usedBytes, bufferBytes }: LoadSample): Omit<Decision, "settings"> {
+  const hasGarbage = atMs >= history.collectAtMs || bufferBytes - history.neededBufferBytes >= garbageBytesMin;
+  const hasGrown = usedBytes - history.restingBytes >= release.grownBytesMin;
+  const releaseUntilMs = hasGarbage || hasGrown ? atMs + release.lastsMs : history.releaseUntilMs;
+  return {
+    action: hasGarbage ? "collect" : atMs < releaseUntilMs ? "release" : "none",
+    history: {
+      ...history,
+      collectAtMs: hasGarbage ? Number.POSITIVE_INFINITY : history.collectAtMs,
+      releaseAtMs: atMs + release.everyMs,
+      releaseUntilMs,
+      restingBytes: hasGrown ? usedBytes : Math.min(history.restingBytes, usedBytes),
+      neededBufferBytes: hasGarbage ? bufferBytes : Math.min(history.neededBufferBytes, bufferBytes),
+    },
+  };
+}

@@ -1,0 +1,54 @@
+import process from "node:process";
+import { setFlagsFromString } from "node:v8";
+import type { RuntimeSettings } from "./runtime-policy.js";
+
+/** V8 complains about flags that it does not have. An unlisted version gets only those that all listed ones have. */
+const versions: Readonly<Record<string, readonly string[]>> = {
+  "12.4": ["young-buffers"],
+  "13.6": ["young-buffers", "young-growth", "external-memory", "compilers"],
+  "14.6": ["compilers"],
+};
+
+/** What this V8 supports; undefined if its flags have not been checked. */
+export const v8Features = versions[process.versions.v8.split(".", 2).join(".")];
+
+const needing = (feature: string, ...flags: string[]): string[] => (v8Features?.includes(feature) ? flags : []);
+
+function fixedFlags({ fixed }: RuntimeSettings): string[] {
+  return [
+    "--expose-gc",
+    // Once requests have survived collections in a queue, V8 would allocate all later ones in the old generation.
+    "--no-allocation-site-pretenuring",
+    // Large values then cause a collection when much memory is in use, and not after every few of them.
+    ...needing("external-memory", "--external-memory-accounted-in-global-limit"),
+    // V8 allows four times this size. Young generations keep the sizes that their threads were given.
+    ...needing("young-buffers", `--scavenger-max-new-space-capacity-mb=${fixed.youngBufferBytes / 4 / 2 ** 20}`),
+    ...needing(
+      "compilers",
+      "--minimum-invocations-after-ic-update=100",
+      `--invocation-count-for-maglev=${fixed.maglevCalls}`,
+      `--invocation-count-for-turbofan=${fixed.turbofanCalls}`,
+    ),
+  ];
+}
+
+/** The only flags that change while threads run. Decision 0061 explains why that is safe for each. */
+function variableFlags(settings: RuntimeSettings): string[] {
+  return [
+    `--heap-growing-percent=${settings.heapGrowthPercent}`,
+    ...needing("young-growth", `--semi-space-growth-factor=${settings.growsYoungGeneration ? 2 : 1}`),
+    // Code that is compiled under --no-turbofan would never be optimized further.
+    ...needing("compilers", settings.runsTurbofan ? "--no-battery-saver-mode" : "--battery-saver-mode"),
+  ];
+}
+
+/** @returns a function that sets all flags at its first call, and afterwards the variable ones that have changed. */
+export function flagWriter(setFlag: (flag: string) => void = setFlagsFromString): (settings: RuntimeSettings) => void {
+  let current: string[] | undefined;
+  return (settings) => {
+    const wanted = variableFlags(settings);
+    const flags = current === undefined ? [...fixedFlags(settings), ...wanted] : wanted;
+    for (const flag of flags) if (!current?.includes(flag)) setFlag(flag);
+    current = wanted;
+  };
+}

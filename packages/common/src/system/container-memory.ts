@@ -1,0 +1,47 @@
+import { totalmem } from "node:os";
+import { cgroupsOf, type ReadText, readText } from "./cgroup.js";
+
+/** The memory of this process's cgroups (v1 or v2), as it is at each call. */
+type ContainerMemory = Readonly<{
+  /** The lowest limit of the machine, the cgroup and its ancestors. */
+  limitBytes(): number;
+  /** What other processes and files in memory leave of the cgroup's own limit; infinite without one. */
+  roomBytes(ownBytes: number): number;
+  /** The IDs of all processes in the cgroup. */
+  processes(): number[];
+}>;
+
+export function containerMemory(read: ReadText = readText, machineBytes = totalmem()): ContainerMemory {
+  const groups = cgroupsOf("memory", read);
+  const last = new Map<string, string | undefined>();
+  // A read also fails when no file descriptor is left, which lifts no limit.
+  const text = (path: string): string => {
+    last.set(path, read(path) ?? last.get(path));
+    return last.get(path) ?? "";
+  };
+  const field = (stat: string, name: string): number =>
+    Number(new RegExp(`^${name} (\\d+)$`, "m").exec(stat)?.[1] ?? 0);
+  const hardLimitOf = ({ directory, isV2 }: (typeof groups)[number]): number =>
+    Number(text(`${directory}/${isV2 ? "memory.max" : "memory.limit_in_bytes"}`));
+  // What shares an ancestor is another container, which the kernel or the kubelet may end first.
+  const own = groups.findLast(({ isV2 }) => !isV2) ?? groups.at(-1);
+  const processes = (): number[] => (own && text(`${own.directory}/cgroup.procs`).match(/\d+/g)?.map(Number)) ?? [];
+  return {
+    processes,
+    limitBytes: () => {
+      const limits = groups.flatMap((group) => [hardLimitOf(group), Number(text(`${group.directory}/memory.high`))]);
+      // This one includes ancestors that a container cannot see.
+      if (own?.isV2 === false) limits.push(field(text(`${own.directory}/memory.stat`), "hierarchical_memory_limit"));
+      return Math.min(machineBytes, ...limits.filter((bytes) => bytes > 0));
+    },
+    roomBytes: (ownBytes) => {
+      const limitBytes = own === undefined ? 0 : hardLimitOf(own);
+      if (own === undefined || !(limitBytes > 0 && limitBytes < machineBytes)) return Number.POSITIVE_INFINITY;
+      const stat = read(`${own.directory}/memory.stat`) ?? "";
+      // The group's figure lags, so the difference is not zero even for a process that is alone.
+      const isAlone = processes().length <= 1;
+      const otherBytes = isAlone ? 0 : Math.max(field(stat, own.isV2 ? "anon" : "total_rss") - ownBytes, 0);
+      return limitBytes - otherBytes - field(stat, own.isV2 ? "shmem" : "total_shmem");
+    },
+  };
+}

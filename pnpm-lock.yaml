@@ -797,6 +797,9 @@ importers:
       '@quorate/wal':
         specifier: workspace:*
         version: link:../../packages/wal
+      prom-client:
+        specifier: 15.1.3
+        version: 15.1.3
 
   tests/sim:
     dependencies:

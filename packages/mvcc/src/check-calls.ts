@@ -19,7 +19,7 @@ import { checkUsageQuery } from "./record/usage-tally.js";
 
 /** For some methods of `Target`, a function that throws if their arguments are wrong. */
 type Checks<Target> = {
-  readonly [Name in keyof Target]?: Target[Name] extends (...args: infer Args) => unknown
+  readonly [Name in keyof Target]?: NonNullable<Target[Name]> extends (...args: infer Args) => unknown
     ? (...args: Args) => void
     : never;
 };

@@ -32,17 +32,19 @@ export type MvccSafeguards = Readonly<{
   checks?: boolean;
 }>;
 
+type OpenedMvcc = Mvcc & Required<Pick<Mvcc, "openHistory">>;
+
 /**
  * Opens the store, or makes a new one. Reads a few thousand rows whatever the number of keys.
  * @param given ports that are left out are the machine's; the default `fatal` ends the process.
  * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path;
  * "mvcc/locked" when the store is already open.
  */
-export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): Mvcc {
+export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): OpenedMvcc {
   if (options?.checks !== false) checkStoreOptions(options);
   const open = (path: string): Mvcc => openUnguarded({ ...options, path }, given);
   const store = options.lock === false ? open(options.path) : openLocked(options.path, open);
-  return options.checks === false ? store : addChecks(store);
+  return (options.checks === false ? store : addChecks(store)) as OpenedMvcc;
 }
 
 function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {

@@ -443,6 +443,10 @@ importers:
       '@quorate/raft':
         specifier: workspace:*
         version: link:../raft
+    devDependencies:
+      '@quorate/tests-data':
+        specifier: workspace:*
+        version: link:../../tests/data
 
   packages/telemetry:
     dependencies:

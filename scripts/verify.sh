@@ -29,8 +29,6 @@ check() {
 }
 
 check tests --dir "$directory" run --if-present test "$@"
-# The state machine's model lives with the server, which also runs it against a whole member.
-[ "${directory##*/}" != state-machine ] || check model --dir apps/server run test model/state-machine
 check lint exec biome check "$directory"
 check rules exec node scripts/tidy/main.mjs
 check exports run check:exports

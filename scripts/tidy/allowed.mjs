@@ -56,6 +56,7 @@ export const testEdges = {
   "packages/auth": ["testkit"],
   "packages/transport": ["testkit"],
   "packages/telemetry": ["testkit"],
+  "packages/state-machine": ["tests-data"],
   "packages/replica": ["tests-harness", "testkit"],
   "apps/server": ["tests-data", "tests-harness", "testkit"],
 };

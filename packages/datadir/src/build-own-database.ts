@@ -6,6 +6,7 @@ import { DatadirError } from "./datadir-error.js";
 import type { Membership } from "./etcd-log/membership.js";
 import { clusterVersionKey } from "./etcd-version.js";
 import { memberFromEtcdJson, type MemberRecord, memberToJson } from "./member-json.js";
+import { sideTablesWhere } from "./side-tables.js";
 
 /** What a new database has of its own. */
 export type OwnDatabaseOptions = Readonly<{
@@ -29,7 +30,7 @@ export type OwnDatabaseOptions = Readonly<{
 const progressEvery = 1000;
 
 /** Buckets that are the same here and there. */
-const sameBuckets = ["alarm", "auth", "authRoles", "authUsers", "cluster", "lease"] as const;
+const sameBuckets = sideTablesWhere(({ conversion }) => conversion === "copied");
 
 /**
  * Makes a database of ours from one that is laid out as etcd's, record by record, in bounded

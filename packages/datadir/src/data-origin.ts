@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { MemberId } from "@quorate/common";
 import { compactionOf, type EtcdDatabase, parseRecordKey, readMeta, uint64Bytes } from "./etcd-database.js";
 import { filesBeside } from "./member-files/member-files.js";
+import { sideTablesWhere } from "./side-tables.js";
 
 /** Identifies the content of a restored database, whichever tool and file format it came from. */
 export type Fingerprint = Readonly<{ digest: string; revision: number }>;
@@ -23,8 +24,8 @@ export type DataOrigin = Readonly<{
   unverified?: readonly MemberId[] | undefined;
 }>;
 
-/** Buckets that clients can observe, apart from the keys. */
-const stateBuckets = ["alarm", "authRoles", "authUsers", "lease"] as const;
+const dataBuckets = ["key", ...sideTablesWhere(({ digest }) => digest === "data")];
+const settingsBuckets = sideTablesWhere(({ digest }) => digest === "settings");
 const digestCharacters = 32;
 
 /** Reads the whole database. @returns undefined when it holds nothing, like that of a new cluster. */
@@ -34,12 +35,13 @@ export function fingerprintOf(database: EtcdDatabase): Fingerprint | undefined {
   let revision = Math.max(1, compacted);
   let isEmpty = true;
   hash.update(uint64Bytes(compacted));
-  for (const bucket of ["key", ...stateBuckets, "auth"]) {
+  for (const bucket of [...dataBuckets, ...settingsBuckets]) {
+    const isData = dataBuckets.includes(bucket);
     hash.update(bucket);
     for (const [key, value] of database.entries(bucket)) {
       hash.update(uint64Bytes(key.length)).update(key).update(uint64Bytes(value.length)).update(value);
       if (bucket === "key") revision = Math.max(revision, parseRecordKey(key)?.main ?? 0);
-      if (bucket !== "auth") isEmpty = false;
+      if (isData) isEmpty = false;
     }
   }
   return isEmpty && revision === 1 ? undefined : { digest: hash.digest("hex").slice(0, digestCharacters), revision };

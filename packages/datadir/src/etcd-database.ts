@@ -1,6 +1,7 @@
 import { assert } from "@quorate/common";
 import type { StoredRecord } from "@quorate/mvcc";
 import { DatadirError } from "./datadir-error.js";
+import { sideTablesWhere } from "./side-tables.js";
 
 /** One entry of a bucket. */
 export type BucketEntry = readonly [key: Uint8Array, value: Uint8Array];
@@ -14,18 +15,10 @@ export interface EtcdDatabase {
 }
 
 /** The buckets that etcd makes at its start, in byte order. */
-export const bucketNames = [
-  "alarm",
-  "auth",
-  "authRoles",
-  "authUsers",
-  "cluster",
+export const bucketNames: readonly string[] = [
   "key",
-  "lease",
-  "members",
-  "members_removed",
-  "meta",
-] as const;
+  ...sideTablesWhere(({ conversion }) => conversion !== "omitted"),
+].sort();
 
 /** Names in bucket `meta`. */
 export const metaNames = {

@@ -1,3 +1,4 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { membershipOf } from "./build-own-database.js";
 export { lockFile, tryLockDatabase } from "./member-locks.js";
+export { type ComparedPart, type SideTable, sideTablesWhere } from "./side-tables.js";

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { AuthStore, SimpleTokens } from "@quorate/auth";
 import type { OpenReplica } from "@quorate/backup";
 import { awaitSteps, type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
+import { sideTablesWhere } from "@quorate/datadir/internal";
 import { Lessor } from "@quorate/lease";
 import { openMvcc } from "@quorate/mvcc";
 import { InternalRaftRequest, ProtoError } from "@quorate/proto";
@@ -13,7 +14,7 @@ import { normalizeMessage } from "./wire/normalize-message.js";
 
 const mebibyte = 1 << 20;
 /** The side tables that a restore keeps. */
-const restoredTables = ["alarm", "auth", "authRoles", "authUsers", "lease"];
+const restoredTables = sideTablesWhere(({ digest }) => digest !== "none");
 
 /** An entry from an etcd member may need normalizing. A request is decoded before it changes anything. */
 function withNormalizing<T>(data: Uint8Array, apply: (data: Uint8Array) => T): T {

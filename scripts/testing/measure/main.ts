@@ -21,9 +21,9 @@ const bundle = `${compile} && (cd apps/server && node scripts/bundle.mjs) && (cd
 const vitest = (directory: string, words = "") => `(cd ${directory} && vitest run --bail=1 --maxWorkers=1 ${words})`;
 const storeModels = vitest("packages/mvcc", "model.test");
 const threadModels = `(export QUORATE_TESTS= RUNS=1; ${vitest("packages/mvcc", "test/model.test -t thread")})`;
-const serverModels = vitest("apps/server", "model/state-machine member/histories");
+const serverModels = `${vitest("packages/state-machine", "model.test")} && ${vitest("apps/server", "member/histories")}`;
 const differential = "node tests/differential/dist/main.js --scenario fast --scenario fast-bulk --shrink-seconds 0";
-const unitTests = `${vitest("packages/state-machine")} && ${vitest("packages/mvcc", "--exclude '**/*model.test.ts'")}`;
+const unitTests = `${vitest("packages/state-machine", "--exclude '**/model.test.ts'")} && ${vitest("packages/mvcc", "--exclude '**/*model.test.ts'")}`;
 
 const { positionals, values: options } = parseArgs({
   allowPositionals: true,

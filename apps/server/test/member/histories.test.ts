@@ -1,9 +1,9 @@
 import { SimulatedRandom } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { HistoryRun } from "../model/run-history.js";
-import { histories, type Operation } from "../model/operations.js";
-import { SlowReaders } from "../model/slow-readers.js";
+import { HistoryRun } from "./run-history.js";
+import { histories, type Operation } from "@quorate/state-machine/model";
+import { SlowReaders } from "./slow-readers.js";
 import { drawMemory } from "../support/drawn-limits.js";
 import { Harness } from "../support/harness.js";
 

@@ -1,6 +1,7 @@
 import { AlarmMember, AlarmType } from "@quorate/proto";
+import type { SideTable } from "@quorate/datadir/internal";
 
-const bucket = "alarm";
+const bucket: SideTable = "alarm";
 /**
  * Alarms remembered after their end. A client may raise any number of them, for members that never
  * were.
@@ -14,7 +15,7 @@ export interface AlarmStore {
 
 /** Writes of the entry that is being applied. */
 export interface AlarmWriter {
-  setBucket(bucket: string, key: string, value: Uint8Array | undefined): void;
+  setBucket(bucket: SideTable, key: string, value: Uint8Array | undefined): void;
 }
 
 /** The alarms that are active in the cluster, replicated and kept over restarts. */

@@ -1,9 +1,10 @@
 import { type EtcdDifference, etcdDifference, fixedIn, type MemberId } from "@quorate/common";
+import type { SideTable } from "@quorate/datadir/internal";
 import type { MigrationRecord } from "@quorate/datadir";
 import type { Membership, MembershipStore, MembershipWriter } from "./membership.js";
 
 /** No file in etcd's format has this bucket. */
-const bucket = "migration";
+const bucket: SideTable = "migration";
 const finishedKey = "finished";
 const oldestMinor = 4;
 

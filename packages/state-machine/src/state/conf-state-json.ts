@@ -1,12 +1,13 @@
 import { confStateFromJson, confStateToJson } from "@quorate/datadir";
+import type { SideTable } from "@quorate/datadir/internal";
 import type { ConfState } from "@quorate/raft";
 
-const metaBucket = "meta";
+const metaBucket: SideTable = "meta";
 const confStateKey = "confState";
 
 /** Writes the configuration as of the entry that is being applied. */
 export function saveConfState(
-  txn: { setBucket(bucket: string, key: string, value: Uint8Array): void },
+  txn: { setBucket(bucket: SideTable, key: string, value: Uint8Array): void },
   confState: ConfState,
 ): void {
   txn.setBucket(metaBucket, confStateKey, Buffer.from(confStateToJson(confState)));

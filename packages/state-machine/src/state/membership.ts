@@ -1,10 +1,11 @@
 import type { ClusterId, MemberId } from "@quorate/common";
+import type { SideTable } from "@quorate/datadir/internal";
 import { type MemberRecord, memberFromJson, memberToJson } from "@quorate/datadir";
 import type { Member as WireMember } from "@quorate/proto";
 
-const membersBucket = "members";
-const removedBucket = "members_removed";
-const clusterBucket = "cluster";
+const membersBucket: SideTable = "members";
+const removedBucket: SideTable = "members_removed";
+const clusterBucket: SideTable = "cluster";
 const versionKey = "clusterVersion";
 const downgradeKey = "downgrade";
 
@@ -20,7 +21,7 @@ export interface MembershipStore {
 
 /** Writes of the entry that is being applied. */
 export interface MembershipWriter {
-  setBucket(bucket: string, key: string, value: Uint8Array | undefined): void;
+  setBucket(bucket: SideTable, key: string, value: Uint8Array | undefined): void;
 }
 
 /** The members of the cluster and the version they agreed on. Changes come from the log only. */

@@ -1,12 +1,13 @@
 import type { AuthRecord, AuthRevision, AuthStore, Grant, Role, User } from "@quorate/auth";
+import type { SideTable } from "@quorate/datadir/internal";
 import { keyRangeFromWire, type KeyRange } from "@quorate/mvcc";
 import { type Permission, Role as StoredRole, User as StoredUser } from "@quorate/proto";
 import { decodeLeniently } from "../wire/normalize-message.js";
 
 /** The names and the contents of these side tables are etcd's. */
-const statusBucket = "auth";
-const userBucket = "authUsers";
-const roleBucket = "authRoles";
+const statusBucket: SideTable = "auth";
+const userBucket: SideTable = "authUsers";
+const roleBucket: SideTable = "authRoles";
 const enabledKey = "authEnabled";
 const revisionKey = "authRevision";
 const openEnd = new Uint8Array(1);
@@ -14,7 +15,7 @@ const noEnd = new Uint8Array(0);
 
 /** Writes of the entry that is being applied. */
 interface AuthWriter {
-  setBucket(bucket: string, key: string, value: Uint8Array | undefined): void;
+  setBucket(bucket: SideTable, key: string, value: Uint8Array | undefined): void;
 }
 
 /** Users, roles and rights that a store holds. */

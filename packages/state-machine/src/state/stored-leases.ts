@@ -1,9 +1,10 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
+import type { SideTable } from "@quorate/datadir/internal";
 import type { LeaseRecord } from "@quorate/lease";
 import type { Write, WriteTransaction } from "@quorate/mvcc";
 import { StoredLease } from "@quorate/proto";
 
-const bucket = "lease";
+const bucket: SideTable = "lease";
 
 /** The leases a store holds. */
 export function loadLeases(store: { bucket(name: string): ReadonlyMap<string, Uint8Array> }): readonly LeaseRecord[] {

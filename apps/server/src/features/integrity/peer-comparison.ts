@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { MemberId, Revision } from "@quorate/common";
+import { type ComparedPart, sideTablesWhere } from "@quorate/datadir/internal";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType } from "@quorate/proto";
 import { loadAuth, loadLeases, type MemberState } from "@quorate/state-machine";
@@ -27,24 +28,18 @@ const answerMs = 3000;
 const hashedBytesPerMs = 10_000;
 
 /**
- * The replicated state beside the keys, with the side tables that hold it. Digests cover its meaning and not
+ * The replicated state beside the keys, as the rows of each part. Digests cover its meaning and not
  * its bytes, which depend on whether etcd, a restore or this member has written them. Other releases compare
  * the digests by name, so a part that changes its rows needs a new name.
  */
-const parts: Readonly<Record<string, { tables: readonly string[]; rows(state: MemberState): readonly unknown[] }>> = {
+const parts: Readonly<Record<ComparedPart, (state: MemberState) => readonly unknown[]>> = {
   // Without the TTL: each member raises a short one to a minimum that depends on its election timeout.
-  leases: { tables: ["lease"], rows: ({ mvcc }) => loadLeases(mvcc).map(({ id }) => id) },
-  [passwords]: { tables: ["authUsers"], rows: passwordRows },
-  "users and roles": { tables: ["auth", "authUsers", "authRoles"], rows: authRows },
-  "member lists": {
-    tables: ["members"],
-    rows: ({ membership }) =>
-      membership.list().map(({ id, isLearner, peerURLs }) => [id, isLearner, peerURLs.toSorted()]),
-  },
-  alarms: {
-    tables: ["alarm"],
-    rows: ({ alarms }) => alarms.list(AlarmType.NONE).map(({ memberID, alarm }) => [memberID, alarm]),
-  },
+  leases: ({ mvcc }) => loadLeases(mvcc).map(({ id }) => id),
+  [passwords]: passwordRows,
+  "users and roles": authRows,
+  "member lists": ({ membership }) =>
+    membership.list().map(({ id, isLearner, peerURLs }) => [id, isLearner, peerURLs.toSorted()]),
+  alarms: ({ alarms }) => alarms.list(AlarmType.NONE).map(({ memberID, alarm }) => [memberID, alarm]),
 };
 
 /**
@@ -140,9 +135,10 @@ export class PeerComparison {
 
 function digestsOf(state: MemberState): Digests {
   const { mvcc } = state;
-  const digests = Object.entries(parts).map(([name, { tables, rows }]) => ({
+  const tablesOf = (part: string) => sideTablesWhere(({ comparedAs }) => comparedAs.includes(part));
+  const digests = Object.entries(parts).map(([name, rows]) => ({
     [name]: {
-      since: Math.max(...tables.map((table) => mvcc.bucketUnchangedSince(table))),
+      since: Math.max(...tablesOf(name).map((table) => mvcc.bucketUnchangedSince(table))),
       // A sum does not depend on the order of the rows.
       digest: rows(state).reduce<number>((sum, row) => (sum + crc32(String(row))) % 2 ** 48, 0),
     },

@@ -4,7 +4,10 @@ import type { Connection } from "./schema.js";
 
 export const digestNames = { sum: "bucket_digest", index: "bucket_digest_index" } as const;
 
-/** The side tables that only log entries change. The tools of older releases edit others without an entry. */
+/**
+ * The side tables that only log entries change. The tools of older releases edit others without an entry.
+ * This list is part of the file format: a release with another one would take the stored sum for corruption.
+ */
 const digested = ["alarm", "auth", "authRoles", "authUsers", "lease", "members", "members_removed"];
 
 /** @param checksum negative for a row that goes. */

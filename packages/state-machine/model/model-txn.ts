@@ -1,4 +1,4 @@
-import type { PlainMessage } from "../support/plain.js";
+import type { PlainMessage } from "./plain.js";
 import {
   type DeleteRequest,
   isInRange,

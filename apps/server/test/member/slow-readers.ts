@@ -5,7 +5,7 @@ import type { FakeUnary } from "../support/fake-call.js";
 import type { Harness } from "../support/harness.js";
 import { type Answer, answerOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
-import { isReadOnly, type TxnRequest } from "./model-txn.js";
+import { isReadOnly, type TxnRequest } from "@quorate/state-machine/model";
 
 type Reader = Readonly<{ method: string; call: FakeUnary; expected: Answer; mayBeRefused: boolean }>;
 

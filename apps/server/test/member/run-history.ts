@@ -3,8 +3,7 @@ import type { FakeStream } from "../support/fake-call.js";
 import { clusterId, type Harness, memberId } from "../support/harness.js";
 import { type Answer, answerOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
-import { Model } from "./model.js";
-import { type Operation, type RelativeRevision, streamCount, type Write } from "./operations.js";
+import { Model, type Operation, type RelativeRevision, streamCount, type Write } from "@quorate/state-machine/model";
 import { resourceExhausted, type SlowReaders } from "./slow-readers.js";
 
 const unanswered = Symbol("unanswered");

@@ -1,4 +1,4 @@
-import type { PlainMessage } from "../support/plain.js";
+import type { PlainMessage } from "./plain.js";
 import { isInRange, type ModelChange, type ModelStore } from "./model-store.js";
 
 export type WatchCreate = Readonly<{

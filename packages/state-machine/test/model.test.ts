@@ -28,13 +28,13 @@ import {
   type ResponseBody,
   ResponseWriter,
   viewEntry,
-} from "@quorate/state-machine";
+} from "../src/index.js";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { type Answer, codecsOf, decodeResponse, encodeRequest } from "../support/method-codec.js";
-import type { PlainMessage } from "../support/plain.js";
-import { Model } from "./model.js";
-import { historiesWithBulk, type Operation, type RelativeRevision } from "./operations.js";
+import { type Answer, codecsOf, decodeResponse, encodeRequest } from "../model/method-codec.js";
+import type { PlainMessage } from "../model/plain.js";
+import { Model } from "../model/model.js";
+import { historiesWithBulk, type Operation, type RelativeRevision } from "../model/operations.js";
 
 const runs = Number(process.env.RUNS ?? 100);
 const [cluster, member, term] = [7n as ClusterId, 9n as MemberId, 2 as Term];

@@ -1,5 +1,5 @@
-import type { Answer } from "../support/method-codec.js";
-import type { PlainMessage } from "../support/plain.js";
+import type { Answer } from "./method-codec.js";
+import type { PlainMessage } from "./plain.js";
 import { maxTtlSeconds, ModelLeases } from "./model-leases.js";
 import { type DeleteRequest, ModelStore, type PutRequest, type RangeRequest } from "./model-store.js";
 import {

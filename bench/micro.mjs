@@ -1,6 +1,6 @@
 // pnpm bench:micro [--only engine,store] [--keys 1000000] [--json FILE]
 //
-// The budgets of the parts, each alone in a process of its own: engine, codecs, consensus core, store, watch hub, log. Needs a built checkout. What a
+// The costs of the parts, each alone in a process of its own: engine, codecs, consensus core, store, watch hub, log. Needs a built checkout. What a
 // put costs a whole member's threads is in `pnpm bench`.
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -34,12 +34,8 @@ for (const name of wanted) {
   for (const row of JSON.parse(stdout)) rows.push({ part: name, ...row, value: Number(row.value.toPrecision(4)) });
   console.error(`${name} done`);
 }
-const line = ({ name, value, budget }) => [
-  name,
-  value >= 10 ? value.toFixed(1) : value.toFixed(2),
-  budget === undefined ? "" : `≤ ${budget}`,
-];
-console.log(`\n${markdownTable(["what", "us", "budget"], rows.map(line))}`);
+const line = ({ name, value }) => [name, value >= 10 ? value.toFixed(1) : value.toFixed(2)];
+console.log(`\n${markdownTable(["what", "us"], rows.map(line))}`);
 if (values.json !== undefined) {
   writeFileSync(values.json, `${JSON.stringify({ format: 1, date, machine: machineFacts(), rows }, undefined, 1)}\n`);
 }

@@ -1,14 +1,15 @@
 // pnpm bench:report [--check]
 //
-// Makes docs/performance.md, its chart, bench/RESULTS.md and the table in README.md from the JSON in bench/results. `--check` changes nothing and ends
+// Makes docs/performance.md, the charts, bench/RESULTS.md and the tables in both READMEs from the JSON in bench/results. `--check` changes nothing and ends
 // with 1 when they are not what it would make.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { scenarios } from "./control-plane/scenarios.ts";
 import { makeChart } from "./report/chart.ts";
-import { makeFullResults } from "./report/full-results.mjs";
+import { makeDowntimeChart } from "./report/downtime-chart.ts";
+import { makeFullResults, workloadsTable } from "./report/full-results.mjs";
 import { makeManual } from "./report/manual.ts";
-import { fillReadme } from "./report/readme.ts";
+import { fillReadme, replaceBetween } from "./report/readme.ts";
 import { currentResults } from "./report/runs.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -32,15 +33,16 @@ export function makeReport() {
     neighbors: optional("neighbors"),
     scheduling: results("scheduling"),
     micro: results("micro"),
-    profile: results("profile"),
     scale: results("scale"),
     kubernetes: results("kubernetes"),
   };
   return {
     "docs/performance.md": makeManual(data),
     "docs/performance.svg": makeChart(data.goClient),
+    "docs/downtime.svg": makeDowntimeChart(data.grayFailures),
+    "bench/README.md": replaceBetween(read("bench/README.md"), "workloads", `${workloadsTable(data.bench)}\n`),
     "bench/RESULTS.md": makeFullResults(data),
-    "README.md": fillReadme(read("README.md"), { ...data, plane: results("control-plane-three"), pods: data.pods[0] }),
+    "README.md": fillReadme(read("README.md"), { ...data, plane: results("control-plane-three") }),
   };
 }
 

@@ -7,8 +7,6 @@ export interface Load {
   flags: Record<string, number>;
   /** Writes per second of `--seconds`. Both sides get the same number, so that they store the same data. */
   writes: number;
-  /** The least throughput ratio for one and three members, and the highest p99 ratio. */
-  target?: { throughput?: [number, number]; p99: number };
 }
 
 export interface GoRow {
@@ -27,14 +25,12 @@ const loads: Load[] = [
     name: "one client, 256 B puts",
     flags: {},
     writes: 1500,
-    target: { throughput: [1.5, 1.3], p99: 0.8 },
   },
   {
     id: "quiet",
     name: "200 puts/s of 2 kB, 10 clients",
     flags: { clients: 10, connections: 10, value: 2048, rate: 200 },
     writes: 750,
-    target: { p99: 0.8 },
   },
   { id: "many", name: "1,000 clients on 100 connections", flags: { clients: 1000, connections: 100 }, writes: 15_000 },
   {

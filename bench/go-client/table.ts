@@ -20,14 +20,12 @@ export function latencyText([first]: Sample[]): string {
   return first === undefined ? "" : [first.p50us, first.p99us, first.p999us].map((us) => milliseconds(us)).join(" / ");
 }
 
-function loadLine({ name, load, members }: GoRow, measured: Measured): string[] {
+function loadLine({ name, load }: GoRow, measured: Measured): string[] {
   const { quorate, peer } = measured;
   const ratio = ratiosOf(measured)?.median;
   const p99 = (quorate[0]?.p99us ?? Number.NaN) / (peer[0]?.p99us ?? Number.NaN);
-  const least = load?.target?.throughput?.[members === 1 ? 0 : 1];
-  const most = load?.target?.p99;
-  const ratioText = ratio === undefined ? "" : ratio.toFixed(2) + (least ? verdict(`≥ ${least}`, ratio >= least) : "");
-  const p99Text = Number.isNaN(p99) ? "" : p99.toFixed(2) + (most ? verdict(`≤ ${most}`, p99 <= most) : "");
+  const ratioText = ratio === undefined ? "" : ratio.toFixed(2);
+  const p99Text = Number.isNaN(p99) ? "" : p99.toFixed(2);
   const throughput = load?.flags.rate === undefined ? [medianOf(quorate), medianOf(peer), ratioText] : ["", "", ""];
   return [name, ...throughput, latencyText(quorate), latencyText(peer), p99Text];
 }
@@ -44,11 +42,11 @@ export function goTables(results: Measured[]): string {
     const lines = rows.flatMap((row) => results.filter(({ id }) => id === row.id).map((one) => line(row, one)));
     return lines.length === 0 ? [] : [markdownTable(head, lines)];
   };
-  const latency = ["p50 / p99 / p99.9 ms", "peer p50 / p99 / p99.9 ms", "p99 ratio (target)"];
+  const latency = ["p50 / p99 / p99.9 ms", "peer p50 / p99 / p99.9 ms", "p99 ratio"];
   const loads = goRows.filter(({ load }) => load !== undefined);
   const memory = goRows.filter(({ load }) => load === undefined);
   return [
-    ...table(["load", "requests/s", "peer requests/s", "ratio (target)", ...latency], loads, loadLine),
+    ...table(["load", "requests/s", "peer requests/s", "ratio", ...latency], loads, loadLine),
     ...table(["largest member, over the fresh loads", "MB", "peer MB", "difference (target)"], memory, memoryLine),
   ].join("\n\n");
 }

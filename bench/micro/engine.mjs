@@ -30,6 +30,5 @@ say([
     name: "engine: parse, dispatch and respond to one unary request, 400 in flight",
     value: rounds[1],
     unit: "us",
-    budget: 5,
   },
 ]);

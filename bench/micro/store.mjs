@@ -88,6 +88,5 @@ say([
     name: `store, per put: store thread (flush, checkpoint and sync; wall time), random over ${millions} keys`,
     value: each(thread),
     unit: "us",
-    budget: 20,
   },
 ]);

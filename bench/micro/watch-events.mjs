@@ -42,6 +42,5 @@ say([
     name: "watch hub: each additional watcher",
     value: (thousand - one) / 999,
     unit: "us",
-    budget: 1,
   },
 ]);

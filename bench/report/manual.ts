@@ -2,7 +2,7 @@
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
-import { type FailoverRun, failoverText } from "./go-client.ts";
+import { type FailoverRun, failoverText } from "./failover.ts";
 import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
 import { goFiguresOf, pairCells } from "./go-figures.ts";
 import { weakPoints } from "./notes.ts";
@@ -11,19 +11,28 @@ import { conditionsOf, type Run } from "./runs.ts";
 
 function goText(run: Run): string {
   const figures = goFiguresOf(run);
-  const loads = figures.flatMap(({ name, throughput, p99Ms }) =>
-    p99Ms === undefined ? [] : [[name, ...pairCells(throughput), ...pairCells(p99Ms)]],
-  );
+  // A row's name is "CLUSTER: LOAD".
+  const loads = figures.filter(({ p99Ms }) => p99Ms !== undefined);
+  const partsAt = (at: number) => [...new Set(loads.map(({ name }) => name.split(": ")[at]))];
+  const table = (title: string, figure: "throughput" | "p99Ms"): string => {
+    const lines = partsAt(1).flatMap((load) => {
+      const pairs = partsAt(0).map((cluster) => loads.find(({ name }) => name === `${cluster}: ${load}`)?.[figure]);
+      return pairs.some(Boolean) ? [[load, ...pairs.map((pair) => (pair ? pairCells(pair).join(" / ") : ""))]] : [];
+    });
+    return markdownTable([`${title}, Quorate / etcd`, ...partsAt(0)], lines);
+  };
   const memory = figures.flatMap(({ name, memoryMb }) => (memoryMb ? [[name, ...pairCells(memoryMb)]] : []));
   return `## With the official Go client
 
 ![Quorate's throughput divided by etcd's, for the rows of the table below](performance.svg)
 
 \`pnpm bench --rows go- --seconds ${run.settings.seconds}\`: ${conditionsOf(run)}.
-The loads run in this order on new members (fresh), and then again (warm). Both sides get the same writes, random over 100,000 keys, in three bursts per row.
+The loads run in this order on new members (fresh), and then again (warm). Both sides get the same writes, random over 100,000 keys, in three bursts per load, over connections to all members.
 Throughput is the median burst, and p99 covers all bursts. Loads with a fixed rate are open-loop, so waiting for a free client counts as latency.
 
-${markdownTable(["load", "Quorate, requests/s", "etcd, requests/s", "Quorate, p99 ms", "etcd, p99 ms"], loads)}
+${table("requests a second", "throughput")}
+
+${table("p99 in ms", "p99Ms")}
 
 ${markdownTable(["largest member, over the fresh loads", "Quorate, MB", "etcd, MB"], memory)}`;
 }
@@ -35,8 +44,8 @@ const method = `## Method
 - Anonymous memory is \`RssAnon\`. It excludes file-backed pages, such as etcd's memory-mapped database. Peaks depend on the load: plan with the [memory budget](sizing.md#memory) instead.
 - Benchmarks use etcd's newest patch release where possible. The compatibility tests stay with the responses recorded from 3.7.1.
 
-[The benchmarks](../bench/README.md) explain how to repeat the runs. [All results](../bench/RESULTS.md) adds the rows of this project's own load generator, start time and memory, a real \`kube-apiserver\`,
-up to a million watchers and leases, targets and profiles.`;
+[The benchmarks](../bench/README.md) explain how to repeat the runs. [Further results](../bench/RESULTS.md) adds the rows of this project's own load generator, start time and memory, a real \`kube-apiserver\`,
+other shapes of pods, and up to a million watchers and leases.`;
 
 export function makeManual(data: {
   planes: readonly PlaneRun[];

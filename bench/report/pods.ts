@@ -8,7 +8,7 @@ export type PodsResult = Run & Readonly<{ shape: Shape; figures: Readonly<{ quor
 /** The same workload with compressible and with incompressible values. */
 export type PodsPair = readonly [compressible: PodsResult, random: PodsResult];
 
-export const steps = {
+const steps = {
   loadSeconds: ["load", "s"],
   fillSeconds: ["load the pods, without their history", "s"],
   writtenGB: ["bytes written to disk by the load", "GB"],
@@ -29,7 +29,7 @@ export const steps = {
   restartSeconds: ["restart", "s"],
 } as const;
 
-export type Step = keyof typeof steps;
+type Step = keyof typeof steps;
 
 const maintenance: readonly Step[] = [
   "listP99Ms",
@@ -46,7 +46,7 @@ const localSteps: readonly Step[] = [
 const volumeSteps: readonly Step[] = ["fillSeconds", "quietP99Ms", "rebootListSeconds", ...maintenance];
 const kindsOfValues = ["compressible values", "incompressible values"];
 
-export const shown = (value: number | undefined, unit: string): string =>
+const shown = (value: number | undefined, unit: string): string =>
   `${Number((value ?? Number.NaN).toPrecision(3)).toLocaleString("en")} ${unit}`.trim();
 
 /** A cell is "Quorate / etcd". */
@@ -64,9 +64,30 @@ function tableOf(results: readonly PodsResult[], titles: readonly string[], show
 const dataOf = ({ shape }: PodsResult): string =>
   `${shape.pods.toLocaleString("en")} synthetic pods of ${shape.podBytes / 1000} kB and as much history`;
 
-export function podsText(local: PodsPair, onVolume: PodsPair): string {
-  const { volume, pods } = onVolume[0].shape;
+const phasesOfReads = { load: ["fill", "history"], list: ["list"], snapshot: ["snapshot"], compact: ["compact"] };
+const sides = ["quorate", "peer"] as const;
+/** A store that reads more than this part of its file while it writes it has lost cached pages. */
+const evictedShare = 0.02;
+
+const readMegabytes = (figures: Figures, phases: readonly string[]): number =>
+  phases.reduce((sum, phase) => sum + (figures[`${phase}ReadMB`] ?? 0), 0);
+
+/** On a volume, reading evicted pages uses up the rationed operations, so such a run compares nothing. */
+export function volumeText(results: PodsPair): string {
+  const { volume, pods } = results[0].shape;
   if (volume === undefined) throw new Error("pods-volume.json has no volume: measure it with --volume");
+  const wasCached = (figures: Figures): boolean =>
+    readMegabytes(figures, phasesOfReads.load) <= evictedShare * 1000 * (figures.fileGB ?? 0);
+  if (!results.every(({ figures }) => sides.every((side) => wasCached(figures[side])))) {
+    return "There is no valid comparison on a cloud volume (`--volume`), because the machine evicted cached pages during its load.";
+  }
+  return `With \`--volume\`: ${pods.toLocaleString("en")} pods on a modelled cloud volume of ${volume.iops.toLocaleString("en")} IOPS, ${volume.mibPerSecond} MiB/s and ${volume.latencyMs} ms.
+After the reboot both read their whole file into the page cache: etcd before it serves, and Quorate during the list. Two runs can differ by a factor of two, and by more in p99.
+
+${tableOf(results, kindsOfValues, volumeSteps)}`;
+}
+
+export function podsText(local: PodsPair, onVolume: PodsPair): string {
   return `## With gigabytes of Kubernetes pods
 
 \`pnpm bench pods\`, and with \`--random\` for incompressible values such as encrypted secrets: ${conditionsOf(local[0])}, one run of each.
@@ -75,13 +96,23 @@ One member holds ${dataOf(local[0])}, loaded through the official Go client. Dur
 
 ${tableOf(local, kindsOfValues, localSteps)}
 
-With \`--volume\`: ${pods.toLocaleString("en")} pods on a modelled cloud volume of ${volume.iops.toLocaleString("en")} IOPS, ${volume.mibPerSecond} MiB/s and ${volume.latencyMs} ms.
-After the reboot both read their whole file into the page cache: etcd before it serves, and Quorate during the list.
+This machine evicts idle pages, which slows the reads of a large file: compare the times together with [the disk reads](../bench/RESULTS.md#disk-reads-of-the-pods-workload).
 
-${tableOf(onVolume, kindsOfValues, volumeSteps)}
+${volumeText(onVolume)}`;
+}
 
-This machine evicts idle pages, which slows the reads of a large file: compare the times together with the disk reads. Two runs on the volume can differ by a factor of two, and by more in p99.
-[All results](../bench/RESULTS.md#targets-of-the-pods-workload) has the disk reads, profiles, small pods and three members.`;
+export function podsReadsText(results: PodsPair): string {
+  const lines = Object.entries(phasesOfReads).map(([name, phases]) => [
+    name,
+    ...results.map(({ figures }) =>
+      sides.map((side) => shown(Math.round(readMegabytes(figures[side], phases)), "")).join(" / "),
+    ),
+  ]);
+  return `## Disk reads of the pods workload
+
+In [the main runs](../docs/performance.md#with-gigabytes-of-kubernetes-pods), a store that had to read more of its file again was at a disadvantage.
+
+${markdownTable(["MB, Quorate / etcd", ...kindsOfValues], lines)}`;
 }
 
 function titleOf({ shape }: PodsResult): string {

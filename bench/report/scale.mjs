@@ -24,16 +24,6 @@ export function stepsTable(kinds) {
   return markdownTable(head, [empty, ...lines]);
 }
 
-/** By the kind's id. */
-const limits = {
-  watchers: "A [share of the memory budget](../docs/sizing.md#shares); then `too many watchers`.",
-  leases:
-    "A share of the memory budget; then `etcdserver: too many leases for the memory of this member`. With short TTLs, renewal throughput is the limit first.",
-  connections:
-    "The open file limit (`LimitNOFILE=`, `ulimit -n`) less a reserve of 150 plus an eighth (at most 1,000), and never more than 100,000; then `too many connections` (UNAVAILABLE or 503; a TLS connection is closed).",
-  keys: "`--quota-backend-bytes`; then `etcdserver: mvcc: database space exceeded`.",
-};
-
 /**
  * Where it bends: the first step at which the median put takes twice as long as on an empty member, or at which the crowd gets less
  * than half done of what a smaller one did.
@@ -69,11 +59,12 @@ export function scaleText({ kinds }) {
     "The knee is the first step at which median put latency is twice that of an empty member, or throughput is less than half that of a smaller step.",
     "",
     markdownTable(
-      ["load", "knee", "limit"],
-      kinds.map((kind) => [kind.name, kneeText(kind), limits[kind.id]]),
+      ["load", "knee"],
+      kinds.map((kind) => [kind.name, kneeText(kind)]),
     ),
     "",
     "Each watcher has its own key. Leases have a 60 s TTL and are renewed every 20 s. Both use 10 streams. Each connection reads a key every 10 s. Keys have 64-byte",
     "values and are written in random order, so at ten million nearly every put changes a different database page.",
+    "With short TTLs, renewal throughput limits the number of leases before [memory](../docs/sizing.md#what-clients-hold) does.",
   ].join("\n");
 }

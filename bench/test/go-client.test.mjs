@@ -13,13 +13,13 @@ describe("the Go client's rows", () => {
     ]);
   });
 
-  it("mark missed targets", () => {
+  it("show ratios, and mark a missed memory target", () => {
     const sample = (value, p99us) => [{ value, p50us: 100, p99us, p999us: 2000 }];
     const text = goTables([
       { id: "go-3-fresh-single", quorate: sample(1400, 900), peer: sample(1000, 1000) },
       { id: "go-1-memory", quorate: [{ value: 300 }], peer: [{ value: 200 }] },
     ]);
-    assert.match(text, /\| 1\.40 \(≥ 1\.3\) \|.*\| 0\.90 \(≤ 0\.8, \*\*missed\*\*\) \|/);
+    assert.match(text, /\| 1\.40 \|.*\| 0\.90 \|/);
     assert.match(text, /\| 300 \| 200 \| 100 \(≤ 64, \*\*missed\*\*\) \|/);
   });
 });

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
+import { makeDowntimeChart } from "../report/downtime-chart.ts";
 import { explanations } from "../report/explanations.mjs";
-import { verdictOf } from "../report/pods-targets.ts";
+import { volumeText } from "../report/pods.ts";
 import { fillReadme } from "../report/readme.ts";
 import { currentResults, titleOf } from "../report/runs.ts";
 import { makeReport } from "../report.mjs";
@@ -46,23 +47,33 @@ describe("currentResults", () => {
   });
 });
 
-describe("a target of the pods workload", () => {
-  const result = (quorate, peer, shape = {}) => ({
-    shape,
-    figures: { quorate: { fileGB: 1, ...quorate }, peer: { fileGB: 4, ...peer } },
+describe("the comparison on a volume", () => {
+  const result = (quorate, peer) => ({
+    shape: { pods: 9, volume: { iops: 3000, mibPerSecond: 125, latencyMs: 0.5 } },
+    figures: { quorate: { fileGB: 1, compactSeconds: 7, ...quorate }, peer: { fileGB: 4, compactSeconds: 8, ...peer } },
   });
 
-  it("is met or missed by the ratio, with a wider target for incompressible values", () => {
-    const sides = [{ listSeconds: 10.5 }, { listSeconds: 10 }];
-    assert.equal(verdictOf(result(...sides), "listSeconds"), "1.05 (≤ 1, **missed**)");
-    assert.equal(verdictOf(result(...sides, { isRandom: true }), "listSeconds"), "1.05 (≤ 1.1)");
-    assert.match(verdictOf(result({}, {}), "listSeconds"), /missed/);
+  it("is published if the stores read their files only after the reboot", () => {
+    assert.match(volumeText([result({ fillReadMB: 2 }), result({}, { rebootReadMB: 4000 })]), /\| 7 \/ 8 s \|/);
   });
 
-  it("does not count when eviction has slowed etcd more", () => {
-    const peer = { loadSeconds: 90, historyReadMB: 400 };
-    assert.equal(verdictOf(result({ loadSeconds: 45 }, peer), "loadSeconds"), "0.50 (≤ 0.7, not counted)");
-    assert.equal(verdictOf(result({ loadSeconds: 45, fillReadMB: 200 }, peer), "loadSeconds"), "0.50 (≤ 0.7)");
+  it("is left out if either store lost cached pages before", () => {
+    for (const evicted of [result({ fillReadMB: 30 }), result({}, { historyReadMB: 400 })]) {
+      assert.match(volumeText([result(), evicted]), /^There is no valid comparison[^|]*$/);
+    }
+  });
+});
+
+describe("the chart of downtime", () => {
+  const side = (name, seconds) => ({ scenario: "one-link-cut", side: name, median: { balanced: { down_s: seconds } } });
+  const barsOf = (...measured) => {
+    const chart = makeDowntimeChart({ ...run("2026-01-02", "aaaaaaa", ...measured), peer: "etcd 9", shape: [] });
+    return [...chart.matchAll(/<rect x.* width="(\d+)".*\n<text.*>(.*)</g)].map((match) => match.slice(1).join(" "));
+  };
+
+  it("draws the stores that were measured, on one scale", () => {
+    assert.deepEqual(barsOf(side("quorate", 2), side("peer", 8)), ["95 Quorate: 2.0 s", "380 etcd 9: 8.0 s"]);
+    assert.deepEqual(barsOf(side("quorate", 2)), ["380 Quorate: 2.0 s"]);
   });
 });
 
@@ -74,16 +85,38 @@ describe("fillReadme", () => {
   const costs = (base) => ({ idle: { millicores: base, anonymousMiB: base + 2 }, churn: { millicores: base + 1 } });
   const data = {
     plane: { ...about, peerVersion: "etcd 9", scenario: { nodes: 7 }, quorate: costs(110), peer: costs(120) },
-    goClient: { ...about, rows: [puts("go-3-warm-single", [100, 900, 200], 400), puts("go-3-warm-many", [700], 500)] },
+    goClient: {
+      ...about,
+      rows: [
+        puts("go-3-fresh-single", [150], 350),
+        puts("go-3-fresh-many", [600], 450),
+        puts("go-3-warm-single", [100, 900, 200], 400),
+        puts("go-3-warm-many", [700], 500),
+      ],
+    },
     failover: { ...about, rows: [{ members: 3, peerTls: true, quorateMs: [130], peerMs: [140] }] },
-    pods: { ...about, shape: { pods: 9 }, figures: { quorate: { restartSeconds: 1 }, peer: { restartSeconds: 2 } } },
+    pods: [
+      { ...about, shape: { pods: 9 }, figures: { quorate: { restartSeconds: 1 }, peer: { restartSeconds: 2 } } },
+      { ...about, figures: { quorate: { compactSeconds: 4 }, peer: { compactSeconds: 3 } } },
+    ],
   };
 
   it("shows the medians of both sides, also where the peer is ahead", () => {
     const cells = [...fillReadme(empty, data).matchAll(/\| ([\d.]+) \| ([\d.]+) \|$/gm)];
     assert.deepEqual(
       cells.map(([, own, peer]) => `${own}/${peer}`),
-      ["110/120", "111/121", "112/122", "200/400", "700/500", "130/140", "1.00/2.00"],
+      [
+        "110/120",
+        "111/121",
+        "112/122",
+        "150/350",
+        "200/400",
+        "600/450",
+        "700/500",
+        "130/140",
+        "1.00/2.00",
+        "4.00/3.00",
+      ],
     );
   });
 

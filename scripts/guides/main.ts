@@ -1,13 +1,14 @@
 // Runs the commands of the guides in docs/, two guides at a time. Usage: main.ts [GUIDE...]
 // Every `sh` block runs, in order, in one `bash -e` session. `<!-- test: COMMANDS -->` is hidden shell (prelude.sh has
 // helpers for it), and `<!-- not run: REASON -->` skips the next block. Ends with "N passed, N failed, N skipped".
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { extract } from "./extract.ts";
 import { findObstacle, type Outcome, repository, runScript } from "./run.ts";
 
 const guides = [
-  ...["membership", "recovery", "migration", "backup", "upgrade", "deploy"],
+  ...["tutorial", "membership", "recovery", "migration", "backup", "upgrade", "deploy"],
   ...["security", "maintenance", "sizing", "monitoring", "tracing", "troubleshooting", "libraries", "embedding"],
 ];
 const guideLimitMs = 600_000;
@@ -50,6 +51,10 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
 }
 const obstacle = findObstacle();
 if (obstacle === undefined) {
+  // A guide has no network, so the modules of the tutorial's Go program must be in Go's cache.
+  if (queue.includes("tutorial")) {
+    spawnSync("go", ["mod", "download"], { cwd: join(repository, "tests/compat/go"), stdio: "inherit" });
+  }
   const work = async (): Promise<void> => {
     for (let name = queue.shift(); name !== undefined; name = queue.shift()) await runGuide(name);
   };

@@ -19,6 +19,9 @@ printed() { grep -Eq -- "$1" "$GUIDE_STATE/output-$guide_line"; }
 # fails COMMAND...: the command must fail. `! COMMAND` would not stop `bash -e`.
 fails() { if "$@"; then return 1; fi; }
 
+# listing GUIDE LANGUAGE: prints the guide's code in that language, which its reader would save as a file.
+listing() { awk -v fence='```'"$2" '/^```/ { inside = $0 == fence; next } inside' "$REPOSITORY/docs/$1.md"; }
+
 # skip REASON: ends the guide as a named skip.
 skip() {
   echo "$*" >"$GUIDE_STATE/skipped"

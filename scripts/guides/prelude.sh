@@ -37,6 +37,12 @@ in_checkout() {
   export ETCD_HEARTBEAT_INTERVAL=250 ETCD_ELECTION_TIMEOUT=2500
 }
 
+# practice_cluster: runs the commands with which docs/deploy.md starts a practice cluster.
+practice_cluster() {
+  in_checkout
+  eval "$(listing deploy bash)"
+}
+
 # Runs a client with long timeouts, and again if an election or a stalled member interrupts the request.
 guide_patiently() {
   local attempt status errors=$GUIDE_STATE/errors-$BASHPID

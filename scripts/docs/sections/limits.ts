@@ -100,7 +100,7 @@ export function snapshotLimitsTable(repository: Repository): string {
     [
       [
         `A compaction has waited ${seconds("spillAfterMs")} for a slow client, or the database has grown by half of the bound below`,
-        `The rest of a snapshot or a unary response goes to a spill file, if [it fits](../disks.md#temporary-files) and fewer than ${rule("spillsMax")} others hold less than ${bytes(rule("spilledBytesMax"))}`,
+        `The rest of a snapshot or a unary response goes to a spill file, if [it fits](files.md#temporary-files) and fewer than ${rule("spillsMax")} others hold less than ${bytes(rule("spilledBytesMax"))}`,
       ],
       [
         `It has waited ${seconds("heldMsMin")} in all (for a snapshot, 1 s more per 10 MB), or the database has grown by 64 MiB or a quarter, whichever is more, or by half of the remaining quota`,
@@ -111,7 +111,7 @@ export function snapshotLimitsTable(repository: Repository): string {
         `New snapshots wait for it, up to ${seconds("turnMsMax")}`,
       ],
       [
-        "More snapshots than the [memory limit allows](../sizing.md#shares), or `--format=sqlite`",
+        "More snapshots than the [memory limit allows](thresholds.md#memory-shares), or `--format=sqlite`",
         `They go through temporary files, one at a time; at most ${waiting} wait`,
       ],
     ],

@@ -16,7 +16,7 @@ import {
 export type Variation = Readonly<{
   title: string;
   apply(plan: Plan): void;
-  /** What Quorate may do with such a chain, unlike Go. docs/security.md lists these differences. */
+  /** What Quorate may do with such a chain, unlike Go. docs/reference/certificates.md lists it. */
   difference?: "accepts" | "refuses";
   /** The same edit without the difference. It is needed where the edit replaces what another variation has set. */
   twin?(plan: Plan): void;

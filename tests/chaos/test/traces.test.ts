@@ -63,7 +63,7 @@ async function expectTree(collector: SpanCollector, root: Root, roleOf: (at: str
   return spans;
 }
 
-/** The spans that docs/tracing.md lists as asynchronous when no message is lost. */
+/** The spans that docs/reference/spans.md lists as asynchronous when no message is lost. */
 const asynchronous = ["raft.replicate", "lease.expire"];
 
 /** The rules about time, for all spans that were exported. */

@@ -10,7 +10,7 @@ import { cliSections } from "./sections/cli.ts";
 import { differenceSections } from "./sections/differences.ts";
 import { flagSections } from "./sections/flags.ts";
 import { metricSections } from "./sections/metrics.ts";
-import { suiteSections } from "./sections/suites.ts";
+import { suiteListSections, suiteSections } from "./sections/suites.ts";
 import { spanListProblems } from "./span-names.ts";
 
 const [, , mode] = process.argv;
@@ -28,6 +28,7 @@ const pages: Readonly<Record<string, Sections>> = {
   "docs/reference/differences.md": differenceSections(repository),
   "docs/reference/flags.md": flagSections(),
   "docs/reference/metrics.md": metricSections(repository),
+  "docs/reference/suites.md": suiteListSections(),
 };
 
 const problems = spanListProblems(repository, "docs/reference/spans.md");

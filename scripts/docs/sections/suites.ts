@@ -8,3 +8,16 @@ export function suiteSections(): Sections {
   });
   return { suites: table(["change", "most relevant suites"], rows) };
 }
+
+export function suiteListSections(): Sections {
+  const rows = suites
+    .toSorted((a, b) => a.name.localeCompare(b.name, "en"))
+    .map(({ name, tier, seconds, command, needs = [] }) => [
+      code(name),
+      tier,
+      String(Math.ceil(seconds / 60)),
+      code(command),
+      needs.join(", "),
+    ]);
+  return { suites: table(["suite", "tier", "minutes", "command", "needs"], rows) };
+}

@@ -1,4 +1,4 @@
-// Measures the model tests and the differential suite on a copy of HEAD. docs/testing.md has the results.
+// Measures the model tests and the differential suite on a copy of HEAD. README.md has the results.
 // Usage: main.ts coverage|faults [--seed N] [--count N] [--only N,N] [--package NAME]...
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

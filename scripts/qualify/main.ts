@@ -1,4 +1,4 @@
-// Builds the single executable of a clean commit and tests that file (docs/releases.md).
+// Builds the single executable of a clean commit and tests that file (scripts/release/README.md).
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Turns the checked-out commit into a tagged release (docs/releases.md).
+// Turns the checked-out commit into a tagged release (scripts/release/README.md).
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

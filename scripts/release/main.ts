@@ -1,5 +1,5 @@
 // npm run release -- VERSION [--skip-tests] [--skip-advisories]
-// Commits and tags a release in this clone. It pushes and publishes nothing (docs/releases.md).
+// Commits and tags a release in this clone. It pushes and publishes nothing (scripts/release/README.md).
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Checks that the third-party code in a release has its security fixes (docs/releases.md).
+// Checks that the third-party code in a release has its security fixes (scripts/release/README.md).
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -89,7 +89,9 @@ export function isAway(member: MemberCondition, members: Members): boolean {
   const states = members.map((other) => viewOf(other, member)?.link?.state);
   if (states.some((state) => state === "slow" || state === "lossy" || state === "drops-large-packets")) return false;
   if (states[0] === "cut" && states.includes("good")) return false;
-  return isConnected(members[0], member) || !members.some((other) => isConnected(other, member));
+  // The connections to a frozen member time out one after another.
+  const isReached = members.some((other, at) => isConnected(other, member) && states[at] !== "cut");
+  return isConnected(members[0], member) || !isReached;
 }
 
 function isConnected(from: MemberCondition | undefined, to: MemberCondition): boolean {

@@ -126,6 +126,20 @@ describe("a diagnosis", () => {
     expect(first?.advice).toMatch(/network partition.*start one once with --force-new-cluster/);
   });
 
+  it("blames no link for a frozen member to which one silent connection is still open", () => {
+    const toThird = (connected: boolean) => ({
+      peers: [
+        PeerCondition.create({
+          memberId: 3n,
+          connected,
+          link: { state: "cut", roundTripUs: 0n, receiving: false, refusing: false },
+        }),
+      ],
+    });
+    const findings = findTroubles(buildEvidence({ one: toThird(false), two: toThird(true), three: away }));
+    expect(findings).toMatchObject([{ kind: "member-away", memberIds: [3n] }]);
+  });
+
   it("does not count learners towards a quorum", () => {
     const kindsOf = (evidence: Evidence) => findTroubles(evidence).map(({ kind }) => kind);
     const learner = { ...away, learner: true };

@@ -27,6 +27,7 @@ export function makeReport() {
     release: results("release"),
     failover: results("failover"),
     grayFailures: results("gray-failures"),
+    grayClients: results("gray-clients"),
     pods: ["pods", "pods-random"].map(results),
     podsOnVolume: ["pods-volume", "pods-volume-random"].map(results),
     podsVariants: ["pods-3kb", "pods-three"].map(results),

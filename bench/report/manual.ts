@@ -3,6 +3,7 @@ import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
 import { type FailoverRun, failoverText } from "./failover.ts";
+import { type GrayClientsRun, grayClientsText } from "./gray-clients.ts";
 import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
 import { goFiguresOf, pairCells } from "./go-figures.ts";
 import { weakPoints } from "./notes.ts";
@@ -52,6 +53,7 @@ export function makeManual(data: {
   goClient: Run;
   failover: FailoverRun;
   grayFailures: GrayRun;
+  grayClients: GrayClientsRun;
   pods: PodsPair;
   podsOnVolume: PodsPair;
   neighbors?: NeighborsResult;
@@ -66,6 +68,7 @@ export function makeManual(data: {
     ...(data.neighbors ? [neighborsText(data.neighbors)] : []),
     failoverText(data.failover),
     grayFailuresText(data.grayFailures),
+    grayClientsText(data.grayClients),
     weakPoints,
     method,
   ].join("\n\n")}\n`;

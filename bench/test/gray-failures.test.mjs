@@ -12,6 +12,13 @@ describe("the goals of gray-failures", () => {
     assert.deepEqual(missesOf("leader-isolated", result), expected);
   });
 
+  it("misses a goal if any run names the wrong fault", () => {
+    const run = (diagnosis) => ({ elections: 1, wrong: 0, diagnosis });
+    const right = run("cut other-victim");
+    assert.deepEqual(missesOf("one-link-cut", medianOf([right, right])), []);
+    assert.equal(missesOf("one-link-cut", medianOf([right, run(""), right])).length, 1);
+  });
+
   it("takes medians, but keeps a wrong result of any run", () => {
     const run = (down_s, wrong) => ({ elections: 1, wrong, balanced: { ...fine, down_s } });
     assert.deepEqual(medianOf([run(10, 1), run(0, 0), run(2, 0)]), run(2, 1));

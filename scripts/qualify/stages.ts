@@ -38,7 +38,8 @@ const benchmarks: Readonly<Record<string, string>> = {
   micro: "micro.mjs",
   profile: "profile.mjs",
   // It starts the members of the checkout too.
-  "gray-failures": "main.mjs gray-failures --runs 3 --warm-up 5s",
+  "gray-failures": `main.mjs gray-failures ${peer} --runs 3 --warm-up 5s`,
+  "gray-clients": `main.mjs gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,
   scheduling: "cpu-profile/scheduling.ts",
 };
 

@@ -209,6 +209,45 @@ importers:
         specifier: 3.3.6
         version: 3.3.6
 
+  bench:
+    devDependencies:
+      '@quorate/client':
+        specifier: workspace:*
+        version: link:../packages/client
+      '@quorate/common':
+        specifier: workspace:*
+        version: link:../packages/common
+      '@quorate/datadir':
+        specifier: workspace:*
+        version: link:../packages/datadir
+      '@quorate/mvcc':
+        specifier: workspace:*
+        version: link:../packages/mvcc
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../packages/proto
+      '@quorate/raft':
+        specifier: workspace:*
+        version: link:../packages/raft
+      '@quorate/server':
+        specifier: workspace:*
+        version: link:../apps/server
+      '@quorate/tests-data':
+        specifier: workspace:*
+        version: link:../tests/data
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../tests/harness
+      '@quorate/tests-programs':
+        specifier: workspace:*
+        version: link:../tests/programs
+      '@quorate/transport':
+        specifier: workspace:*
+        version: link:../packages/transport
+      '@quorate/wal':
+        specifier: workspace:*
+        version: link:../packages/wal
+
   packages/auth:
     dependencies:
       '@node-rs/bcrypt':
@@ -566,6 +605,10 @@ importers:
         version: 13.2.0
 
   tests/certificates:
+    dependencies:
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../harness
     devDependencies:
       '@quorate/client':
         specifier: workspace:*
@@ -579,9 +622,6 @@ importers:
       '@quorate/server':
         specifier: workspace:*
         version: link:../../apps/server
-      '@quorate/tests-harness':
-        specifier: workspace:*
-        version: link:../harness
       '@quorate/transport':
         specifier: workspace:*
         version: link:../../packages/transport
@@ -594,9 +634,6 @@ importers:
       '@quorate/common':
         specifier: workspace:*
         version: link:../../packages/common
-      '@quorate/tests-compat':
-        specifier: workspace:*
-        version: link:../compat
       '@quorate/tests-crash':
         specifier: workspace:*
         version: link:../crash
@@ -656,9 +693,6 @@ importers:
 
   tests/console:
     dependencies:
-      '@quorate/tests-compat':
-        specifier: workspace:*
-        version: link:../compat
       '@quorate/tests-harness':
         specifier: workspace:*
         version: link:../harness
@@ -843,6 +877,36 @@ importers:
       '@quorate/wal':
         specifier: workspace:*
         version: link:../../packages/wal
+
+  tests/system:
+    devDependencies:
+      '@quorate/bench':
+        specifier: workspace:*
+        version: link:../../bench
+      '@quorate/client':
+        specifier: workspace:*
+        version: link:../../packages/client
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../../packages/proto
+      '@quorate/replica':
+        specifier: workspace:*
+        version: link:../../packages/replica
+      '@quorate/server':
+        specifier: workspace:*
+        version: link:../../apps/server
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@quorate/tests-chaos':
+        specifier: workspace:*
+        version: link:../chaos
+      '@quorate/tests-differential':
+        specifier: workspace:*
+        version: link:../differential
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../harness
 
 packages:
 

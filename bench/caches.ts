@@ -9,7 +9,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { anonymousBytes } from "../apps/server/dist/ports/process-memory.js";
 import { LentRecords } from "../packages/mvcc/dist/cache/lent-records.js";
-import { type Mvcc, openMvcc } from "../packages/mvcc/dist/index.js";
+import { type Mvcc, openMvcc } from "@quorate/mvcc";
 
 const mebibyte = 2 ** 20;
 const keys = 100_000;

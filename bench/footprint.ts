@@ -6,11 +6,17 @@ import { statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { createClient } from "../packages/client/dist/index.js";
+import { createClient } from "@quorate/client";
 import { type Figure, figureText } from "../scripts/qualify/regressions.ts";
-import { DataGenerator } from "../tests/data/dist/index.js";
-import { MemberProcess, memberBinary } from "../tests/harness/dist/index.js";
-import { anonymousBytesOf, cpuSecondsOf, directoryBytesOf, writtenBytesOf } from "./process-usage.ts";
+import { DataGenerator } from "@quorate/tests-data";
+import {
+  anonymousBytesOf,
+  cpuSecondsOf,
+  directoryBytesOf,
+  memberBinary,
+  MemberProcess,
+  writtenBytesOf,
+} from "@quorate/tests-harness";
 
 const copies = 3;
 const restarts = 3;

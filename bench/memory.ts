@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { ControlGroup } from "@quorate/tests-harness";
 import { runLoad } from "./load/unary.mjs";
-import { ControlGroup } from "./control-group.ts";
 import { keys as keyScale } from "./scale/keys.mjs";
 import { quorateBinary, Server } from "./server.mjs";
 

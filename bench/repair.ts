@@ -7,8 +7,8 @@ import { closeSync, openSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type Client, createClient, rpcs } from "../packages/client/dist/index.js";
-import { Cluster, type MemberProcess, until } from "../tests/harness/dist/index.js";
+import { type Client, createClient, rpcs } from "@quorate/client";
+import { Cluster, type MemberProcess, until } from "@quorate/tests-harness";
 
 const { values } = parseArgs({ options: { megabytes: { type: "string", default: "2000" } } });
 const valueBytes = 16_000;

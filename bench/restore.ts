@@ -8,7 +8,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { parseArgs } from "node:util";
-import { type ClientOptions, createClient } from "../packages/client/dist/index.js";
+import { type ClientOptions, createClient } from "@quorate/client";
 import { quorateBinary, Server } from "./server.mjs";
 
 const { values } = parseArgs({ options: { sizes: { type: "string", default: "200,2000" }, json: { type: "string" } } });

@@ -1,10 +1,8 @@
-// Starts what is measured: one member or three, of Quorate from this checkout or of a peer's binary, each on a fresh directory.
-import { spawn } from "node:child_process";
-import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findFreePort, memberBinary } from "../tests/harness/dist/index.js";
+import { findFreePort, Incidents, memberBinary, ProgramProcess } from "@quorate/tests-harness";
 import { farPortOf } from "./distance.mjs";
 import { runLoad } from "./load/unary.mjs";
 
@@ -16,13 +14,6 @@ const startMaxMs = 60_000;
 /** What cannot be measured here, and why: said in a line, and no failure of the run. */
 export class Skipped extends Error {}
 
-/** The last error that a log's JSON lines tell, else its last line. */
-function lastErrorOf(log) {
-  const lines = log.trim().split("\n");
-  const told = [...log.matchAll(/"error":"((?:[^"\\]|\\.)*)"/g)];
-  return told.at(-1)?.[1] ?? lines.at(-1);
-}
-
 /** One process. */
 class Process {
   constructor(name, { binary, directory, port, peerPort, farPort = peerPort, tls, peerTls }) {
@@ -31,7 +22,9 @@ class Process {
     this.client = `${tls ? "https" : "http"}://127.0.0.1:${port}`;
     /** Where the others reach it. */
     this.peer = `${this.peerScheme}://127.0.0.1:${farPort}`;
-    this.logFile = join(directory, "log");
+    this.incidents = new Incidents();
+    // A benchmark may overload or kill a member, and reports that itself.
+    this.incidents.explain(["exit", "error"]);
   }
 
   spawn(initialCluster, environment, flags = []) {
@@ -52,29 +45,24 @@ class Process {
       words.push(`--peer-cert-file=${fixtures}/server.crt`, `--peer-key-file=${fixtures}/server.key`);
       words.push(`--peer-trusted-ca-file=${fixtures}/ca.crt`, "--peer-client-cert-auth");
     }
+    const { binary: program, incidents } = this;
+    this.child = new ProgramProcess({ program, words, directory: process.cwd(), environment, incidents });
     this.isWantedToEnd = false;
-    const log = openSync(this.logFile, "a");
     this.startedAt = performance.now();
-    this.child = spawn(this.binary, words, { stdio: ["ignore", log, log], env: { ...process.env, ...environment } });
-    closeSync(log);
-    this.exited = new Promise((resolve) => this.child.once("exit", resolve));
-    this.child.once("exit", (code, signal) => {
-      // Its log goes with its directory.
+    this.child.start();
+    this.child.exit.then(({ code, signal }) => {
       if (!this.isWantedToEnd) console.error(`${this.name} has ended (${signal ?? code}): ${this.lastError()}`);
     });
   }
 
+  /** The last error in its log's JSON lines, else its last line. */
   lastError() {
-    return lastErrorOf(readFileSync(this.logFile, "utf8"));
-  }
-
-  kill(signal) {
-    this.isWantedToEnd = true;
-    this.child.kill(signal);
+    const { log } = this.child;
+    return [...log.matchAll(/"error":"((?:[^"\\]|\\.)*)"/g)].at(-1)?.[1] ?? log.trim().split("\n").at(-1);
   }
 
   get hasEnded() {
-    return this.child.exitCode !== null || this.child.signalCode !== null;
+    return !this.child.isRunning;
   }
 
   /** Waits for the first answer to a linearizable read. @returns seconds since the process was started. */
@@ -118,8 +106,8 @@ class Process {
   }
 
   async stop(signal = "SIGTERM") {
-    this.kill(signal);
-    await this.exited;
+    this.isWantedToEnd = true;
+    await this.child.stop(signal);
   }
 }
 
@@ -166,15 +154,8 @@ export class Server {
         this.ways.push(way);
         ports.farPort = way.port;
       }
-      processes.push(
-        new Process(`bench${i + 1}`, {
-          binary: this.binary,
-          directory,
-          ...ports,
-          tls: this.tls,
-          peerTls: this.peerTls,
-        }),
-      );
+      const { binary, tls, peerTls } = this;
+      processes.push(new Process(`bench${i + 1}`, { binary, directory, ...ports, tls, peerTls }));
     }
     return processes;
   }
@@ -212,16 +193,18 @@ export class Server {
     return (this.processes ?? []).filter((one) => one.child !== undefined && !one.hasEnded);
   }
 
-  /** Ends what still runs, and takes the files away. */
+  /** Ends what still runs, and takes the files away. @throws if a member has reported corruption or restarted itself. */
   async destroy() {
     await Promise.all(this.#running.map((one) => one.stop("SIGKILL")));
     for (const way of this.ways) way.close();
     rmSync(this.directory, { recursive: true, force: true });
+    const incidents = (this.processes ?? []).flatMap((one) => one.incidents.take());
+    if (incidents.length > 0) throw new Error(incidents.join("\n"));
   }
 
   /** The same without waiting, for a process that ends: nobody who waits for this server gets a turn to start it again. */
   destroyNow() {
-    for (const one of this.#running) one.kill("SIGKILL");
+    for (const one of this.#running) one.stop("SIGKILL");
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 20, retryDelay: 50 }); // they may still write
   }
 }

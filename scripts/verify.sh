@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks one package as `npm test` would, also in a fresh clone. It leaves out only the tests of other packages and of the scripts.
+# Checks one package by itself, also in a fresh clone. `.ci/run --since` checks what depends on it.
 # Usage: npm run verify -- NAME [arguments of Vitest, such as --coverage or part of a file name]
 set -eu
 cd "$(dirname "$0")/.."
@@ -28,22 +28,13 @@ check() {
   $label: pnpm $*"
 }
 
+# Without arguments, the tests run as under `npm test -- heavy`. Many of them wait, so there are more workers than cores.
+[ $# -gt 0 ] || { export QUORATE_TESTS=quick; set -- --maxWorkers=150%; }
 check tests --dir "$directory" run --if-present test "$@"
+check types exec turbo run check --filter="./$directory" --output-logs=errors-only
 check lint exec biome check "$directory"
 check rules exec node scripts/tidy/main.mjs
 check exports run check:exports
-# The remaining checks use built packages, and a change can break any of them.
-before=$failed
-check build run build
-if [ "$failed" = "$before" ]; then
-  for step in unused docs:check check:scripts; do check "$step" run "$step"; done
-  # The leading dots add the package's dependents, whose types break when its interface changes.
-  check types exec turbo run check --filter="...{./$directory}" --continue=always --output-logs=errors-only
-  check released exec turbo run test --filter=@quorate/tests-released --output-logs=errors-only
-else
-  failed="$failed
-  (the checks that need the build did not run)"
-fi
 if [ -n "$failed" ]; then
   echo "FAILED checks of $directory:$failed" >&2
   exit 1

@@ -3,8 +3,7 @@
 // A member's memory over short connections, probes and watches from distinct addresses. There is no memory limit, since
 // that would force a plateau. Needs Go and openssl. The exit status is 1 if a client failed or memory has kept growing.
 import { parseArgs } from "node:util";
-import { memberBinary } from "../../tests/harness/dist/index.js";
-import { anonymousBytesOf } from "../process-usage.ts";
+import { anonymousBytesOf, memberBinary } from "@quorate/tests-harness";
 import { churnText, growthOf } from "./report.ts";
 import { conditions, onStage, prepareTools, save } from "./stage.ts";
 

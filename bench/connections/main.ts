@@ -4,8 +4,7 @@
 // served under a CPU limit. Needs root, Go, openssl and 12,000 open files. The exit status is 1 if a client was not served.
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { memberBinary } from "../../tests/harness/dist/index.js";
-import { anonymousBytesOf, cpuSecondsOf } from "../process-usage.ts";
+import { anonymousBytesOf, cpuSecondsOf, memberBinary } from "@quorate/tests-harness";
 import { type Burst, connectionsText, type Held } from "./report.ts";
 import { conditions, onStage, prepareTools, save } from "./stage.ts";
 

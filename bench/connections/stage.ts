@@ -4,8 +4,7 @@ import { globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { findFreePort, MemberProcess, until } from "../../tests/harness/dist/index.js";
-import { ControlGroup, type Limits } from "../control-group.ts";
+import { ControlGroup, findFreePort, type Limits, MemberProcess, until } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import type { Conditions } from "../report/runs.ts";
 

@@ -1,6 +1,6 @@
 // Stand-ins for the kubelets of a cluster: they make the same API requests, and run nothing.
 import { setTimeout as sleep } from "node:timers/promises";
-import { until } from "../../tests/harness/dist/index.js";
+import { until } from "@quorate/tests-harness";
 import type { Api } from "./api.ts";
 import * as objects from "./objects.ts";
 

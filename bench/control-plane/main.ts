@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { memberBinary } from "../../tests/harness/dist/index.js";
+import { memberBinary } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { measure } from "./measure.ts";
 import { figures, type Result, scenarios } from "./scenarios.ts";

@@ -1,7 +1,7 @@
 // Takes one control plane through its start, an idle phase and a phase of pod churn.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { anonymousBytesOf, cpuSecondsOf, writtenBytesOf } from "../process-usage.ts";
+import { anonymousBytesOf, cpuSecondsOf, writtenBytesOf } from "@quorate/tests-harness";
 import { Kubelets } from "./kubelets.ts";
 import { type Plane, startPlane } from "./plane.ts";
 import type { Phase, Result, Scenario } from "./scenarios.ts";

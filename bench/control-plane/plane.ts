@@ -1,12 +1,23 @@
 // A store with kubeadm's flags, probes and mutual TLS, and the Kubernetes servers on top of it, all on loopback.
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { Cluster, findFreePort, type MemberProcess, ProgramProcess, until } from "../../tests/harness/dist/index.js";
-import { ControlGroup } from "../control-group.ts";
+import {
+  certificatesIn,
+  Cluster,
+  ControlGroup,
+  findFreePort,
+  makeCertificates,
+  makeIdentity,
+  makeKubeconfig,
+  type MemberProcess,
+  ProgramProcess,
+  startApiServer,
+  until,
+} from "@quorate/tests-harness";
 import { Api, token } from "./api.ts";
 import type { Scenario } from "./scenarios.ts";
 
@@ -19,7 +30,7 @@ const probeEverySeconds = { readyz: 1, livez: 10, metrics: 30 };
 export async function startPlane(binary: string, scenario: Scenario, cleanup: AsyncDisposableStack): Promise<Plane> {
   const directory = mkdtempSync(join(tmpdir(), "quorate-control-plane-"));
   cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
-  makeCertificates(directory);
+  makeCertificates(directory, { isRsa: true });
   const probeUrls: string[] = [];
   while (probeUrls.length < scenario.members) probeUrls.push(`http://127.0.0.1:${await findFreePort()}`);
   const members = await startStore(binary, scenario, probeUrls, { directory, cleanup });
@@ -33,7 +44,13 @@ export async function startPlane(binary: string, scenario: Scenario, cleanup: As
 /** A follower has a higher latency and a lower cost, so chance must not decide which kind the API server uses. */
 async function leadFromFirst(members: readonly MemberProcess[], cwd: string): Promise<void> {
   if (members.length === 1) return;
-  const tls = ["--cacert=ca.crt", "--cert=tls.crt", "--key=tls.key", "--dial-timeout=30s", "--command-timeout=30s"];
+  const tls = [
+    "--cacert=authority.crt",
+    "--cert=member.crt",
+    "--key=member.key",
+    "--dial-timeout=30s",
+    "--command-timeout=30s",
+  ];
   const flags = [`--endpoints=${members.map(({ clientUrl }) => clientUrl)}`, ...tls];
   const run = (...words: string[]) =>
     promisify(execFile)(join(import.meta.dirname, "../../bin/quoratectl"), [...flags, ...words], { cwd });
@@ -41,22 +58,12 @@ async function leadFromFirst(members: readonly MemberProcess[], cwd: string): Pr
   await run("move-leader", id);
 }
 
-export function makeCertificates(directory: string): void {
-  writeFileSync(join(directory, "extensions"), "subjectAltName=IP:127.0.0.1");
-  for (const command of [
-    "req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -days 2 -subj /CN=ca",
-    "req -newkey rsa:2048 -nodes -keyout tls.key -out tls.csr -subj /CN=member",
-    "x509 -req -in tls.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -out tls.crt -extfile extensions",
-  ])
-    execFileSync("openssl", command.split(" "), { cwd: directory, stdio: "pipe" });
-}
-
 /** @param directory has the files of `makeCertificates`. */
 export function kubeadmFlags(directory: string): string[] {
   const tls = [
-    `cert-file=${directory}/tls.crt`,
-    `key-file=${directory}/tls.key`,
-    `trusted-ca-file=${directory}/ca.crt`,
+    `cert-file=${directory}/member.crt`,
+    `key-file=${directory}/member.key`,
+    `trusted-ca-file=${directory}/authority.crt`,
     "client-cert-auth=true",
   ];
   return [
@@ -102,37 +109,24 @@ export async function startKubernetes(
     return started;
   };
   const port = await findFreePort();
-  const api = new Api(port, join(directory, "ca.crt"));
-  writeFileSync(join(directory, "tokens.csv"), `${token},admin,1,system:masters\n`);
-  const server = start(
-    "kube-apiserver",
-    `--etcd-servers=${stores.map(({ clientUrl }) => clientUrl).join(",")}`,
+  const api = new Api(port, join(directory, "authority.crt"));
+  const certificates = certificatesIn(directory);
+  const identity = makeIdentity(directory, certificates, token);
+  const server = startApiServer(identity, { urls: stores.map(({ clientUrl }) => clientUrl), certificates }, port, [
     ...serverFlags,
-    ...["--etcd-cafile=ca.crt", "--etcd-certfile=tls.crt", "--etcd-keyfile=tls.key"],
-    ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", `--secure-port=${port}`],
-    ...["--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--endpoint-reconciler-type=none"],
-    ...["--token-auth-file=tokens.csv", "--authorization-mode=RBAC", "--service-account-issuer=cluster"],
-    ...["--service-account-key-file=tls.key", "--service-account-signing-key-file=tls.key"],
-    "--service-cluster-ip-range=127.96.0.0/16",
+    ...["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=127.96.0.0/16"],
     "--etcd-compaction-interval=60s", // instead of five minutes, so that each phase has compactions
-  );
+  ]);
+  cleanup.defer(async () => void (await server.stop("SIGKILL")));
   const isReady = async (): Promise<boolean> => {
     if (!server.isRunning) throw new Error(`the API server has ended:\n${server.log.slice(-2000)}`);
     return (await api.call("GET", "/readyz")) === "ok";
   };
   await until("the API server", isReady, { withinMs: 300_000, everyMs: 200, failsOnError: true });
   api.failures.length = 0;
-  const kubeconfig = {
-    apiVersion: "v1",
-    kind: "Config",
-    clusters: [{ name: "bench", cluster: { server: api.url, "certificate-authority": "ca.crt" } }],
-    users: [{ name: "bench", user: { token } }],
-    contexts: [{ name: "bench", context: { cluster: "bench", user: "bench" } }],
-    "current-context": "bench",
-  };
-  writeFileSync(join(directory, "kubeconfig"), JSON.stringify(kubeconfig));
+  writeFileSync(join(directory, "kubeconfig"), makeKubeconfig(identity, api.url));
   const client = ["--kubeconfig=kubeconfig", "--secure-port=0", "--kube-api-qps=100", "--kube-api-burst=100"];
-  const manager = [...client, "--root-ca-file=ca.crt", `--flex-volume-plugin-dir=${directory}/plugins`];
+  const manager = [...client, "--root-ca-file=authority.crt", `--flex-volume-plugin-dir=${directory}/plugins`];
   const controllers = [start("kube-controller-manager", ...manager), start("kube-scheduler", ...client)];
   // They exit when a slow store costs them their lease, and the load would then be lighter without anyone noticing.
   const restartEnded = (): void => {

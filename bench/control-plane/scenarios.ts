@@ -1,5 +1,5 @@
 // The clusters that are measured, and what Quorate may cost in them.
-import type { Limits } from "../control-group.ts";
+import type { Limits } from "@quorate/tests-harness";
 
 /** `churn` is the number of pods that are replaced each second. */
 export type Scenario = Readonly<{ members: number; nodes: number; churn: number; limits: Limits }>;

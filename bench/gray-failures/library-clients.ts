@@ -1,7 +1,7 @@
 // Clients of @quorate/client with default options, driven by go/library.go through lines of JSON. The arguments are the endpoints.
 import { randomBytes } from "node:crypto";
 import { createInterface } from "node:readline";
-import { type Client, createClient, prefix } from "../../packages/client/dist/index.js";
+import { type Client, createClient, prefix } from "@quorate/client";
 
 type Order = Readonly<{ kind: "open" | "put" | "get"; client: number; id: number; key: string }>;
 

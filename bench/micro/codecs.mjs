@@ -1,13 +1,5 @@
 // What a put and a get cost in codecs: decode the request, write the answer.
-import {
-  KeyValue,
-  PutRequest,
-  PutResponse,
-  RangeRequest,
-  RangeResponse,
-  ResponseHeader,
-  Writer,
-} from "../../packages/proto/dist/index.js";
+import { KeyValue, PutRequest, PutResponse, RangeRequest, RangeResponse, ResponseHeader, Writer } from "@quorate/proto";
 import { keyOf } from "../load/requests.mjs";
 import { say, sink, timeEach } from "./measure.mjs";
 

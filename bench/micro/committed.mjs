@@ -1,5 +1,5 @@
 // A change as the store hands it to watchers.
-import { KeyValue } from "../../packages/proto/dist/index.js";
+import { KeyValue } from "@quorate/proto";
 
 const value = Buffer.alloc(256, "x");
 export const bytesOf = (key) => new Uint8Array(Buffer.from(key, "latin1"));

@@ -1,5 +1,5 @@
 // The consensus core alone: propose, persist, commit, apply, with storage and network that take no time.
-import { emptyConfState, MemoryLog, RaftNode } from "../../packages/raft/dist/index.js";
+import { emptyConfState, MemoryLog, RaftNode } from "@quorate/raft";
 import { say, timeEach } from "./measure.mjs";
 
 const payload = new Uint8Array(256);

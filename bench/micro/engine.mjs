@@ -3,7 +3,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { createListener, GrpcServices, systemPorts } from "../../packages/transport/dist/index.js";
+import { createListener, GrpcServices, systemPorts } from "@quorate/transport";
 import { say } from "./measure.mjs";
 
 const load = join(import.meta.dirname, "..", "load.mjs");

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger } from "../../packages/common/dist/index.js";
-import { openMvcc } from "../../packages/mvcc/dist/index.js";
+import { silentLogger } from "@quorate/common";
+import { openMvcc } from "@quorate/mvcc";
 import { orderOf, randomFrom } from "../load/random.mjs";
 import { keyOf } from "../load/requests.mjs";
 import { say } from "./measure.mjs";

@@ -1,6 +1,6 @@
 // What an event costs for one more watcher, in the hub alone: the events of one key, delivered to sinks that take them and do nothing.
 import { bytesOf, committedPut } from "./committed.mjs";
-import { WatchHub } from "../../packages/mvcc/dist/index.js";
+import { WatchHub } from "@quorate/mvcc";
 import { say, timeEach } from "./measure.mjs";
 
 const sinks = 10;

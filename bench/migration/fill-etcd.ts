@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { renameSync, writeFileSync } from "node:fs";
-import { type BucketEntry, openDatabaseFile, writeEtcdFile } from "../../packages/datadir/dist/index.js";
-import { KeyValue } from "../../packages/proto/dist/index.js";
+import { type BucketEntry, openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
+import { KeyValue } from "@quorate/proto";
 
 /** Of a record in etcd's file, besides its value. */
 const overheadBytes = 90;

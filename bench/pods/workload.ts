@@ -5,7 +5,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ControlGroup } from "../control-group.ts";
+import { ControlGroup } from "@quorate/tests-harness";
 import { quorateBinary, Server } from "../server.mjs";
 import type { VolumeLimits } from "../volume/ration.ts";
 import { Volume } from "../volume/volume.ts";
@@ -202,7 +202,7 @@ function ioBytes(member: Member, direction: "read" | "write"): number {
 
 function logs(member: Member, message: string): boolean {
   if (member.hasEnded) throw new Error(`${member.name} has ended: ${member.lastError()}`);
-  return readFileSync(member.logFile, "utf8").includes(`"${message}"`);
+  return member.child.log.includes(`"${message}"`);
 }
 
 async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {

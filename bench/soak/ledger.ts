@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { between, type Client, prefix } from "../../packages/client/dist/index.js";
-import { DataGenerator } from "../../tests/data/dist/index.js";
+import { between, type Client, prefix } from "@quorate/client";
+import { DataGenerator } from "@quorate/tests-data";
 
 const everyMs = 100;
 /** So many of the first keys stay to the end, and so many of the latest at any time. */

@@ -9,11 +9,10 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { memberBinary, until } from "../../tests/harness/dist/index.js";
+import { anonymousBytesOf, directoryBytesOf, makeCertificates, memberBinary, until } from "@quorate/tests-harness";
 import type { Api } from "../control-plane/api.ts";
 import { Kubelets } from "../control-plane/kubelets.ts";
-import { makeCertificates, startKubernetes } from "../control-plane/plane.ts";
-import { anonymousBytesOf, directoryBytesOf } from "../process-usage.ts";
+import { startKubernetes } from "../control-plane/plane.ts";
 import { Ledger } from "./ledger.ts";
 import { levelOf } from "./levels.ts";
 import { limits, SoakCluster } from "./soak-cluster.ts";
@@ -146,7 +145,7 @@ async function runLoad(cluster: SoakCluster, directory: string): Promise<Ledger>
 
 await using cleanup = new AsyncDisposableStack();
 const directory = cleanup.use(mkdtempDisposableSync(join(tmpdir(), "quorate-soak-"))).path;
-makeCertificates(directory);
+makeCertificates(directory, { isRsa: true });
 const cluster = new SoakCluster(previous, directory, cleanup);
 try {
   await cluster.start();

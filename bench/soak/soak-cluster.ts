@@ -5,9 +5,8 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { type Client, createClient } from "../../packages/client/dist/index.js";
-import { Cluster, eventually, MemberProcess, memberBinary, until } from "../../tests/harness/dist/index.js";
-import { ControlGroup } from "../control-group.ts";
+import { type Client, createClient } from "@quorate/client";
+import { Cluster, ControlGroup, eventually, memberBinary, MemberProcess, until } from "@quorate/tests-harness";
 import { kubeadmFlags } from "../control-plane/plane.ts";
 
 export const limits = { millicores: 500, memoryBytes: 256 * 2 ** 20 };
@@ -62,7 +61,7 @@ export class SoakCluster {
 
   connect(members: readonly MemberProcess[] = this.members): Client {
     const file = (name: string) => ({ file: join(this.#directory, name) });
-    const tls = { ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key") };
+    const tls = { ca: file("authority.crt"), cert: file("member.crt"), key: file("member.key") };
     return createClient({ endpoints: members.map(({ clientUrl }) => clientUrl), tls, timeoutMs: 15_000 });
   }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { PutRequest, PutResponse, RangeRequest, TxnRequest } from "../../packages/proto/dist/index.js";
-import { createListener, GrpcServices, systemPorts } from "../../packages/transport/dist/index.js";
+import { PutRequest, PutResponse, RangeRequest, TxnRequest } from "@quorate/proto";
+import { createListener, GrpcServices, systemPorts } from "@quorate/transport";
 import { runLoad } from "../load/unary.mjs";
 
 /** A server that hands each request to `answer`, which answers it. */

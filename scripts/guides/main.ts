@@ -1,39 +1,35 @@
 // Runs the commands of the guides in docs/, two guides at a time. Usage: main.ts [GUIDE...]
 // Every `sh` block runs, in order, in one `bash -e` session. `<!-- test: COMMANDS -->` is hidden shell (prelude.sh has
-// helpers for it), and `<!-- not run: REASON -->` skips the next block. Ends with "N passed, N failed, N skipped".
+// helpers for it), and `<!-- not run: REASON -->` skips the next block.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { report, skip } from "../../tests/harness/dist/index.js";
 import { extract } from "./extract.ts";
-import { findObstacle, type Outcome, repository, runScript } from "./run.ts";
+import { findObstacle, repository, runScript } from "./run.ts";
 
 const guides = [
   ...["tutorial", "membership", "recovery", "migration", "backup", "upgrade", "deploy"],
   ...["security", "maintenance", "sizing", "monitoring", "tracing", "troubleshooting", "libraries", "embedding"],
 ];
 const guideLimitMs = 600_000;
-const counts = { passed: 0, failed: 0, skipped: 0 };
 const interruption = new AbortController();
-
-function report(subject: string, { status, detail }: Outcome): void {
-  counts[status]++;
-  const label = { passed: "ok     ", failed: "FAILED ", skipped: "SKIPPED" }[status];
-  console.log(`${label} ${subject}${detail === "" ? "" : `: ${detail}`}`);
-}
 
 async function runGuide(name: string): Promise<void> {
   const page = `docs/${name}.md`;
   const path = join(repository, page);
-  if (!existsSync(path)) return report(page, { status: "skipped", detail: "the page does not exist" });
+  if (!existsSync(path)) return skip(page, "the page does not exist");
   try {
     const { script, blocks, skips } = extract(readFileSync(path, "utf8"));
-    for (const { line, reason } of skips) report(`${page}:${line}`, { status: "skipped", detail: reason });
-    if (script.trim() === "") return report(page, { status: "skipped", detail: "it has no commands to run" });
+    for (const { line, reason } of skips) skip(`${page}:${line}`, reason);
+    if (script.trim() === "") return skip(page, "it has no commands to run");
     const started = performance.now();
-    const outcome = await runScript(script, guideLimitMs, AbortSignal.any([interruption.signal]));
-    report(`${page} (${blocks} blocks, ${Math.round((performance.now() - started) / 1000)} s)`, outcome);
+    const { status, detail } = await runScript(script, guideLimitMs, AbortSignal.any([interruption.signal]));
+    const title = `${page} (${blocks} blocks, ${Math.round((performance.now() - started) / 1000)} s)`;
+    if (status === "skipped") skip(title, detail);
+    else report(title, ...(status === "passed" ? [] : [detail]));
   } catch (error) {
-    report(page, { status: "failed", detail: String(error) });
+    report(page, String(error));
   }
 }
 
@@ -61,7 +57,5 @@ if (obstacle === undefined) {
   await Promise.all([work(), work()]);
 } else {
   const detail = `needs bash, unshare, ip and permission to create namespaces: ${obstacle}`;
-  for (const name of queue) report(`docs/${name}.md`, { status: "skipped", detail });
+  for (const name of queue) skip(`docs/${name}.md`, detail);
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
-process.exitCode = counts.failed > 0 ? 1 : 0;

@@ -67,11 +67,14 @@ async function run({ chosen, installs, bail }: ReturnType<typeof readOptions>): 
   try {
     const needs = (chosen.length > 0 ? chosen : suites.filter(isRoutine)).flatMap(needsOf);
     for (const need of installs ? install(needs, place) : []) fail(`${need} could not be installed`);
-    // A later build would replace the files of a running suite.
     const isExecutableNeeded = chosen.some((suite) => suite.usesExecutable) && !place.env.QUORATE_DIST;
-    execFileSync("npm", ["run", "--silent", isExecutableNeeded ? "build:binary" : "setup"], place);
+    const build = async () => execFileSync("npm", ["run", "-s", isExecutableNeeded ? "build:binary" : "setup"], place);
+    let built: Promise<unknown> | undefined;
     await runAll(chosen, async (suite) => {
       if (bail && total.failed > 0) return;
+      // Only once, because a build replaces files that suites use. A package's tests run alone, and build what they need.
+      if (suites.includes(suite)) built ??= build();
+      await built;
       const [logFile, isShown] = [logOf(suite.name), suite.lock === "machine" || chosen.length === 1];
       console.log(`\n=== ${suite.name} starts; its log is ${logFile}`);
       const result = await runSuite(suite, { ...place, logFile, isShown });

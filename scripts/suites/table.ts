@@ -96,7 +96,7 @@ export const packageSeconds: Readonly<Record<string, number>> = {
 const compat = ["@tests-compat", "tests/compat/{clients,go,java,python,rust,testdata}/**"];
 const chaos = ["@tests-chaos"];
 const programs = ["@tests-programs", "tests/programs/**"];
-const system = ["@tests-chaos", "tests/system/**", "bench/{*,load/*}"];
+const system = ["@tests-chaos", "tests/system/**", "bench/load/**"];
 const offline = "apps/ctl/src/offline/**";
 const sandbox = "tests/system/{sandbox,binary,chart}/**";
 const proxied = "scripts/ci/proxied-member.mjs";
@@ -151,7 +151,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "migration", 410, script("chaos", "migration"), chaos, { needs: ["etcd", "openssl"] }],
   ["slow", "sessions", 220, script("compat", "sessions"), compat, allClients],
   ["slow", "upgrade-older", 210, `for commit in 6d452fd6 a478c781 ee92b513 b2d5f8c; do ${script("chaos", "upgrade")} $commit || exit; done`, chaos, released],
-  ["slow", "console", 315, script("console", "browser"), [...compat, "tests/console/**"], { needs: ["chromium", "etcd", "openssl"] }],
+  ["slow", "console", 315, script("console", "browser"), ["@server", "tests/console/**"], { needs: ["chromium", "etcd", "openssl"] }],
   ["slow", "replica-upgrade", 65, `${node("replica-released.ts 0.2.0")} && ${node("replica-released.ts 0.3.0")}`, ["@replica"], released],
   ["slow", "data-format", 70, node("data-format.ts"), system, released],
   ["slow", "digest-released", 50, node("digest-released.ts"), system, released],

@@ -1,11 +1,11 @@
 // Builds the container's image with podman on a base made from Debian's packages, and runs it as people run etcd's image. It keeps everything in a directory
-// of its own, asks no registry, and ends with "N passed, N failed, N skipped". With QUORATE_DIST=dist it takes the executable that is built already.
+// of its own, and asks no registry. With QUORATE_DIST=dist it takes the executable that is built already.
 import { execFile, spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { eventually, findFreePort } from "../harness/dist/index.js";
+import { check, eventually, findFreePort, skip } from "@quorate/tests-harness";
 import { baseImage, makeBaseArchive, preparePodman } from "./podman.ts";
 
 const run = promisify(execFile);
@@ -155,39 +155,18 @@ const checks = {
 
 /** Removes the directory. What podman starts when a container ends may still mount the images on themselves, for a moment. */
 async function removeAll() {
-  for (let triesLeft = 20; ; triesLeft--) {
+  await eventually(() => {
     spawnSync("umount", ["--lazy", join(directory, "images/overlay")]);
-    try {
-      return await rm(directory, { recursive: true, force: true });
-    } catch (error) {
-      if (triesLeft === 0) throw error;
-      await new Promise((resolve) => setTimeout(resolve, askEveryMs));
-    }
-  }
+    return rm(directory, { recursive: true, force: true });
+  });
 }
 
-let [passed, failed, skipped] = [0, 0, 0];
 try {
   const obstacle = await findObstacle();
-  if (obstacle !== undefined) {
-    console.log(`SKIPPED: ${obstacle}`);
-    skipped = Object.keys(checks).length;
-  }
-  for (const [name, check] of obstacle === undefined ? Object.entries(checks) : []) {
-    const startedAt = performance.now();
-    try {
-      await check();
-      passed += 1;
-      console.log(`ok      the image ${name} (${Math.round((performance.now() - startedAt) / 1000)} s)`);
-    } catch (error) {
-      failed += 1;
-      console.log(`FAILED  the image ${name}: ${error.message}`);
-    }
-  }
+  if (obstacle !== undefined) skip("the image", obstacle);
+  else for (const [name, body] of Object.entries(checks)) await check(`the image ${name}`, body);
 } finally {
   // Not every failure leaves a podman that can clean up.
   spawnSync(podman, ["rm", "--all", "--force", "--time=0"], { timeout: commandMs });
   await removeAll();
 }
-console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
-process.exitCode = failed === 0 ? 0 : 1;

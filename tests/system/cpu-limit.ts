@@ -1,15 +1,14 @@
 // Writes to three members and saves their snapshots under CPU limits, alone and beside a busy process in the same cgroup.
 // A throttled member may be slow, but it fails no write, loses no lease, keeps its leader, and blames neither its disk nor a client.
 // Needs root and the cpu and memory controllers. Arguments select scenarios by the start of their titles, such as "100m".
-// Ends with "N passed, N failed, N skipped".
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { bytesField, numberField } from "../../bench/load/wire.mjs";
-import { memberBinary, ProgramProcess } from "../harness/dist/index.js";
+import { bytesField, numberField } from "@quorate/bench/load/wire.mjs";
+import { check, finishChecks, memberBinary, ProgramProcess } from "@quorate/tests-harness";
 import { Client } from "./large-data/client.ts";
 import { LimitedCluster, type Member } from "./limited-cluster.ts";
 
@@ -103,29 +102,14 @@ async function run(cluster: LimitedCluster, scenario: Scenario): Promise<void> {
 }
 
 const wanted = process.argv.slice(2);
-const counts = { passed: 0, failed: 0, skipped: 0 };
 for (const scenario of scenarios) {
   const { millicores, mebibytes, hasNeighbor } = scenario;
   const title = `${millicores}m and ${mebibytes} MiB, ${hasNeighbor ? "beside a busy process" : "alone"}`;
-  if (wanted.length > 0 && !wanted.some((start) => title.startsWith(start))) {
-    counts.skipped++;
-    continue;
-  }
+  if (wanted.length > 0 && !wanted.some((start) => title.startsWith(start))) continue;
   const limits = { millicores, memoryBytes: mebibytes * 2 ** 20 };
   const cluster = await LimitedCluster.prepare({ limits, environment: { ETCD_ELECTION_TIMEOUT: "1000" } });
-  try {
-    console.log(`ok: ${title} (${await cluster.measure(() => run(cluster, scenario))})`);
-    counts.passed++;
-  } catch (error) {
-    console.log(
-      `failed: ${title}`,
-      error,
-      ...cluster.members.map(({ name, log }) => `\n--- ${name}\n${log.slice(-1500)}`),
-    );
-    counts.failed++;
-  } finally {
-    await cluster.destroy();
-  }
+  if (!(await check(title, () => cluster.measure(() => run(cluster, scenario)))))
+    for (const { name, log } of cluster.members) console.log(`--- ${name}\n${log.slice(-1500)}`);
+  await cluster.destroy();
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
-process.exit(Math.min(counts.failed, 1));
+await finishChecks();

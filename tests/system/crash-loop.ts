@@ -1,11 +1,11 @@
 // Commits an entry that release ee92b513 cannot apply in 256 MiB, so that its members are killed at
 // every start. This checkout then has to start on their data under the same limit, and apply the entry.
-// Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
+// Needs root and the memory controller.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bytesField, numberField } from "../../bench/load/wire.mjs";
-import { memberBinary } from "../harness/dist/index.js";
-import { releasedBinaryOrSkip } from "../chaos/dist/upgrade/build-release.js";
+import { bytesField, numberField } from "@quorate/bench/load/wire.mjs";
+import { check, finishChecks, memberBinary } from "@quorate/tests-harness";
+import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
 import { Client } from "./large-data/client.ts";
 import { LimitedCluster } from "./limited-cluster.ts";
 
@@ -109,19 +109,9 @@ const checks: Record<string, (cluster: LimitedCluster) => Promise<void>> = {
 for (const [cause, scenario] of Object.entries(scenarios)) {
   checks[`starts after ${cause}`] = (cluster) => run(cluster, released, scenario);
 }
-const counts = { passed: 0, failed: 0 };
-for (const [title, check] of Object.entries(checks)) {
+for (const [title, body] of Object.entries(checks)) {
   const cluster = await LimitedCluster.prepare();
-  try {
-    const measured = await cluster.measure(() => check(cluster));
-    console.log(`ok: ${title} (${measured})`);
-    counts.passed++;
-  } catch (error) {
-    console.log(`failed: ${title}`, error);
-    counts.failed++;
-  } finally {
-    await cluster.destroy();
-  }
+  await check(title, () => cluster.measure(() => body(cluster)));
+  await cluster.destroy();
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed, 0 skipped`);
-process.exit(Math.min(counts.failed, 1));
+await finishChecks();

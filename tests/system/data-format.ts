@@ -1,8 +1,8 @@
 // Takes a cluster of the previous release to data format 2: snapshots in both directions, a rollback, and kills during the conversion.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { releasedBinaryOrSkip } from "../chaos/dist/upgrade/build-release.js";
-import { Cluster, type MemberProcess, memberBinary, until } from "../harness/dist/index.js";
+import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
+import { Cluster, type MemberProcess, memberBinary, until } from "@quorate/tests-harness";
 
 const released = releasedBinaryOrSkip("ee92b513", "the upgrade to data format 2");
 const flags = ["--snapshot-count=20", "--snapshot-catchup-entries=5"];

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { releasedBinaryOrSkip } from "../chaos/dist/upgrade/build-release.js";
-import { MemberProcess, memberBinary, until } from "../harness/dist/index.js";
+import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
+import { MemberProcess, memberBinary, until } from "@quorate/tests-harness";
 import { ready, run, temporaryDirectory } from "./binary/processes.ts";
 
 const released = releasedBinaryOrSkip("7a08ae16", "the digest across a rollback");

@@ -1,10 +1,12 @@
 // Runs the migration suite and the migration guide with several releases of etcd.
 // Usage: etcd-releases.ts [--directory DIR] [--release VERSION]... [--jobs N] [SCENARIO... | guide]
-// The release `installed` is the etcd on the PATH. Ends with "N passed, N failed, N skipped".
+// The release `installed` is the etcd on the PATH.
 import { spawnSync } from "node:child_process";
 import { delimiter, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { report } from "@quorate/tests-harness";
 import { buildEtcd, referenceRelease } from "../../scripts/ci/build-etcd.ts";
+import { countResults } from "../../scripts/ci/count-results.mjs";
 
 /** Between them, they are on both sides of each row of decision 0039. Go cannot fetch 3.4 as a module. */
 const releases = ["installed", "3.5.16", "3.5.37", "3.6.5", "3.6.18", referenceRelease];
@@ -19,7 +21,6 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const scenarios = positionals.filter((name) => name !== "guide");
-const results: { name: string; isPassed: boolean }[] = [];
 
 /** A skip is a failure here, because it leaves the release untested. */
 function run(name: string, path: string, ...words: string[]): void {
@@ -30,9 +31,10 @@ function run(name: string, path: string, ...words: string[]): void {
     encoding: "utf8",
     stdio: ["ignore", "pipe", "inherit"],
   });
-  // Without the run's own count, which `.ci/run` would add to the one below.
-  console.log(`=== ${name}\n${stdout.replace(/^\d+ passed, .*\n/gm, "")}`);
-  results.push({ name, isPassed: status === 0 && /^[1-9]\d* passed, 0 failed, 0 skipped$/m.test(stdout) });
+  // Quoted, so that `.ci/run` does not add the run's own count.
+  console.log(`=== ${name}\n${stdout.replaceAll(/^/gm, "| ")}`);
+  const { passed, skipped } = countResults(stdout);
+  report(name, ...(status === 0 && passed > 0 && skipped === 0 ? [] : [`status ${status}, ${skipped} skipped`]));
 }
 
 for (const release of values.release) {
@@ -49,8 +51,3 @@ for (const release of values.release) {
   if (positionals.length === 0 || positionals.includes("guide"))
     run(`etcd ${release}: guide`, path, "scripts/guides/main.ts", "migration");
 }
-
-for (const { name, isPassed } of results) console.log(`${isPassed ? "ok    " : "FAILED"} ${name}`);
-const failed = results.filter(({ isPassed }) => !isPassed).length;
-console.log(`${results.length - failed} passed, ${failed} failed, 0 skipped`);
-process.exitCode = failed === 0 ? 0 : 1;

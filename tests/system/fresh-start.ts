@@ -2,7 +2,7 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { until } from "../harness/dist/index.js";
+import { until } from "@quorate/tests-harness";
 import { memberAddresses, root, temporaryDirectory } from "./binary/processes.ts";
 
 test("npm start in a fresh clone serves within two minutes", async () => {

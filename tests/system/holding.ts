@@ -10,11 +10,10 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { ControlGroup } from "../../bench/control-group.ts";
-import { anonymousBytesOf } from "../../bench/process-usage.ts";
-import { findFreePort, MemberProcess, memberBinary, until } from "../harness/dist/index.js";
+import { anonymousBytesOf, check, findFreePort, memberBinary, MemberProcess, until } from "@quorate/tests-harness";
 import { type Kind, kinds, type World } from "./holding/kinds.ts";
 import { field, RawClient } from "./holding/raw-client.ts";
+import { groupOrSkip } from "./limited-cluster.ts";
 
 const { values, positionals } = parseArgs({
   options: { mebibytes: { type: "string", default: "192" } },
@@ -22,16 +21,6 @@ const { values, positionals } = parseArgs({
 });
 const batchesMax = 2000;
 const refusedBatches = 10;
-
-function groupOrSkip(): ControlGroup {
-  try {
-    return new ControlGroup({ memoryBytes: Number(values.mebibytes) * 2 ** 20 });
-  } catch (error) {
-    console.log(`skipped: needs root and the memory controller (${(error as Error).message})`);
-    console.log("0 passed, 0 failed, 1 skipped");
-    process.exit(0);
-  }
-}
 
 async function createWorld(): Promise<World> {
   const [port, securePort] = [await findFreePort(), await findFreePort()];
@@ -78,8 +67,8 @@ async function serveAnother({ post, port, securePort, sockets }: World, token: s
   assert.deepEqual([client.responses, client.refusals], [1, 0], "a watch on a new TLS connection");
 }
 
-async function check(kind: Kind): Promise<string> {
-  const group = groupOrSkip();
+async function hold(kind: Kind): Promise<string> {
+  const group = groupOrSkip({ memoryBytes: Number(values.mebibytes) * 2 ** 20 });
   const world = await createWorld();
   const urls = `http://127.0.0.1:${world.port},https://127.0.0.1:${world.securePort}`;
   const flags = [`--listen-client-urls=${urls}`, "--auto-tls", "--bcrypt-cost=4", "--auth-token-ttl=3600"];
@@ -108,16 +97,8 @@ async function check(kind: Kind): Promise<string> {
 }
 
 const names = positionals.length > 0 ? positionals : Object.keys(kinds);
-let failed = 0;
 for (const name of names) {
   const kind = kinds[name];
   assert.ok(kind, `unknown kind ${name}; there are: ${Object.keys(kinds).join(", ")}`);
-  try {
-    console.log(`ok: ${name} (${await check(kind)})`);
-  } catch (error) {
-    failed++;
-    console.log(`FAILED: ${name}: ${(error as Error).message}`);
-  }
+  await check(name, () => hold(kind));
 }
-console.log(`${names.length - failed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;

@@ -1,11 +1,11 @@
 // Runs the README's quick start and what else depends on names and address families, on machines with different hosts files and IPv6
 // settings. Each machine is a mount and network namespace of its own, so the default ports are free and nothing leaves it.
-// Ends with "N passed, N failed, N skipped".
-import { execFile, spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
+import { once } from "node:events";
+import { check, report, skip } from "@quorate/tests-harness";
 import { checks } from "./hosts-files/checks.mjs";
 
 const ipv4 = "127.0.0.1 localhost\n";
@@ -42,34 +42,25 @@ function machineWords({ hostsFile, settings }, command) {
   return ["--map-root-user", "--mount", "--net", "sh", "-c", steps.join(" && "), hostsFile, ...command];
 }
 
-/** Runs inside a machine, and prints a line for each check. */
+/** Runs inside a machine. */
 async function runChecks(name, hostsFile) {
   const { settings, checks: names } = machines[name];
   const hasIpv6 = !settings.includes("conf/all/disable_ipv6");
-  for (const check of names) {
-    try {
-      await checks[check]({ directory: mkdtempSync(join(dirname(hostsFile), "check-")), hostsFile, hasIpv6 });
-      console.log(`ok      ${name}: ${check}`);
-    } catch (error) {
-      console.log(`FAILED  ${name}: ${check}: ${error.message}${error.stdout ?? ""}`.replaceAll("\n", "\n    | "));
-    }
+  for (const title of names) {
+    const directory = mkdtempSync(join(dirname(hostsFile), "check-"));
+    await check(`${name}: ${title}`, () => checks[title]({ directory, hostsFile, hasIpv6 }));
   }
 }
 
-/** @returns what the machine has printed. */
 async function runMachine(name) {
   const { hosts, settings } = machines[name];
   const directory = mkdtempSync(join(tmpdir(), "hosts-files-"));
   const hostsFile = join(directory, "hosts");
   writeFileSync(hostsFile, hosts);
   const words = machineWords({ hostsFile, settings }, [process.execPath, import.meta.filename, name, hostsFile]);
-  try {
-    return (await promisify(execFile)("unshare", words, { timeout: machineMs })).stdout;
-  } catch (error) {
-    return `${error.stdout}FAILED  ${name}: ${error.message}\n`;
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  const [status] = await once(spawn("unshare", words, { stdio: "inherit", timeout: machineMs }), "exit");
+  if (status !== 0) report(name, `it ended with ${status}`);
+  rmSync(directory, { recursive: true, force: true });
 }
 
 function findObstacle() {
@@ -79,17 +70,9 @@ function findObstacle() {
 }
 
 async function runAll() {
-  const total = Object.values(machines).flatMap((machine) => machine.checks).length;
   const obstacle = findObstacle();
-  if (obstacle !== undefined) {
-    console.log(`SKIPPED: other hosts files need unshare, ip, IPv6 and permission to create namespaces: ${obstacle}`);
-    console.log(`0 passed, 0 failed, ${total} skipped`);
-    return;
-  }
-  const output = (await Promise.all(Object.keys(machines).map(runMachine))).join("");
-  const passed = output.match(/^ok /gm)?.length ?? 0;
-  console.log(`${output}${passed} passed, ${total - passed} failed, 0 skipped`);
-  process.exitCode = passed === total ? 0 : 1;
+  if (obstacle === undefined) await Promise.all(Object.keys(machines).map(runMachine));
+  else skip("other hosts files", `need unshare, ip, IPv6 and permission to create namespaces: ${obstacle}`);
 }
 
 const [, , machine, hostsFile] = process.argv;

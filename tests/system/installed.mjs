@@ -1,12 +1,13 @@
 // Installs Quorate as its users do, from the tarball, from a git URL, by npx and from the archive for machines without npm, each into an empty folder, and
 // runs a member, a put and a get from there; the first two also embed members.
-// Arguments: "tarball", "git", "npx", "archive", all when absent. Ends with "N passed, N failed".
+// Arguments: "tarball", "git", "npx", "archive", all when absent.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { pathToFileURL } from "node:url";
+import { check } from "@quorate/tests-harness";
 import { checkRestore } from "./check-restore.ts";
 import { checkEmbedding } from "./embedding/check.ts";
 import { startMember } from "../../scripts/ci/member.mjs";
@@ -66,7 +67,7 @@ function expectEqual(what, actual, expected) {
     throw new Error(`${what} printed ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`);
 }
 
-async function check(way) {
+async function checkWay(way) {
   const directory = join(work, way);
   await mkdir(directory);
   const installed = await ways[way](directory);
@@ -99,21 +100,6 @@ async function check(way) {
   }
 }
 
-let [passed, failed] = [0, 0];
-try {
-  for (const way of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(ways)) {
-    const startedAt = performance.now();
-    try {
-      await check(way);
-      passed += 1;
-      console.log(`ok      ${way}: put and get after ${Math.round((performance.now() - startedAt) / 1000)} s`);
-    } catch (error) {
-      failed += 1;
-      console.log(`FAILED  ${way}: ${error.message}\n${error.stdout ?? ""}${error.stderr ?? ""}`);
-    }
-  }
-} finally {
-  await rm(work, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
-}
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+for (const way of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(ways))
+  await check(way, () => checkWay(way));
+await rm(work, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });

@@ -4,11 +4,11 @@
 // Usage: kubelet.ts [CACHE]. That directory keeps the images between runs; delete its images.tar after a build.
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { skipSuite } from "@quorate/tests-harness";
 import { temporaryDirectory } from "./binary/processes.ts";
 import { needs, needsExecutable } from "./chart/helm.ts";
 import { makeBaseArchive } from "./podman.ts";
 import { launch, needsSandbox } from "./sandbox/launch.ts";
-import { skipSuite } from "./sandbox/steps.ts";
 
 const limitMs = 2_400_000;
 const kubernetes = ["kubelet", "kubeadm", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];

@@ -1,25 +1,27 @@
 // Three members on loopback, each in a cgroup of its own and without any flag for its limits.
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { ControlGroup, type Limits } from "../../bench/control-group.ts";
-import { anonymousBytesOf } from "../../bench/process-usage.ts";
-import { Cluster, type MemberProcess, memberBinary, until } from "../harness/dist/index.js";
+import {
+  anonymousBytesOf,
+  Cluster,
+  ControlGroup,
+  type Limits,
+  memberBinary,
+  type MemberProcess,
+  skipSuite,
+  until,
+} from "@quorate/tests-harness";
 
 const limitBytes = 256 * 2 ** 20;
 
 export type Member = MemberProcess;
 
 /** Where the cgroups cannot be made, reports the suite as skipped and ends the process. */
-function groupsOrSkip(limits: Limits): ControlGroup[] {
-  const groups: ControlGroup[] = [];
+export function groupOrSkip(limits: Limits): ControlGroup {
   try {
-    while (groups.length < 3) groups.push(new ControlGroup(limits));
-    return groups;
+    return new ControlGroup(limits);
   } catch (error) {
-    for (const group of groups) group.remove();
-    console.log(`skipped: a cluster under limits needs root and the cgroup controllers (${(error as Error).message})`);
-    console.log("0 passed, 0 failed, 1 skipped");
-    process.exit(0);
+    return skipSuite("a cluster under limits", `needs root and the cgroup controllers (${error})`);
   }
 }
 
@@ -49,7 +51,8 @@ export class LimitedCluster {
   static async prepare(
     options: { peer?: string | undefined; environment?: Record<string, string>; limits?: Limits } = {},
   ): Promise<LimitedCluster> {
-    const groups = groupsOrSkip(options.limits ?? (options.peer === undefined ? { memoryBytes: limitBytes } : {}));
+    const limits = options.limits ?? (options.peer === undefined ? { memoryBytes: limitBytes } : {});
+    const groups = Array.from({ length: 3 }, () => groupOrSkip(limits));
     // A busy machine must not cause elections.
     const environment = { ETCD_ELECTION_TIMEOUT: "4000", ...options.environment };
     const flags = ["--quota-backend-bytes=16000000000"];

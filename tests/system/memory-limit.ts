@@ -1,12 +1,13 @@
 // Runs three members, each in a cgroup of 256 MiB and without any memory flag, through the loads that take the most memory.
-// An argument sets another limit in MiB. Needs root and the memory controller. Ends with "N passed, N failed, N skipped".
+// An argument sets another limit in MiB. Needs root and the memory controller.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { connect } from "node:http2";
 import { connect as connectTcp } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bytesField, grpcMessage, numberField } from "../../bench/load/wire.mjs";
-import { keyOf } from "../../bench/load/requests.mjs";
+import { bytesField, grpcMessage, numberField } from "@quorate/bench/load/wire.mjs";
+import { keyOf } from "@quorate/bench/load/requests.mjs";
+import { check, finishChecks } from "@quorate/tests-harness";
 import { LimitedCluster, type Member } from "./limited-cluster.ts";
 
 const limitBytes = Number(process.argv[2] ?? 256) * 2 ** 20;
@@ -181,19 +182,9 @@ const checks: Record<string, () => Promise<unknown>> = {
   },
 };
 
-let passed = 0;
-try {
-  for (const [title, check] of Object.entries(checks)) {
-    const measured = await cluster.measure(check);
-    assert.equal(cluster.kills, 0);
-    console.log(`ok: ${title} (${measured})`);
-    passed++;
-  }
-} catch (error) {
-  console.log(`failed: ${Object.keys(checks)[passed]}; kills: ${cluster.kills}`, error);
-} finally {
-  await cluster.destroy();
+for (const [title, body] of Object.entries(checks)) {
+  const expectNoKill = () => assert.equal(cluster.kills, 0, "a member ran out of memory");
+  if (!(await check(title, () => cluster.measure(body).finally(expectNoKill)))) break;
 }
-const left = Object.keys(checks).length - passed;
-console.log(`${passed} passed, ${Math.min(left, 1)} failed, ${Math.max(left - 1, 0)} skipped`);
-process.exit(Math.min(left, 1));
+await cluster.destroy();
+await finishChecks();

@@ -1,16 +1,21 @@
 // @ts-check
 // Installs the oldest Node of each line in `engines`, and the newest ones, from npm and runs the tests of an installed product on it: gRPC, the JSON gateway, an offer to
 // upgrade to h2c, WebSocket, TLS, authentication, snapshots, both command lines and the proxy. It also runs the unit tests of the code that uses Node's internals.
-// Ends with "N passed, N failed, N skipped".
 import { execFile } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { countResults } from "../../scripts/ci/count-results.mjs";
+import { report } from "@quorate/tests-harness";
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, "../..");
+/** @type {(program: string, words: string[], options: object) => Promise<void>} Prints the runner's report in one piece. */
+const runTests = async (program, words, options) => {
+  const result = await run(program, words, options).catch((error) => error);
+  console.log(result.stdout);
+  if (result instanceof Error) throw result;
+};
 /** The lock file brings the newest Node 24. */
 const newestVersions = ["22.24.0", "26.15.1"];
 /** By package: zstd contexts, `latin1Slice`, `utf8Slice`, the handles of sockets, where HTTP responses are buffered, and certificate chains. */
@@ -45,50 +50,29 @@ function oldestVersions(range) {
 /**
  * @param {string} version
  * @param {string} directory an empty one
- * @returns {Promise<{ passed: number, failed: number, skipped: number }>}
  */
 async function check(version, directory) {
   const node = join(directory, "node_modules/node/bin/node");
   try {
-    await run("npm", [
-      "install",
-      "--prefix",
-      directory,
-      "--prefer-offline",
-      "--no-audit",
-      "--no-fund",
-      `node@${version}`,
-    ]);
+    const flags = ["--prefer-offline", "--no-audit", "--no-fund"];
+    await run("npm", ["install", "--prefix", directory, ...flags, `node@${version}`]);
     const found = (await run(node, ["--version"])).stdout.trim();
     if (found !== `v${version}`) throw new Error(`npm has installed Node ${found}`);
-    let { stdout } = await run(join(root, "node_modules/.bin/vitest"), ["run", "test/process/installation.test.ts"], {
+    await runTests(join(root, "node_modules/.bin/vitest"), ["run", "test/process/installation.test.ts"], {
       cwd: join(root, "tests/compat"),
-      env: { ...process.env, QUORATE_TEST_NODE: node, NO_COLOR: "1" },
+      env: { ...process.env, QUORATE_TEST_NODE: node },
     });
     for (const [cwd, files] of Object.entries(testsOfInternals)) {
       const words = [join(root, "node_modules/vitest/vitest.mjs"), "run", ...files];
-      stdout += (await run(node, words, { cwd: join(root, cwd), env: { ...process.env, NO_COLOR: "1" } })).stdout;
+      await runTests(node, words, { cwd: join(root, cwd) });
     }
-    const counts = countResults(stdout);
-    if (counts.passed === 0) throw new Error(`no test has run:\n${stdout}`);
-    console.log(`ok      Node ${version}${counts.skipped === 0 ? "" : " (skipped: what needs mount namespaces)"}`);
-    return counts;
   } catch (error) {
-    const { message, stdout = "" } = /** @type {Error & { stdout?: string }} */ (error);
-    // Quoted, so that vitest's own closing line is not counted a second time.
-    console.log(`FAILED  Node ${version}:\n${`${message}\n${stdout}`.replaceAll(/^/gm, "  | ")}`);
-    const counts = countResults(stdout);
-    return { ...counts, failed: Math.max(counts.failed, 1) };
+    report(`Node ${version}`, String(error));
   }
 }
 
 const { engines } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
 const work = await mkdtemp(join(tmpdir(), "oldest-node-"));
 const versions = [...oldestVersions(engines.node), ...newestVersions];
-const results = await Promise.all(versions.map((version) => check(version, join(work, version))));
+await Promise.all(versions.map((version) => check(version, join(work, version))));
 await rm(work, { recursive: true, force: true });
-
-/** @param {"passed" | "failed" | "skipped"} kind */
-const total = (kind) => results.reduce((sum, counts) => sum + counts[kind], 0);
-console.log(`${total("passed")} passed, ${total("failed")} failed, ${total("skipped")} skipped`);
-process.exitCode = total("failed") === 0 ? 0 : 1;

@@ -5,9 +5,9 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import * as current from "../../packages/replica/dist/index.js";
-import { releasedBinaryOrSkip } from "../chaos/dist/upgrade/build-release.js";
-import { findFreePort, until } from "../harness/dist/index.js";
+import * as current from "@quorate/replica";
+import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
+import { findFreePort, report, until } from "@quorate/tests-harness";
 
 const version = process.argv[2] ?? "0.3.0";
 const commit = { "0.2.0": "a478c781", "0.3.0": "7a08ae16" }[version] ?? assert.fail(`unknown version ${version}`);
@@ -130,4 +130,4 @@ await current.recoverReplica(optionsOf("c"));
 await open("c", current);
 await add("c", 1);
 await get("c").close();
-console.log("1 passed, 0 failed, 0 skipped");
+report(`replicas upgrade from ${version} and roll back`);

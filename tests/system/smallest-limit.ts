@@ -4,8 +4,8 @@ import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { createClient } from "../../packages/client/dist/index.js";
-import { memberBinary } from "../harness/dist/index.js";
+import { createClient } from "@quorate/client";
+import { memberBinary, report } from "@quorate/tests-harness";
 import { LimitedCluster } from "./limited-cluster.ts";
 
 const cluster = await LimitedCluster.prepare({ limits: { memoryBytes: 128 * 2 ** 20 } });
@@ -29,9 +29,8 @@ try {
   for (const commands of steps) {
     const measured = await cluster.measure(() => Promise.all(commands.map(run)));
     assert.equal(cluster.kills, 0);
-    console.log(`ok: ${commands.map((command) => command.slice(0, 2).join(" ")).join(", ")} (${measured})`);
+    report(`${commands.map((command) => command.slice(0, 2).join(" ")).join(", ")} (${measured})`);
   }
 } finally {
   await cluster.destroy();
 }
-console.log(`${steps.length} passed, 0 failed`);

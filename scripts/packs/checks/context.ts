@@ -7,7 +7,7 @@ export type Context = Readonly<{
   /** A directory outside the repository, with all tarballs in it. */
   work: string;
   /** Runs one check and counts it. A failure is printed, not thrown. */
-  check(name: string, body: () => Promise<unknown>): Promise<void>;
+  check(name: string, body: () => Promise<unknown>): Promise<unknown>;
 }>;
 
 const limitMs = 240_000;

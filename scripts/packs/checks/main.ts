@@ -1,8 +1,10 @@
 // Packs all packages once, and uses the tarballs in projects outside the repository.
-// Arguments: "readmes", "pnpm-add", "examples", "commonjs", "bundles"; all when absent. Ends with "N passed, N failed".
+// Arguments: "readmes", "pnpm-add", "examples", "commonjs", "bundles"; all when absent.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { inspect } from "node:util";
+import { check, report } from "../../../tests/harness/dist/index.js";
 import { checkBundles } from "./bundles.ts";
 import { checkCommonJs } from "./commonjs.ts";
 import { checkExamples } from "./examples.ts";
@@ -22,24 +24,6 @@ const groups = {
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in groups));
 if (unknown.length > 0) throw new Error(`unknown group ${unknown.join(", ")}`);
-let passed = 0;
-let failed = 0;
-
-function fail(name: string, error: unknown): void {
-  const { message, stdout = "" } = error as Error & { stdout?: string };
-  failed += 1;
-  console.log(`FAILED  ${name}: ${message}\n${stdout}`);
-}
-
-async function check(name: string, body: () => Promise<unknown>): Promise<void> {
-  try {
-    await body();
-    passed += 1;
-    console.log(`ok      ${name}`);
-  } catch (error) {
-    fail(name, error);
-  }
-}
 
 const member = await startMember();
 process.env.ENDPOINTS = member.endpoint;
@@ -50,12 +34,11 @@ const work = mkdtempSync(join(tmpdir(), "packs-"));
 try {
   await packPackages([...libraries, product], work);
   for (const [name, group] of Object.entries(groups)) {
-    if (wanted.length === 0 || wanted.includes(name)) await group({ work, check }).catch((error) => fail(name, error));
+    if (wanted.length === 0 || wanted.includes(name))
+      await group({ work, check }).catch((error) => report(name, inspect(error)));
   }
 } finally {
   tlsFront.close();
   await member.stop();
   rmSync(work, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
 }
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;

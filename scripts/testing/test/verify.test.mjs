@@ -21,7 +21,7 @@ test("verify runs the package's tests first", (context) => {
 });
 
 test("verify reports every failed check", (context) => {
-  const { status, stderr } = verify(context, "*--if-present*|*biome*|*unused");
+  const { status, stderr } = verify(context, "*--if-present*|*biome*|*exports");
   assert.equal(status, 1);
-  assert.deepEqual(stderr.match(/(?<=^ {2})\w+/gm), ["tests", "lint", "unused"]);
+  assert.deepEqual(stderr.match(/(?<=^ {2})\w+/gm), ["tests", "lint", "exports"]);
 });

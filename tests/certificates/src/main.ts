@@ -1,8 +1,9 @@
-// Compares Quorate with Go; README.md describes the options. Ends with "N passed, N failed, N skipped".
+// Compares Quorate with Go; README.md describes the options.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { report } from "@quorate/tests-harness";
 import { basicRecipes, describeRecipe, makeChain, randomRecipe } from "./chains.js";
 import { compare, isUnlisted, type Reference } from "./compare.js";
 import { startGo } from "./go.js";
@@ -30,17 +31,11 @@ const baseline =
     ? undefined
     : await openRoles(resolve(values.baseline), mkdtempSync(join(directory, "baseline-")));
 const reference: Reference = (chain) => go.ask(chain);
-const counts = { passed: 0, failed: 0 };
-
-function count(title: string, problems: readonly string[]): void {
-  counts[problems.length === 0 ? "passed" : "failed"]++;
-  for (const problem of problems) console.log(`FAILED ${title}: ${problem}`);
-}
 
 try {
   const recording = await recordVerdicts(go.ask);
   if (values.record === true) writeFileSync(recordedFile, recording);
-  count("recorded verdicts", readFileSync(recordedFile, "utf8") === recording ? [] : ["they differ from Go's"]);
+  report("recorded verdicts", ...(readFileSync(recordedFile, "utf8") === recording ? [] : ["they differ from Go's"]));
 
   const random = Array.from({ length: Number(values.chains) }, (_, index) => randomRecipe(seed, index));
   const recipes = [...(values.basic === true ? basicRecipes : []), ...random];
@@ -63,7 +58,7 @@ try {
           problems.push(`${role}: accepted, unlike by Go and the baseline`);
       }
     }
-    count(`seed ${seed}, chain ${index} (${title})`, problems);
+    report(`seed ${seed}, chain ${index} (${title})`, ...problems);
   }
   for (const [kind, handshakes] of [...tally].sort()) console.log(`${kind}: ${handshakes} handshakes`);
   console.log(`resumed sessions: ${resumptions.accepted} of accepted clients, ${resumptions.refused} of refused ones`);
@@ -72,5 +67,3 @@ try {
   await Promise.all([close(), baseline?.close()]);
   rmSync(directory, { recursive: true });
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed, 0 skipped`);
-process.exitCode = counts.failed === 0 ? 0 : 1;

@@ -1,8 +1,7 @@
 import { join } from "node:path";
 import { createClient } from "@quorate/client";
 import { MemberClient } from "@quorate/tests-crash";
-import { Cluster, type MemberProcess, until } from "@quorate/tests-harness";
-import { type Cut, PeerProxy } from "./peer-proxy.js";
+import { Cluster, type Cut, type MemberProcess, PeerProxy, until } from "@quorate/tests-harness";
 
 /** A member with the proxy in front of its peer port. */
 export type ChaosMember = {

@@ -1,8 +1,8 @@
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { eventually } from "@quorate/tests-harness";
+import { eventually, isInstalled } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 import { ServiceMember } from "./support/service-member.js";
 
@@ -45,15 +45,6 @@ function rowsOf(table: string): Record<string, string>[] {
 /** The lines `NAME="value"` that `member add` prints for the environment file of the new member. */
 function settingsIn(output: string): Record<string, string> {
   return Object.fromEntries([...output.matchAll(/^(ETCD_\w+)="(.*)"$/gm)].map((match) => [match[1], match[2]]));
-}
-
-function installed(program: string): boolean {
-  try {
-    execFileSync("sh", ["-c", `command -v ${program}`], { stdio: "ignore" });
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 const ours = fileURLToPath(new URL("../../../bin/quoratectl", import.meta.url));
@@ -153,7 +144,7 @@ describe("an operator", () => {
   });
 
   // Debian's program is not on every machine; the full check installs it.
-  it.skipIf(!installed("etcdctl"))("does the same with Debian's etcdctl", async () => {
+  it.skipIf(!isInstalled("etcdctl"))("does the same with Debian's etcdctl", async () => {
     await walkThrough("etcdctl");
   });
 });

@@ -1,5 +1,4 @@
-import { isInstalled } from "@quorate/tests-compat";
-import { findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
+import { findFreePort, isInstalled, memberBinary, MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../src/chromium.js";
 

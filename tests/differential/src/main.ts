@@ -1,6 +1,7 @@
 // Runs scenarios against Quorate and a real etcd. README.md describes the options.
 import { parseArgs } from "node:util";
 import { releasedBinary } from "@quorate/tests-chaos";
+import { report, skip } from "@quorate/tests-harness";
 import { claims } from "./claims.js";
 import { findEtcd, releases } from "./programs.js";
 import { Reach } from "./reach.js";
@@ -47,7 +48,7 @@ for (const name of names) {
   if (release !== undefined) releasedBinary(releases[release]);
 }
 const reach = new Reach();
-const counts = { passed: 0, failed: 0, skipped: 0 };
+let [hasFailed, hasSkipped] = [false, false];
 
 const repeatsMax = 2;
 
@@ -62,9 +63,8 @@ async function runOne(name: ScenarioName, seed: number): Promise<void> {
   const scenario: Scenario = scenarios[name];
   const released = scenario.release && releasedBinary(releases[scenario.release]);
   if (scenario.release !== undefined && released === undefined) {
-    console.log(`SKIPPED ${name}: this clone does not have commit ${releases[scenario.release]}`);
-    counts.skipped++;
-    return;
+    hasSkipped = true;
+    return skip(name, `this clone does not have commit ${releases[scenario.release]}`);
   }
   const run = { name, scenario, seed, etcd, released };
   const steps = plan(name, seed).filter(
@@ -77,10 +77,13 @@ async function runOne(name: ScenarioName, seed: number): Promise<void> {
     failure = await runScenario(run, steps, reach);
   }
   const seconds = Math.round((performance.now() - began) / 1000);
-  counts[failure === undefined ? "passed" : "failed"]++;
-  if (failure === undefined) console.log(`ok ${name}, seed ${seed}: ${steps.length} steps in ${seconds} s`);
+  const title = `${name}, seed ${seed}: ${steps.length} steps in ${seconds} s`;
+  if (failure === undefined) return report(title);
   // Only the first failure is shortened, so that a broken build does not take many times as long.
-  else await reportFailure(run, failure, counts.failed === 1 ? shrinkMs : 0);
+  const isFirst = !hasFailed;
+  hasFailed = true;
+  await reportFailure(run, failure, isFirst ? shrinkMs : 0);
+  report(title, failure.message);
 }
 
 const deadline = performance.now() + minutes * 60_000;
@@ -96,10 +99,8 @@ await Promise.all(Array.from({ length: numberOf("jobs", 2) }, work));
 console.log(`\n${reach}\n`);
 const isComplete = options.scenario === undefined && only === undefined && !options["no-actions"];
 const isDefaultRun = isComplete && minutes === 0 && firstSeed === 1;
-if (isComplete && counts.failed + counts.skipped === 0) {
+if (isComplete && !hasFailed && !hasSkipped) {
   const missing = reach.missing(claims);
-  for (const claim of missing) console.log(`${isDefaultRun ? "FAILED: " : ""}not reached: ${claim}`);
-  if (isDefaultRun) counts[missing.length === 0 ? "passed" : "failed"]++;
+  if (isDefaultRun) report("every claim is reached", ...missing);
+  else for (const claim of missing) console.log(`not reached: ${claim}`);
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
-process.exitCode = counts.failed === 0 ? 0 : 1;

@@ -1,5 +1,5 @@
 /** What a fault that a test injects can explain: a kind of incident, or the log lines that match a pattern. */
-export type Explanation = "corruption" | "restart" | "exit" | RegExp;
+export type Explanation = "corruption" | "restart" | "exit" | "error" | RegExp;
 
 type Incident = Readonly<{ kind: "corruption" | "restart" | "exit" | "error"; text: string }>;
 

@@ -1,6 +1,17 @@
+export {
+  authorityExtensions,
+  type Certificates,
+  certificatesIn,
+  issueCertificate,
+  makeCertificates,
+  openssl,
+} from "./certificates.js";
+export { check, finishChecks, isInstalled, report, skip, skipSuite } from "./checks.js";
 export { Cluster, type ClusterOptions } from "./cluster.js";
+export { ControlGroup, type Limits } from "./control-group.js";
 export { findFreePort } from "./free-port.js";
-export type { Explanation } from "./incidents.js";
+export { type Explanation, Incidents } from "./incidents.js";
+export { type Identity, makeIdentity, makeKubeconfig, type Store, startApiServer } from "./kubernetes.js";
 export {
   checkoutLauncher,
   killMembers,
@@ -9,5 +20,8 @@ export {
   MemberProcess,
   memberBinary,
 } from "./member-process.js";
+export { isolated } from "./namespaces.js";
+export { type Cut, PeerProxy } from "./peer-proxy.js";
+export { anonymousBytesOf, cpuSecondsOf, directoryBytesOf, writtenBytesOf } from "./process-usage.js";
 export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./program-process.js";
 export { eventually, type PollOptions, until } from "./until.js";

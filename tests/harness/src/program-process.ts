@@ -34,9 +34,10 @@ function killProgramsAtExit(): void {
   isGuarded = true;
   process.once("exit", killPrograms);
   for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) {
-    process.once(signal, () => {
+    process.prependOnceListener(signal, () => {
       killPrograms();
-      process.kill(process.pid, signal); // as if nobody had listened
+      // Another listener ends the process after its own clean-up.
+      if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
     });
   }
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { get } from "node:https";
-import type { Certificates } from "@quorate/tests-compat";
+import type { Certificates } from "@quorate/tests-harness";
 
 const answerWithinMs = 10_000;
 

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { eventually } from "../../harness/dist/index.js";
+import { eventually } from "@quorate/tests-harness";
 import { Background, executable, memberAddresses, temporaryDirectory, timeout } from "./processes.ts";
 
 const credentials = {

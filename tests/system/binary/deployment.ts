@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { chownSync, copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "../../harness/dist/index.js";
+import { eventually } from "@quorate/tests-harness";
 import { Background, executable, run, skipWithoutRoot, temporaryDirectory, timeout } from "./processes.ts";
 
 const skip = skipWithoutRoot(

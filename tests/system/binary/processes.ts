@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
-import { findFreePort, until } from "../../harness/dist/index.js";
+import { findFreePort, until } from "@quorate/tests-harness";
 
 export const root = join(import.meta.dirname, "../../..");
 export const executable = join(root, "dist/quorate");

@@ -1,8 +1,6 @@
-// An API server and a controller manager, with a Quorate member as their store. The ports are fixed: the caller has its own network namespace.
-import { generateKeyPairSync } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "../../harness/dist/index.js";
+import { eventually, makeCertificates, makeIdentity, makeKubeconfig, startApiServer } from "@quorate/tests-harness";
 import { Background, executable, run } from "../binary/processes.ts";
 
 /** Sends a request through `kubectl proxy`. A body is a merge patch. @throws unless the status is a success. */
@@ -18,40 +16,14 @@ export async function api<T>(path: string, patch?: object): Promise<T> {
 
 /** @returns the environment for `kubectl` and `helm`. */
 export async function startControlPlane(directory: string): Promise<Record<string, string>> {
-  const write = (name: string, text: string): string => {
-    writeFileSync(join(directory, name), text);
-    return join(directory, name);
-  };
-  const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-  const key = write("service-account.key", String(privateKey.export({ type: "pkcs1", format: "pem" })));
-  const kubeconfig = {
-    apiVersion: "v1",
-    kind: "Config",
-    clusters: [{ name: "test", cluster: { server: "https://127.0.0.1:6443", "insecure-skip-tls-verify": true } }],
-    users: [{ name: "test", user: { token: "test" } }],
-    contexts: [{ name: "test", context: { cluster: "test", user: "test" } }],
-    "current-context": "test",
-  };
-  const env = {
-    PATH: process.env.PATH ?? "",
-    HOME: directory,
-    KUBECONFIG: write("kubeconfig", JSON.stringify(kubeconfig)),
-  };
+  const own = mkdtempSync(join(directory, "plane-"));
+  const identity = makeIdentity(own, makeCertificates(own));
+  const env = { PATH: process.env.PATH ?? "", HOME: directory, KUBECONFIG: join(directory, "kubeconfig") };
+  writeFileSync(env.KUBECONFIG, makeKubeconfig(identity, "https://127.0.0.1:6443"));
   const start = (...words: string[]) => new Background(words, { cwd: directory, env });
 
   start(executable, "--unsafe-no-fsync");
-  start(
-    "kube-apiserver",
-    "--etcd-servers=http://127.0.0.1:2379",
-    "--bind-address=127.0.0.1",
-    "--advertise-address=192.0.2.254",
-    "--cert-dir=certificates",
-    `--service-account-key-file=${key}`,
-    `--service-account-signing-key-file=${key}`,
-    "--service-account-issuer=https://kubernetes.local",
-    `--token-auth-file=${write("tokens.csv", "test,test,1,system:masters\n")}`,
-    "--service-cluster-ip-range=10.0.0.0/24",
-  );
+  startApiServer(identity, { urls: ["http://127.0.0.1:2379"] }, 6443, ["--advertise-address=192.0.2.254"]);
   start("kubectl", "proxy");
   await eventually(() => api("/api/v1/namespaces/default"));
   await eventually(() => run(["kubectl", "get", "--raw=/readyz"], { env }));

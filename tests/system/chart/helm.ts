@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isInstalled } from "@quorate/tests-harness";
 import { executable, root } from "../binary/processes.ts";
 
 export const chart = join(root, "contrib/helm/quorate");
@@ -10,7 +11,7 @@ export const needsExecutable = !existsSync(executable) && "needs dist/quorate: n
 
 /** Why a test is skipped, or false. */
 export function needs(...programs: string[]): string | false {
-  const missing = programs.filter((program) => spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0);
+  const missing = programs.filter((program) => !isInstalled(program));
   return missing.length > 0 && `needs ${missing.join(", ")}`;
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { versionOf } from "../../../scripts/release/version-copies.ts";
-import { eventually } from "../../harness/dist/index.js";
+import { eventually } from "@quorate/tests-harness";
 import { root, run, temporaryDirectory } from "../binary/processes.ts";
 import { chart } from "./helm.ts";
 import { missingImage } from "./pod.ts";

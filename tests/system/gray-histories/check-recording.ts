@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { checkHistory } from "../../../packages/testkit/dist/linearizability/check-history.js";
-import type { KeyState, Operation } from "../../../packages/testkit/dist/linearizability/history.js";
+import { checkHistory } from "@quorate/testkit";
+import type { KeyState, Operation } from "@quorate/testkit";
 
 type State = Omit<KeyState, "lease">;
 type Request = Readonly<{

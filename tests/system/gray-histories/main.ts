@@ -5,15 +5,14 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { releasedBinary } from "../../chaos/dist/upgrade/build-release.js";
-import { memberBinary } from "../../harness/dist/index.js";
+import { releasedBinary } from "@quorate/tests-chaos";
+import { isolated, memberBinary } from "@quorate/tests-harness";
 import { temporaryDirectory } from "../binary/processes.ts";
 import { checkRecording, type Recording } from "./check-recording.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const { SEED: seed = "1", RELEASED_BINARY: givenRelease, PEER_ETCD: etcd = "etcd" } = process.env;
 const current = memberBinary();
-const isolated = ["-n", "-p", "-f", "--kill-child", "--mount-proc"];
 const works = (program: string, ...words: string[]): boolean => spawnSync(program, words).status === 0;
 const canRun = works("go", "version") && works("unshare", ...isolated, "ip", "tuntap", "add", "mode", "tun");
 const skip = !canRun && "it needs Go, iproute2, /dev/net/tun and root";

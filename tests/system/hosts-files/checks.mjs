@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { memberBinary, until } from "../../harness/dist/index.js";
+import { memberBinary, until } from "@quorate/tests-harness";
 import { ctl, root, run, withPrograms } from "./programs.mjs";
 
 const quorate = memberBinary();
@@ -19,7 +19,7 @@ const nameDependentTests = {
 export const checks = {
   "quick start": ({ directory }) =>
     withPrograms(directory, async (start) => {
-      await start(quorate).says(ready);
+      await start(quorate).waitForLog(ready);
       assert.equal(await ctl("put", "greeting", "hello"), "OK\n");
       assert.equal(await ctl("get", "greeting"), "greeting\nhello\n");
       assert.equal(await ctl("--endpoints=localhost:2379", "get", "greeting"), "greeting\nhello\n");
@@ -36,13 +36,19 @@ export const checks = {
     withPrograms(directory, async (start) => {
       const urls = ["--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://localhost:2379"];
       await Promise.all([
-        start(quorate, ...urls, "--front-threads=1").says(ready),
-        start(quorate, "gateway", "--listen-addr=:3001", "--endpoints=localhost:2379", "start").says("ready to proxy"),
-        start(quorate, "grpc-proxy", "--listen-addr=0.0.0.0:3002", "--endpoints=:3001", "start").says("started gRPC"),
+        start(quorate, ...urls, "--front-threads=1").waitForLog(ready),
+        start(quorate, "gateway", "--listen-addr=:3001", "--endpoints=localhost:2379", "start").waitForLog(
+          "ready to proxy",
+        ),
+        start(quorate, "grpc-proxy", "--listen-addr=0.0.0.0:3002", "--endpoints=:3001", "start").waitForLog(
+          "started gRPC",
+        ),
       ]);
       await ctl("--endpoints=:3002", "put", "key", "value");
       // Its watch passes through the proxy, the client library and the gateway.
-      await start(join(root, "bin/quoratectl"), "--endpoints=127.0.0.1:3002", "watch", "--rev=1", "key").says("value");
+      await start(join(root, "bin/quoratectl"), "--endpoints=127.0.0.1:3002", "watch", "--rev=1", "key").waitForLog(
+        "value",
+      );
       await until(
         () => `TCP keepalive on ${socketsWithoutKeepAlive().join(", ")}`,
         () => socketsWithoutKeepAlive().length === 0,
@@ -75,9 +81,9 @@ export const checks = {
           ...["--peer-client-cert-auth", "--peer-cert-file=cert", "--peer-key-file=key", "--peer-trusted-ca-file=cert"],
         ),
       );
-      for (const member of members) await member.says("failed to resolve URL Host");
+      for (const member of members) await member.waitForLog("failed to resolve URL Host");
       appendFileSync(hostsFile, "127.0.0.1 machine own.store.test m1.store.test m2.store.test\n");
-      for (const member of members) await member.says(ready);
+      for (const member of members) await member.waitForLog(ready);
       assert.equal(await ctl("--endpoints=:22379", "put", "key", "value"), "OK\n");
     }),
 };

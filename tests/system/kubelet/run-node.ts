@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { check, finishChecks, skip } from "@quorate/tests-harness";
 import { extract } from "../../../scripts/guides/extract.ts";
 import { Background, root, run } from "../binary/processes.ts";
 import { checkUpgrades } from "../chart/upgrades.ts";
 import { findEtcd, loadImages } from "./images.ts";
 import { isolate, nodeName } from "../sandbox/isolate.ts";
-import { runSteps, Skip } from "../sandbox/steps.ts";
 import { until } from "./until.ts";
 import { etcdManifest, KubernetesNode, kubeadmConfig, kubeconfig } from "./node.ts";
 import { provideVolumes } from "./volumes.ts";
@@ -69,7 +69,6 @@ const steps: Record<string, () => Promise<unknown>> = {
   },
 
   "docs/kubeadm.md swaps etcd under a running API server": async () => {
-    if (findEtcd() === undefined) throw new Skip("needs etcd 3.6 or 3.7, on the path or in PEER_ETCD");
     await node.reset();
     await node.kubeadm("etcd", "local");
     node.startKubelet();
@@ -93,11 +92,15 @@ const steps: Record<string, () => Promise<unknown>> = {
     checkUpgrades(env, (pod) => ["kubectl", "exec", pod, "--"]),
 };
 
-async function report(error: unknown): Promise<void> {
+async function report(): Promise<void> {
   for (const [name, { lines }] of node.processes) console.log(`--- ${name}\n${lines.slice(-6).join("\n")}`);
   const pods = "tail -n 6 /var/log/pods/*/*/*.log; kubectl get pods -A --request-timeout=10s; true";
-  console.log(await run(["sh", "-c", pods], { env }), error);
+  console.log(await run(["sh", "-c", pods], { env }));
 }
 
 await isolate(work, cache);
-await runSteps(steps, report);
+for (const [name, step] of Object.entries(steps)) {
+  if (name.includes("swaps etcd") && !findEtcd()) skip(name, "needs etcd 3.6 or 3.7, on the path or in PEER_ETCD");
+  else if (!(await check(name, step))) await report();
+}
+await finishChecks();

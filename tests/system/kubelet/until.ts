@@ -1,4 +1,4 @@
-import { eventually } from "../../harness/dist/index.js";
+import { eventually } from "@quorate/tests-harness";
 
 /** As `eventually`, for Kubernetes on a busy machine: it waits five minutes, and leaves the CPU to what it waits for. */
 export async function until(check: () => Promise<unknown>): Promise<void> {

@@ -1,7 +1,7 @@
 // The course of the suite for one data set. Each check builds on the state that the earlier ones leave.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CompactionRequest, HashKVRequest } from "../../../packages/proto/dist/index.js";
+import { CompactionRequest, HashKVRequest } from "@quorate/proto";
 import { checkList, checkTimeToLive, grant, keepAliveDuring, leases, renew, revoke } from "./leases.ts";
 import { load, scatteredKeys } from "./load.ts";
 import { revisionOf } from "./outline.ts";

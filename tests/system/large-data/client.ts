@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { request as httpRequest } from "node:http";
 import { type ClientHttp2Session, connect } from "node:http2";
-import { grpcMessage } from "../../../bench/load/wire.mjs";
-import { codecOf, jsonCodecOf, type MethodDescriptor, services } from "../../../packages/proto/dist/index.js";
+import { grpcMessage } from "@quorate/bench/load/wire.mjs";
+import { codecOf, jsonCodecOf, type MethodDescriptor, services } from "@quorate/proto";
 import { GrpcOutliner } from "./grpc-outliner.ts";
 import { JsonOutliner } from "./json-outliner.ts";
 import type { Outline } from "./outline.ts";

@@ -1,8 +1,8 @@
 // Turns the bytes of a gRPC response into outlines as they arrive. It holds at most one record.
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import { visitFields } from "../../../bench/load/wire.mjs";
-import { type FieldDescriptor, messages } from "../../../packages/proto/dist/index.js";
+import { visitFields } from "@quorate/bench/load/wire.mjs";
+import { type FieldDescriptor, messages } from "@quorate/proto";
 import { digestOf, eventDigestOf, type Outline } from "./outline.ts";
 
 /** A message whose fields are being read. `end` is a position in the stream. */

@@ -1,5 +1,5 @@
 // Every version of every key, as rows of numbers in the order in which they were written.
-import { KeyValue } from "../../../packages/proto/dist/index.js";
+import { KeyValue } from "@quorate/proto";
 import { digestOf } from "./outline.ts";
 import type { Span } from "./requests.ts";
 import { keyOf, type Shape, valueFor } from "./shapes.ts";

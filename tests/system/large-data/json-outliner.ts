@@ -1,5 +1,5 @@
 // Turns the text of a JSON gateway response into outlines as it arrives. It holds at most one record.
-import { KeyValue } from "../../../packages/proto/dist/index.js";
+import { KeyValue } from "@quorate/proto";
 import { digestOf, eventDigestOf, type Outline } from "./outline.ts";
 
 /** A record has no nested object, and base64 has no braces, so the next closing brace ends it. */

@@ -2,12 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
-import {
-  LeaseGrantRequest,
-  LeaseKeepAliveRequest,
-  LeaseRevokeRequest,
-  LeaseTimeToLiveRequest,
-} from "../../../packages/proto/dist/index.js";
+import { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest, LeaseTimeToLiveRequest } from "@quorate/proto";
 import type { Protocol } from "./client.ts";
 import type { Judge, Outline } from "./outline.ts";
 import { assertMatches, type Role, type Session } from "./session.ts";

@@ -1,9 +1,10 @@
 // Sends every KV, watch and lease request over more data than fits into the memory of three members
 // in 256 MiB cgroups, and compares each response with a model of etcd. Needs root and the memory
-// controller. Ends with "N passed, N failed, N skipped".
+// controller.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { finishChecks, report } from "@quorate/tests-harness";
 import { LimitedCluster } from "../limited-cluster.ts";
 import { checksOf } from "./checks.ts";
 import { Session } from "./session.ts";
@@ -38,7 +39,7 @@ if (values.help || !isValid || shapes.length === 0) {
   process.exit(values.help ? 0 : 2);
 }
 
-const counts = { passed: 0, failed: 0, skipped: 0, refused: 0 };
+let refused = 0;
 const describe = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** @returns whether the check has passed. */
@@ -53,13 +54,13 @@ async function runCheck(session: Session, title: string, check: () => Promise<un
       await session.assertSameLeader();
     });
     assert.equal(cluster.kills, kills, "a member ran out of memory");
-    console.log(`ok: ${title} (${measured})`);
+    report(`${title} (${measured})`);
     return true;
   } catch (error) {
-    console.log(`failed: ${title}; ${cluster.kills - kills} killed for lack of memory; ${describe(error)}`);
+    report(title, `${cluster.kills - kills} killed for lack of memory; ${describe(error)}`);
     return false;
   } finally {
-    counts.refused += session.refusals.length;
+    refused += session.refusals.length;
     for (const refusal of session.refusals.splice(0)) console.log(`  refused: ${refusal}`);
   }
 }
@@ -75,9 +76,7 @@ async function runShape(shape: Shape): Promise<void> {
   try {
     await session.start([...cluster.members]);
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      const hasPassed = await runCheck(session, ...next);
-      counts[hasPassed ? "passed" : "failed"]++;
-      if (hasPassed) continue;
+      if (await runCheck(session, ...next)) continue;
       assert.ok(!session.isLoading, "not all keys were written");
       // The other checks can still run if the members come back with the model's revision.
       // A killed member closes its connections a moment before its end is reported.
@@ -87,9 +86,7 @@ async function runShape(shape: Shape): Promise<void> {
       await session.settle();
     }
   } catch (error) {
-    console.log(`failed: the cluster cannot run the other ${left.length} checks; ${describe(error)}`);
-    counts.failed++;
-    counts.skipped += left.length;
+    report(shape.name, `the cluster cannot run the other ${left.length} checks; ${describe(error)}`);
   } finally {
     process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
     session.close();
@@ -98,6 +95,5 @@ async function runShape(shape: Shape): Promise<void> {
 }
 
 for (const [, shapeOf] of shapes) await runShape(shapeOf(megabytes, keyCount));
-console.log(`${counts.refused} requests were refused, as permitted`);
-console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
-process.exit(Math.min(counts.failed, 1));
+console.log(`${refused} requests were refused, as permitted`);
+await finishChecks();

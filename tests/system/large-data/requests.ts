@@ -10,7 +10,7 @@ import {
   RangeRequest_SortTarget,
   type RequestOp,
   TxnRequest,
-} from "../../../packages/proto/dist/index.js";
+} from "@quorate/proto";
 import { boundOf, keyOf, type Shape, valueBoundOf, valueFor } from "./shapes.ts";
 
 /** Keys from the first number up to the second. Absent: the whole keyspace. */

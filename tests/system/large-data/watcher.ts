@@ -1,7 +1,7 @@
 // One watch on a stream of its own. It collects digests, and compares them with the history at its end.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { WatchCreateRequest, WatchCreateRequest_FilterType, WatchRequest } from "../../../packages/proto/dist/index.js";
+import { WatchCreateRequest, WatchCreateRequest_FilterType, WatchRequest } from "@quorate/proto";
 import type { Call, Client, Protocol } from "./client.ts";
 import type { Model } from "./model.ts";
 import { differenceOf, eventDigestOf, type Outline, revisionOf } from "./outline.ts";

@@ -1,7 +1,7 @@
 // A cgroup in each hierarchy, below that of this process. They become the roots of the sandbox's cgroup namespace.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "../../harness/dist/index.js";
+import { eventually } from "@quorate/tests-harness";
 
 /** The mounted hierarchies. `controllers` is empty for cgroup v2, and `own` is the cgroup of this process. */
 export function hierarchies(): { controllers: string; mountPoint: string; own: string }[] {

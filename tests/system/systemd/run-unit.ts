@@ -2,10 +2,9 @@
 import assert from "node:assert/strict";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "../../harness/dist/index.js";
+import { check, eventually, finishChecks } from "@quorate/tests-harness";
 import { Background, executable, root, run } from "../binary/processes.ts";
 import { isolate } from "../sandbox/isolate.ts";
-import { runSteps } from "../sandbox/steps.ts";
 import { checkBenchmark } from "./kube-bench.ts";
 
 const units = "/run/units";
@@ -97,7 +96,9 @@ const benchmark = kubeBench && {
     checkBenchmark(kubeBench, { inside, restart }),
 };
 
-await runSteps({ ...steps, ...benchmark }, async (error) => {
+for (const [name, step] of Object.entries({ ...steps, ...benchmark })) {
+  if (await check(name, step)) continue;
   const status = await systemctl("show", "quorate", "--property=Result,ExecMainStatus").catch(String);
-  console.log(readFileSync(log, "utf8").slice(-4000), status, error);
-});
+  console.log(readFileSync(log, "utf8").slice(-4000), status);
+}
+await finishChecks();

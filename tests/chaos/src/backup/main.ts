@@ -6,9 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, createClient, prefix } from "@quorate/client";
-import { isInstalled } from "@quorate/tests-compat";
 import { DataGenerator } from "@quorate/tests-data";
-import { MemberProcess, until } from "@quorate/tests-harness";
+import { check, isInstalled, MemberProcess, skip, until } from "@quorate/tests-harness";
 import { ChaosCluster } from "../chaos-cluster.js";
 import { prepareS3Target } from "./s3-target.js";
 import { hashOfDirectory, type KnownHash, type Listing, quorateutl, type Restored } from "./tools.js";
@@ -181,16 +180,6 @@ async function runChaos(directory: string): Promise<void> {
 if (isInstalled("weed")) {
   const directory = mkdtempSync(join(tmpdir(), "quorate-backup-chaos-"));
   say(`seed ${seed}`);
-  try {
-    await runChaos(directory);
-    console.log("1 passed, 0 failed, 0 skipped");
-  } catch (error) {
-    console.error(error);
-    console.log("0 passed, 1 failed, 0 skipped");
-    process.exitCode = 1;
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
-} else {
-  console.log("skipped: the chaos test of backups needs SeaweedFS (weed) on the PATH\n0 passed, 0 failed, 1 skipped");
-}
+  await check("backups restore after faults", () => runChaos(directory));
+  rmSync(directory, { recursive: true, force: true });
+} else skip("SeaweedFS (weed)");

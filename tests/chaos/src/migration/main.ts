@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { inspect, parseArgs } from "node:util";
-import { makeCertificates } from "@quorate/tests-compat";
+import { makeCertificates, report, skip } from "@quorate/tests-harness";
 import { differences, jwtFlags } from "./differences.js";
 import { disagreement } from "./disagreement.js";
 import { files } from "./files.js";
@@ -58,7 +58,6 @@ const seed = Number(process.env.SEED ?? 1);
 const usual = Object.keys(scenarios).filter((name) => values.all || scenarios[name]?.isOptional !== true);
 const waiting = positionals.length > 0 ? positionals : usual;
 const scenarioMs = 500_000;
-const counts = { passed: 0, failed: 0, skipped: 0 };
 
 async function run(name: string): Promise<boolean> {
   const began = performance.now();
@@ -95,17 +94,10 @@ if (version !== undefined) {
     for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
       const child = fork(import.meta.filename, [`--peer=${peer}`, `--inner=${name}`], { timeout: scenarioMs });
       const [code] = await once(child, "exit");
-      if (child.killed) console.log(`FAILED ${name}: not finished after ${scenarioMs / 1000} s`);
-      counts[code === 0 ? "passed" : "failed"]++;
+      const problem = child.killed ? `not finished after ${scenarioMs / 1000} s` : `exit status ${code}`;
+      report(name, ...(code === 0 ? [] : [problem]));
     }
   };
   await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs) || 1) }, work));
-} else if (values.peer === undefined) {
-  console.log("SKIPPED: etcd is not installed");
-  counts.skipped = waiting.length;
-} else {
-  console.log(`FAILED: ${peer} is not an etcd program`);
-  counts.failed = 1;
-}
-console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
-process.exit(counts.failed === 0 ? 0 : 1);
+} else if (values.peer === undefined) skip("etcd");
+else report(peer, "it is not an etcd program");

@@ -1,8 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { type Client, type Credentials, createClient } from "@quorate/client";
 import { type EtcdDifference, fixedIn } from "@quorate/common";
-import type { Certificates } from "@quorate/tests-compat";
-import { memberBinary, until } from "@quorate/tests-harness";
+import { type Certificates, memberBinary, until } from "@quorate/tests-harness";
 import { programPath, run } from "../backup/tools.js";
 import { ChaosCluster, type ChaosMember } from "../chaos-cluster.js";
 import { patiently } from "../replace-member.js";

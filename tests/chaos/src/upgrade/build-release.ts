@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { skipSuite } from "@quorate/tests-harness";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 
@@ -13,13 +14,7 @@ const root = fileURLToPath(new URL("../../../..", import.meta.url));
  */
 export function releasedBinaryOrSkip(commit: string, suite: string): string {
   if (process.env.RELEASED_BINARY !== undefined) return process.env.RELEASED_BINARY;
-  const binary = releasedBinary(commit);
-  if (binary === undefined) {
-    console.log(`SKIPPED ${suite}: this clone does not have commit ${commit}`);
-    console.log("0 passed, 0 failed, 1 skipped");
-    process.exit(0);
-  }
-  return binary;
+  return releasedBinary(commit) ?? skipSuite(suite, `this clone does not have commit ${commit}`);
 }
 
 let releasesDirectory = process.env.RELEASES_DIRECTORY;

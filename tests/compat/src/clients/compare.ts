@@ -10,9 +10,9 @@ export type ClientDifference = {
   readonly reason: string;
 };
 
-/** What came of one client: counts, and a text for each answer that is not right. */
+/** What came of one client: a text for each answer. */
 export type Comparison = {
-  readonly passed: number;
+  readonly passed: readonly string[];
   readonly skipped: readonly string[];
   readonly failures: readonly string[];
 };
@@ -26,7 +26,7 @@ export function compareAnswers(
 ): Comparison {
   const failures: string[] = [];
   const skipped: string[] = [];
-  let passed = 0;
+  const passed: string[] = [];
   for (const side of ["etcd", "ours"] as const) {
     const { length } = answers[side];
     if (length !== steps.length) failures.push(`${client}: ${length} answers from ${side} to ${steps.length} steps`);
@@ -43,7 +43,7 @@ export function compareAnswers(
       (one) => one.title === step.title && (one.clients ?? [client]).includes(client),
     );
     const wanted = canonical(difference?.answer ?? theirs);
-    if (canonical(ours) === wanted) passed++;
+    if (canonical(ours) === wanted) passed.push(`${client}: ${step.title}`);
     else failures.push(`${client}: ${step.title}:\n    wanted ${wanted}\n    is     ${canonical(ours)}`);
   });
   return { passed, skipped, failures };

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isInstalled } from "@quorate/tests-harness";
 
 /** How to run a client's driver, or why that is not possible on this machine. */
 export type Preparation =
@@ -14,11 +15,6 @@ export type ClientDriver = { readonly name: string; prepare(): Preparation };
 /** Directory of this package, where the clients' own projects are. */
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 const driver = (name: string) => [process.execPath, join(root, "dist/clients", name)];
-
-/** Whether a program of that name is on the path. */
-export function isInstalled(program: string): boolean {
-  return spawnSync("sh", ["-c", `command -v ${program}`]).status === 0;
-}
 
 /** Runs a build step. @throws with all that it has printed when it fails */
 export function mustRun(

@@ -3,8 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { MemberProcess } from "@quorate/tests-harness";
-import { isInstalled } from "../clients/drivers.js";
+import { check, isInstalled, MemberProcess, report, skip } from "@quorate/tests-harness";
 import { programPaths } from "../ctl/ctl-replay.js";
 import { Asked } from "./ask.js";
 import { fillStore, passwordOf } from "./fill-store.js";
@@ -27,8 +26,6 @@ type Stop = Readonly<{ facts: StoreFacts; users: string }>;
 
 class Exchange {
   readonly #directory = mkdtempSync(`${tmpdir()}/quorate-exchange-`);
-  #passed = 0;
-  #failed = 0;
 
   async run(): Promise<void> {
     const first = await MemberProcess.prepare({ binary: etcd });
@@ -52,24 +49,11 @@ class Exchange {
       // etcd 3.4 keeps members of the cluster before the restore in its database.
       await this.#atQuorate("again", wanted, "by import to Quorate once more");
       for (const [title, incident] of Object.entries(incidents({ etcd, etcdctl, quorateutl }))) {
-        await this.#attempt(title, incident);
+        await check(title, incident);
       }
     } finally {
       await first.dispose();
       rmSync(this.#directory, { recursive: true, force: true });
-    }
-    console.log(`${this.#passed} passed, ${this.#failed} failed, 0 skipped`);
-    process.exitCode = this.#failed === 0 ? 0 : 1;
-  }
-
-  async #attempt(title: string, incident: () => Promise<void>): Promise<void> {
-    try {
-      await incident();
-      console.log(`  ${title}`);
-      this.#passed++;
-    } catch (error) {
-      console.log(`FAILED ${title}\n${error instanceof Error ? error.stack : String(error)}`);
-      this.#failed++;
     }
   }
 
@@ -112,11 +96,7 @@ class Exchange {
     ];
     const wanted = [/^(value|change) \d+\n$/, /permission denied/, /invalid user ID or password/];
     const isRight = wanted.every((text, i) => text.test(answers[i] ?? ""));
-    if (isRight) this.#passed++;
-    else {
-      this.#failed++;
-      console.log(`FAILED ${title}: logging in\n${answers.join("\n")}`);
-    }
+    report(`${title}: logging in`, ...(isRight ? [] : answers));
     await member.stop();
   }
 
@@ -144,11 +124,7 @@ class Exchange {
   #judge(title: string, wanted: Stop, found: Stop): void {
     const list = [...differences(wanted.facts, found.facts)];
     if (wanted.users !== found.users) list.push(`users: wanted\n${wanted.users}\nfound\n${found.users}`);
-    if (list.length === 0) this.#passed++;
-    else {
-      this.#failed++;
-      console.log(`FAILED ${title}\n  ${list.slice(0, 10).join("\n  ")}\n  ${list.length} differences`);
-    }
+    report(title, ...list.slice(0, 10));
   }
 
   #save(member: MemberProcess, file: string): void {
@@ -179,7 +155,4 @@ class Exchange {
 }
 
 if (isInstalled(etcd) && isInstalled(etcdctl)) await new Exchange().run();
-else {
-  console.log("SKIPPED: etcd and etcdctl are not both installed");
-  console.log("0 passed, 0 failed, 15 skipped");
-}
+else skip("etcd or etcdctl");

@@ -5,7 +5,8 @@ import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { isInstalled, mustRun, root } from "../clients/drivers.js";
+import { isInstalled, report, skip } from "@quorate/tests-harness";
+import { mustRun, root } from "../clients/drivers.js";
 import { LoadCluster } from "./load-cluster.js";
 
 const { values, positionals } = parseArgs({
@@ -13,15 +14,9 @@ const { values, positionals } = parseArgs({
   options: { seconds: { type: "string", default: "0" }, target: { type: "string", default: "follower" } },
 });
 const program = join(root, ".go/load");
-const total = { passed: 0, failed: 0, skipped: 0 };
 
 if (isInstalled("go")) await runAll();
-else {
-  console.log("SKIPPED load: go is not installed");
-  total.skipped++;
-}
-console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
-process.exitCode = total.failed === 0 ? 0 : 1;
+else skip("go");
 
 async function runAll(): Promise<void> {
   mustRun("go", ["build", "-o", program, "./load"], join(root, "go"));
@@ -35,18 +30,13 @@ async function runAll(): Promise<void> {
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
     const [code] = await once(child, "close");
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-    report(code === 0, `${name}: ${output.split("\n", 1)[0]} (${seconds} s)`);
+    report(`${name}: ${output.split("\n", 1)[0]} (${seconds} s)`, ...(code === 0 ? [] : [`exit status ${code}`]));
   }
   const warnings = cluster.programs.flatMap(({ log }) =>
     log.split("\n").filter((line) => line.includes("exceeded a limit")),
   );
-  report(warnings.length === 0, ["nothing was ended because of a limit", ...warnings].join("\n"));
+  report("nothing was ended because of a limit", ...warnings);
   console.log(`peak memory of members and proxy: ${cluster.programs.map(({ pid }) => peakMemoryOf(pid)).join(", ")}`);
-}
-
-function report(isRight: boolean, text: string): void {
-  console.log(`${isRight ? "ok" : "FAILED"} ${text}`);
-  total[isRight ? "passed" : "failed"]++;
 }
 
 function peakMemoryOf(pid: number | undefined): string {

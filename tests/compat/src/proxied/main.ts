@@ -1,5 +1,6 @@
 // Replays recorded cases through a `grpc-proxy` in front of the member. Arguments: beginnings of names, as "api/kv/"; a selection when absent.
 import { fileURLToPath } from "node:url";
+import { check } from "@quorate/tests-harness";
 import { parseApiCase } from "../api/api-case.js";
 import { withDividedHistory } from "../api/divided-history.js";
 import { productSchema } from "../api/product-schema.js";
@@ -16,22 +17,13 @@ const atOnce = 2;
 const given = process.argv.slice(2);
 const starts = given.length === 0 ? selection : given;
 const names = listCases(testdata, "api").filter((name) => starts.some((start) => name.startsWith(start)));
-const failed: string[] = [];
 
 async function replay(): Promise<void> {
   for (let name = names.shift(); name !== undefined; name = names.shift()) {
-    try {
-      const recorded = parseApiCase(readCase(testdata, name));
-      const expected = name === "api/watch/fragment" ? withDividedHistory(recorded) : recorded;
-      await replayApiCase(expected, productSchema(), { binary });
-    } catch (error) {
-      failed.push(name);
-      console.log(`FAILED ${name}: ${error instanceof Error ? error.message : error}`);
-    }
+    const recorded = parseApiCase(readCase(testdata, name));
+    const expected = name === "api/watch/fragment" ? withDividedHistory(recorded) : recorded;
+    await check(name, () => replayApiCase(expected, productSchema(), { binary }));
   }
 }
 
-const total = names.length;
 await Promise.all(Array.from({ length: atOnce }, replay));
-console.log(`${total - failed.length} passed, ${failed.length} failed`);
-process.exitCode = failed.length === 0 ? 0 : 1;

@@ -14,7 +14,7 @@ const compare = (etcd: Json[], ours: Json[], differences: Parameters<typeof comp
 describe("compareAnswers", () => {
   it("counts equal answers, whatever the order of their fields", () => {
     expect(compare([{ a: 1, b: { c: 2, d: 3 } }, []], [{ b: { d: 3, c: 2 }, a: 1 }, []])).toEqual({
-      passed: 2,
+      passed: [expect.any(String), expect.any(String)],
       skipped: [],
       failures: [],
     });
@@ -22,7 +22,7 @@ describe("compareAnswers", () => {
 
   it("shows an answer that differs", () => {
     const { passed, failures } = compare([{ a: 1 }, { a: [1, 2] }], [{ a: 1 }, { a: [2, 1] }]);
-    expect(passed).toBe(1);
+    expect(passed).toHaveLength(1);
     expect(failures).toEqual(['go: get:\n    wanted {"a":[1,2]}\n    is     {"a":[2,1]}']);
   });
 
@@ -33,7 +33,7 @@ describe("compareAnswers", () => {
 
   it("counts what a client cannot ask for apart", () => {
     expect(compare([{ skipped: "no limit" }, {}], [{ skipped: "no limit" }, {}])).toEqual({
-      passed: 1,
+      passed: [expect.any(String)],
       skipped: ["go: put: no limit"],
       failures: [],
     });
@@ -41,9 +41,9 @@ describe("compareAnswers", () => {
 
   it("wants etcd 3.7's answer where it is listed, from the clients it is listed for", () => {
     const difference = { title: "get", answer: { a: 37 }, reason: "3.7 counts otherwise" };
-    expect(compare([{}, { a: 34 }], [{}, { a: 37 }], [difference]).passed).toBe(2);
-    expect(compare([{}, { a: 34 }], [{}, { a: 34 }], [difference]).passed).toBe(1);
-    expect(compare([{}, { a: 34 }], [{}, { a: 34 }], [{ ...difference, clients: ["python"] }]).passed).toBe(2);
+    expect(compare([{}, { a: 34 }], [{}, { a: 37 }], [difference]).passed).toHaveLength(2);
+    expect(compare([{}, { a: 34 }], [{}, { a: 34 }], [difference]).passed).toHaveLength(1);
+    expect(compare([{}, { a: 34 }], [{}, { a: 34 }], [{ ...difference, clients: ["python"] }]).passed).toHaveLength(2);
   });
 });
 

@@ -4,9 +4,8 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
 import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
-import { eventually, findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
+import { eventually, findFreePort, isInstalled, memberBinary, MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { isInstalled } from "../../src/index.js";
 
 const etcdProgram = process.env.PEER_ETCD ?? "etcd";
 const hasV2Api = /Version: 3\.[45]\./.test(spawnSync(etcdProgram, ["--version"], { encoding: "utf8" }).stdout ?? "");

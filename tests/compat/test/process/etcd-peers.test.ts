@@ -1,13 +1,21 @@
-import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request as secureRequest } from "node:https";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
 import { RaftpbEntry, RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
-import { checkoutLauncher, eventually, findFreePort, memberBinary, MemberProcess } from "@quorate/tests-harness";
+import {
+  checkoutLauncher,
+  eventually,
+  findFreePort,
+  isInstalled,
+  issueCertificate,
+  makeCertificates,
+  memberBinary,
+  MemberProcess,
+  openssl,
+} from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { isInstalled, makeCertificates } from "../../src/index.js";
 import { randomRequests } from "./random-requests.js";
 
 const etcdProgram = process.env.PEER_ETCD ?? "etcd";
@@ -156,32 +164,12 @@ describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", 
   it.skipIf(!isInstalled("openssl"))("does so with peer TLS and API threads (needs openssl)", async () => {
     const directory = temporaryDirectory();
     const { ca, cert, key } = makeCertificates(directory);
-    const openssl = (...words: string[]) => execFileSync("openssl", words, { cwd: directory, stdio: "pipe" });
-    for (const [name, commonName] of [
-      ["other", "other"],
-      ["revoked", "member"],
-    ]) {
-      openssl("req", "-new", "-key", key, "-subj", `/CN=${commonName}`, "-out", "request");
-      openssl(
-        "x509",
-        "-req",
-        "-in",
-        "request",
-        "-CA",
-        ca,
-        "-CAkey",
-        "authority.key",
-        "-extfile",
-        "member.ext",
-        "-out",
-        `${name}.crt`,
-      );
-    }
+    issueCertificate(directory, "other", { key: "member.key" });
+    issueCertificate(directory, "revoked", { key: "member.key", subject: "/CN=member" });
     writeFileSync(join(directory, "index"), "");
     writeFileSync(join(directory, "ca.conf"), "[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\n");
-    const authority = ["ca", "-config", "ca.conf", "-cert", ca, "-keyfile", "authority.key"];
-    openssl(...authority, "-revoke", "revoked.crt");
-    openssl(...authority, "-gencrl", "-crldays", "2", "-out", "crl");
+    for (const action of ["-revoke revoked.crt", "-gencrl -crldays 2 -out crl"])
+      openssl(directory, `ca -config ca.conf -cert authority.crt -keyfile authority.key ${action}`);
     const tls = [`--peer-cert-file=${cert}`, `--peer-key-file=${key}`, `--peer-trusted-ca-file=${ca}`];
     const checks = ["--peer-client-cert-auth", "--peer-cert-allowed-cn=member"];
     const { etcd, quorate } = await mixedPair(

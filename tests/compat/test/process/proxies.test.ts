@@ -2,9 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, prefix, type WatchEvent } from "@quorate/client";
-import { findFreePort, MemberProcess } from "@quorate/tests-harness";
+import { findFreePort, makeCertificates, MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { makeCertificates } from "../../src/clients/cluster/certificates.js";
 import { FrontProgram } from "./front-program.js";
 
 let member: MemberProcess;

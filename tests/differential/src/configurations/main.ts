@@ -1,6 +1,7 @@
 // Compares Quorate and a real etcd in a seeded sample of configurations. README.md describes the options.
 import { dirname, join } from "node:path";
-import { parseArgs } from "node:util";
+import { format, parseArgs } from "node:util";
+import { report } from "@quorate/tests-harness";
 import { findEtcd } from "../programs.js";
 import { type Difference, ruleFor } from "./listed.js";
 import { observe } from "./observe.js";
@@ -50,7 +51,7 @@ async function compare(drawn: Sample): Promise<Difference[]> {
   }));
 }
 
-const counts = { passed: 0, failed: 0, observations: 0 };
+let observations = 0;
 const listed = new Map<string, number>();
 
 async function run(index: number): Promise<void> {
@@ -58,16 +59,14 @@ async function run(index: number): Promise<void> {
   const problems: unknown[] = [];
   for (const pair of (await compare(drawn).catch((error) => void problems.push(error))) ?? []) {
     const text = `  ${pair.name}\n    etcd:    ${pair.etcd}\n    Quorate: ${pair.quorate}`;
-    counts.observations++;
+    observations++;
     if (options.verbose) console.log(text);
     if (pair.etcd === pair.quorate) continue;
     const rule = ruleFor(pair, drawn.setup);
     if (rule === undefined) problems.push(text);
     else listed.set(rule.listedAs, (listed.get(rule.listedAs) ?? 0) + 1);
   }
-  counts[problems.length === 0 ? "passed" : "failed"]++;
-  console.log(`${problems.length === 0 ? "ok" : "FAILED"} setup ${index}: ${describe(drawn.setup)}`);
-  for (const problem of problems) console.log(problem);
+  report(`setup ${index}: ${describe(drawn.setup)}`, ...problems.map((problem) => format(problem)));
   if (problems.length > 0)
     console.log(
       `  to repeat: pnpm --filter @quorate/tests-differential configurations --seed ${seed} --first ${index} --setups 1 --callers ${callers}`,
@@ -83,7 +82,5 @@ await Promise.all(Array.from({ length: jobs }, work));
 console.log("\nListed differences:");
 for (const [listedAs, count] of listed) console.log(`${String(count).padStart(6)}  ${listedAs}`);
 console.log(
-  `\n${setups * callers} configurations (${setups} setups with ${callers} callers each), ${counts.observations} observations`,
+  `\n${setups * callers} configurations (${setups} setups with ${callers} callers each), ${observations} observations`,
 );
-console.log(`${counts.passed} passed, ${counts.failed} failed, 0 skipped`);
-process.exitCode = counts.failed === 0 ? 0 : 1;

@@ -1,12 +1,11 @@
-import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ConnectionOptions, createSecureContext, type SecureContext } from "node:tls";
+import { authorityExtensions as authority, issueCertificate, openssl } from "@quorate/tests-harness";
 import type { Setup } from "./sample.js";
 
-const authority = "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign,cRLSign";
 const leaf = (names: string): string => `extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName=${names}`;
 const local = leaf("IP:127.0.0.1,DNS:localhost");
 
@@ -35,15 +34,7 @@ export class Pki implements Disposable {
   constructor(intermediateIn: Setup["intermediateIn"]) {
     const isInCaFile = intermediateIn === "ca-file";
     for (const [name, [subject, issuer, extensions]] of Object.entries(plans)) {
-      writeFileSync(this.path("extensions"), extensions);
-      this.#openssl(
-        `req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${name}.key -out request -subj`,
-        subject,
-      );
-      const signer = issuer === name ? `-signkey ${name}.key` : `-CA ${issuer}.crt -CAkey ${issuer}.key`;
-      this.#openssl(
-        `x509 -req -in request ${signer} -set_serial 0x${serialOf(name)} -extfile extensions -out ${name}.crt`,
-      );
+      issueCertificate(this.#directory, name, { subject, issuer, extensions, serial: String(serialOf(name)) });
       this.#bundle(name, issuer === "intermediate" && !isInCaFile ? [name, issuer] : [name]);
     }
     const trusted = isInCaFile ? ["intermediate", "root"] : ["root"];
@@ -81,14 +72,11 @@ export class Pki implements Disposable {
     writeFileSync(this.path("index"), rows.join(""));
     writeFileSync(this.path("number"), "01\n");
     writeFileSync(this.path("config"), "[ca]\ndefault_ca=own\n[own]\ndatabase=index\ncrlnumber=number\n");
-    this.#openssl(
+    openssl(
+      this.#directory,
       "ca -gencrl -config config -cert intermediate.crt -keyfile intermediate.key -md sha256 -crldays 30 -out list",
     );
-    this.#openssl(`crl -in list -outform DER -out ${file}.crl`);
-  }
-
-  #openssl(command: string, ...more: string[]): void {
-    execFileSync("openssl", [...command.split(" "), ...more], { cwd: this.#directory, stdio: "pipe" });
+    openssl(this.#directory, `crl -in list -outform DER -out ${file}.crl`);
   }
 
   [Symbol.dispose](): void {

@@ -6,9 +6,16 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { commandDirectory, isInstalled, SecureCluster } from "@quorate/tests-compat";
-import { findFreePort, type MemberProcess, ProgramProcess, until } from "@quorate/tests-harness";
-import { Checks, skip } from "../checks.js";
+import { commandDirectory, SecureCluster } from "@quorate/tests-compat";
+import {
+  check,
+  findFreePort,
+  isInstalled,
+  type MemberProcess,
+  ProgramProcess,
+  skip,
+  until,
+} from "@quorate/tests-harness";
 
 const run = promisify(execFile);
 const commandWithinMs = 60_000;
@@ -16,14 +23,12 @@ const commandWithinMs = 60_000;
 const question = { timeout: 5_000, tries: 6 };
 const startWithinMs = 60_000;
 const answersWanted = 100;
-const checkCount = 8;
 
 if (isInstalled("coredns")) await main();
-else skip("coredns", checkCount);
+else skip("coredns");
 
 async function main(): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "quorate-coredns-"));
-  const checks = new Checks();
   try {
     await using cluster = await SecureCluster.launch({ users: ["dns"] });
     await quoratectl(cluster, "role", "grant-permission", "dns", "--prefix=true", "read", "/skydns/");
@@ -33,9 +38,9 @@ async function main(): Promise<void> {
       await program.waitForPort(port, startWithinMs);
       const resolver = new Resolver(question);
       resolver.setServers([`127.0.0.1:${port}`]);
-      await checkRecords(checks, cluster, resolver);
-      await checkChanges(checks, cluster, resolver);
-      await checkLeader(checks, cluster, resolver);
+      await checkRecords(cluster, resolver);
+      await checkChanges(cluster, resolver);
+      await checkLeader(cluster, resolver);
     } finally {
       if (process.env.PROGRAM_LOGS === "1") process.stderr.write(program.log);
       await program.stop("SIGKILL");
@@ -43,7 +48,6 @@ async function main(): Promise<void> {
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-  checks.finish();
 }
 
 /** Starts CoreDNS for two zones. It knows no other name server, so no question leaves this machine. */
@@ -85,8 +89,8 @@ async function put(cluster: SecureCluster, records: Readonly<Record<string, DnsR
   await Promise.all(puts);
 }
 
-async function checkRecords(checks: Checks, cluster: SecureCluster, resolver: Resolver): Promise<void> {
-  await checks.check("addresses: A, AAAA, several of one name, and by wildcard", async () => {
+async function checkRecords(cluster: SecureCluster, resolver: Resolver): Promise<void> {
+  await check("addresses: A, AAAA, several of one name, and by wildcard", async () => {
     await put(cluster, {
       "test/quorate/web/a": { host: "10.0.0.1" },
       "test/quorate/web/b": { host: "10.0.0.2" },
@@ -97,7 +101,7 @@ async function checkRecords(checks: Checks, cluster: SecureCluster, resolver: Re
     deepStrictEqual((await resolver.resolve4("*.quorate.test")).sort(), ["10.0.0.1", "10.0.0.2"]);
     deepStrictEqual(await resolver.resolve6("web.quorate.test"), ["fd00::3"]);
   });
-  await checks.check("names: CNAME and PTR", async () => {
+  await check("names: CNAME and PTR", async () => {
     await put(cluster, {
       "test/quorate/alias": { host: "a.web.quorate.test" },
       "arpa/in-addr/10/0/0/1": { host: "a.web.quorate.test" },
@@ -106,7 +110,7 @@ async function checkRecords(checks: Checks, cluster: SecureCluster, resolver: Re
     deepStrictEqual(await resolver.resolve4("alias.quorate.test"), ["10.0.0.1"]);
     deepStrictEqual(await resolver.reverse("10.0.0.1"), ["a.web.quorate.test"]);
   });
-  await checks.check("services: SRV, MX and TXT", async () => {
+  await check("services: SRV, MX and TXT", async () => {
     const host = "a.web.quorate.test";
     await put(cluster, {
       "test/quorate/_tcp/_api/1": { host, port: 8080, priority: 20 },
@@ -122,12 +126,12 @@ async function checkRecords(checks: Checks, cluster: SecureCluster, resolver: Re
   });
 }
 
-async function checkChanges(checks: Checks, cluster: SecureCluster, resolver: Resolver): Promise<void> {
+async function checkChanges(cluster: SecureCluster, resolver: Resolver): Promise<void> {
   const changing = "test/quorate/changing";
   const ask = () => resolver.resolve4("changing.quorate.test");
-  await checks.check("a name that nobody has written", () => rejects(ask, { code: "ENOTFOUND" }));
+  await check("a name that nobody has written", () => rejects(ask, { code: "ENOTFOUND" }));
   // CoreDNS reads linearizably, so the next answer has to be the new one.
-  await checks.check("a changed and a deleted record, at once", async () => {
+  await check("a changed and a deleted record, at once", async () => {
     for (const host of ["10.0.1.1", "10.0.1.2"]) {
       await put(cluster, { [changing]: { host } });
       deepStrictEqual(await ask(), [host]);
@@ -135,7 +139,7 @@ async function checkChanges(checks: Checks, cluster: SecureCluster, resolver: Re
     await quoratectl(cluster, "del", `/skydns/${changing}`);
     await rejects(ask, { code: "ENOTFOUND" });
   });
-  await checks.check("a record ends with its lease", async () => {
+  await check("a record ends with its lease", async () => {
     // The lease must outlast the start of the next command, which takes seconds on a busy machine.
     const [, lease = ""] = /^lease (\w+) granted/.exec(await quoratectl(cluster, "lease", "grant", "15")) ?? [];
     await put(cluster, { [changing]: { host: "10.0.2.1" } }, lease);
@@ -147,7 +151,7 @@ async function checkChanges(checks: Checks, cluster: SecureCluster, resolver: Re
       ),
     );
   });
-  await checks.check("no answer without the right to read, and answers once it is back", async () => {
+  await check("no answer without the right to read, and answers once it is back", async () => {
     await put(cluster, { [changing]: { host: "10.0.3.1" } });
     await quoratectl(cluster, "role", "revoke-permission", "dns", "--prefix=true", "/skydns/");
     await rejects(ask, { code: "ESERVFAIL" });
@@ -156,9 +160,9 @@ async function checkChanges(checks: Checks, cluster: SecureCluster, resolver: Re
   });
 }
 
-async function checkLeader(checks: Checks, cluster: SecureCluster, resolver: Resolver): Promise<void> {
+async function checkLeader(cluster: SecureCluster, resolver: Resolver): Promise<void> {
   const ask = async () => deepStrictEqual(await resolver.resolve4("a.web.quorate.test"), ["10.0.0.1"]);
-  await checks.check("every question is answered while the leader is killed", async () => {
+  await check("every question is answered while the leader is killed", async () => {
     const killed = (await leaderOf(cluster)).stop("SIGKILL");
     for (let answers = 0; answers < answersWanted; answers++) await ask();
     await killed;

@@ -5,12 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { isInstalled } from "@quorate/tests-compat";
-import { skip } from "../checks.js";
+import { isInstalled, isolated, skip } from "@quorate/tests-harness";
 
 const { peer } = parseArgs({ options: { peer: { type: "string", default: process.env.PEER_ETCD ?? "etcd" } } }).values;
-// Every process and mount ends with these namespaces. The shell is their first process, because it reaps orphans.
-const isolated = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh"];
 
 function findMissing(): string | undefined {
   const program = ["kubeadm", "kubectl", "kube-apiserver", "ip", "nsenter", "openssl"].find((one) => !isInstalled(one));
@@ -23,7 +20,7 @@ function findMissing(): string | undefined {
 }
 
 const missing = findMissing();
-if (missing !== undefined) skip(missing, 1);
+if (missing !== undefined) skip(missing);
 else {
   const work = mkdtempSync(join(tmpdir(), "quorate-kubeadm-"));
   const words = [...isolated, process.execPath, join(import.meta.dirname, "scenarios.js"), work, peer];

@@ -2,8 +2,7 @@
 import { equal, match, notEqual, ok, rejects } from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually, until } from "@quorate/tests-harness";
-import { Checks } from "../checks.js";
+import { check, eventually, finishChecks, until } from "@quorate/tests-harness";
 import { ControlPlane, type ControlPlaneNode, guideBlock, patches, patience } from "./control-plane.js";
 
 if (process.ppid !== 1) throw new Error("run main.js, which makes the namespaces");
@@ -136,11 +135,9 @@ const scenarios: Record<string, () => Promise<void>> = {
 };
 
 // Each builds on the cluster that the one before has left.
-const checks = new Checks();
 for (const [name, scenario] of Object.entries(scenarios)) {
-  if (await checks.check(name, scenario)) continue;
+  if (await check(name, scenario)) continue;
   for (const { pods } of cluster.nodes) console.log(pods.logs);
   break;
 }
-checks.finish();
-process.exit();
+await finishChecks();

@@ -4,7 +4,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { Checks } from "../checks.js";
+import { check } from "@quorate/tests-harness";
 import { ClusterPool } from "./cluster-pool.js";
 import { withClusterService } from "./cluster-service.js";
 import { buildTests, type GoRun, type GoTest, runTest } from "./go-tests.js";
@@ -60,7 +60,6 @@ function describeDifference(quorate: GoRun, etcd: GoRun): string {
 
 const tests = buildTests().filter(({ title }) => new RegExp(values.run).test(title));
 if (tests.length === 0) throw new Error(`no test matches ${values.run}`);
-const checks = new Checks();
 for (const size of values.members.map(Number)) {
   await using shared = new ClusterPool({ size, idleMax: values.fresh ? 0 : 8 });
   // The last tests take longest.
@@ -68,7 +67,7 @@ for (const size of values.members.map(Number)) {
   const outcomes: string[] = [];
   const work = async (): Promise<void> => {
     for (const test of queue) {
-      await checks.check(`${test.title}, cluster of ${size}`, async () => {
+      await check(`${test.title}, cluster of ${size}`, async () => {
         outcomes.push(...(await compare(test, size, shared)));
       });
     }
@@ -79,4 +78,3 @@ for (const size of values.members.map(Number)) {
   console.log(`cluster of ${size}: ${outcomes.length - others.length} tests and subtests pass on both stores`);
   if (2 * others.length > outcomes.length) throw new Error("most tests pass on neither store, so the setup is broken");
 }
-checks.finish();

@@ -1,12 +1,12 @@
-import { mkdtempSync } from "node:fs";
-import { join } from "node:path";
-import type { Certificates } from "@quorate/tests-compat";
-import { findFreePort, ProgramProcess, until } from "@quorate/tests-harness";
+import {
+  findFreePort,
+  type Identity,
+  type ProgramProcess,
+  startApiServer,
+  type Store,
+  until,
+} from "@quorate/tests-harness";
 import { ApiClient } from "./api-client.js";
-import type { Identity } from "./identity.js";
-
-/** Where an API server keeps its data. */
-export type Store = { readonly urls: readonly string[]; readonly certificates?: Certificates };
 
 const readyMs = 120_000;
 
@@ -16,41 +16,18 @@ export class ApiServer implements AsyncDisposable {
   readonly url: string;
   readonly #process: ProgramProcess;
 
-  private constructor(identity: Identity, port: number, words: readonly string[]) {
+  private constructor(identity: Identity, port: number, process: ProgramProcess) {
     this.url = `https://127.0.0.1:${port}`;
     this.client = new ApiClient({ port, authority: identity.certificates.ca, token: identity.token });
-    const directory = mkdtempSync(join(identity.directory, "api-server-"));
-    this.#process = new ProgramProcess({ program: "kube-apiserver", words, directory });
+    this.#process = process;
   }
 
   /** Starts one, and waits until it is ready. @param flags after the usual ones */
   static async launch(identity: Identity, store: Store, flags: readonly string[] = []): Promise<ApiServer> {
     const port = await findFreePort();
-    const { ca, cert, key } = identity.certificates;
-    const server = new ApiServer(identity, port, [
-      `--etcd-servers=${store.urls.join(",")}`,
-      ...(store.certificates === undefined
-        ? []
-        : [
-            `--etcd-cafile=${store.certificates.ca}`,
-            `--etcd-certfile=${store.certificates.cert}`,
-            `--etcd-keyfile=${store.certificates.key}`,
-          ]),
-      `--secure-port=${port}`,
-      "--bind-address=127.0.0.1",
-      `--tls-cert-file=${cert}`,
-      `--tls-private-key-file=${key}`,
-      `--client-ca-file=${ca}`,
-      `--service-account-key-file=${identity.serviceAccountPublicKey}`,
-      `--service-account-signing-key-file=${identity.serviceAccountKey}`,
-      "--service-account-issuer=https://kubernetes.local",
-      `--token-auth-file=${identity.tokens}`,
-      "--service-cluster-ip-range=10.0.0.0/24",
-      "--authorization-mode=RBAC",
-      ...flags,
-    ]);
+    const server = new ApiServer(identity, port, startApiServer(identity, store, port, flags));
     try {
-      await server.start();
+      await server.waitUntilReady();
       return server;
     } catch (error) {
       await server.kill();

@@ -1,14 +1,13 @@
 import { equal, ok } from "node:assert/strict";
-import { until } from "@quorate/tests-harness";
-import type { Checks } from "../checks.js";
+import { check, until } from "@quorate/tests-harness";
 import { type ApiClient, given, versionOf } from "./api-client.js";
 import { ConfigMaps } from "./collection.js";
 import type { Members } from "./members.js";
 import { Watch } from "./watch.js";
 
 /** @param client of an API server without a watch cache, so that the store answers, that compacts every few seconds */
-export async function checkCompaction(checks: Checks, client: ApiClient, members: Members): Promise<void> {
-  await checks.check("the API server compacts the store, and clients find out of it", async () => {
+export async function checkCompaction(client: ApiClient, members: Members): Promise<void> {
+  await check("the API server compacts the store, and clients find out of it", async () => {
     const maps = await ConfigMaps.make(client, "compaction");
     for (const name of ["a", "b", "c"]) await maps.create(name, name);
     const page = await maps.list("limit=1");
@@ -34,8 +33,8 @@ export async function checkCompaction(checks: Checks, client: ApiClient, members
 }
 
 /** @param client of an API server that keeps events for a few seconds */
-export async function checkEventsEnd(checks: Checks, client: ApiClient): Promise<void> {
-  await checks.check("events end with their leases", async () => {
+export async function checkEventsEnd(client: ApiClient): Promise<void> {
+  await check("events end with their leases", async () => {
     const path = "/api/v1/namespaces/default/events";
     const involvedObject = { kind: "Namespace", name: "default", namespace: "default" };
     const body = { metadata: { name: "short-lived" }, involvedObject, reason: "Checked", type: "Normal" };

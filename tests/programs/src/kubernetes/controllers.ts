@@ -1,8 +1,7 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findFreePort, ProgramProcess } from "@quorate/tests-harness";
+import { findFreePort, type Identity, makeKubeconfig, ProgramProcess } from "@quorate/tests-harness";
 import type { ApiServer } from "./api-server.js";
-import type { Identity } from "./identity.js";
 
 /** The controller manager and the scheduler of a control plane. */
 export class Controllers implements AsyncDisposable {
@@ -15,7 +14,7 @@ export class Controllers implements AsyncDisposable {
   static async launch(identity: Identity, server: ApiServer): Promise<Controllers> {
     const directory = mkdtempSync(join(identity.directory, "controllers-"));
     const kubeconfig = join(directory, "kubeconfig");
-    writeFileSync(kubeconfig, JSON.stringify(makeKubeconfig(identity, server)));
+    writeFileSync(kubeconfig, makeKubeconfig(identity, server.url));
     const common = async () => [
       `--kubeconfig=${kubeconfig}`,
       "--bind-address=127.0.0.1",
@@ -24,7 +23,7 @@ export class Controllers implements AsyncDisposable {
       `--tls-private-key-file=${identity.certificates.key}`,
     ];
     const keys = [
-      `--service-account-private-key-file=${identity.serviceAccountKey}`,
+      `--service-account-private-key-file=${identity.directory}/accounts.key`,
       `--root-ca-file=${identity.certificates.ca}`,
     ];
     const programs = [
@@ -47,16 +46,4 @@ export class Controllers implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#programs.map((program) => program.stop("SIGKILL")));
   }
-}
-
-function makeKubeconfig(identity: Identity, server: ApiServer): object {
-  const name = "quorate";
-  return {
-    apiVersion: "v1",
-    kind: "Config",
-    clusters: [{ name, cluster: { server: server.url, "certificate-authority": identity.certificates.ca } }],
-    users: [{ name, user: { token: identity.token } }],
-    contexts: [{ name, context: { cluster: name, user: name } }],
-    "current-context": name,
-  };
 }

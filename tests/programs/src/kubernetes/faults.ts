@@ -1,7 +1,6 @@
 import { deepEqual, equal } from "node:assert/strict";
 import type { SecureCluster } from "@quorate/tests-compat";
-import { until } from "@quorate/tests-harness";
-import type { Checks } from "../checks.js";
+import { check, until } from "@quorate/tests-harness";
 import { namesOf, versionOf } from "./api-client.js";
 import type { ApiServer } from "./api-server.js";
 import { ConfigMaps } from "./collection.js";
@@ -10,14 +9,9 @@ import type { Members } from "./members.js";
 import { Watch } from "./watch.js";
 
 /** Kills what a control plane stands on, while objects are made. */
-export async function checkFaults(
-  checks: Checks,
-  server: ApiServer,
-  cluster: SecureCluster,
-  members: Members,
-): Promise<void> {
+export async function checkFaults(server: ApiServer, cluster: SecureCluster, members: Members): Promise<void> {
   const maps = await ConfigMaps.make(server.client, "faults");
-  await checks.check("the leading member is killed: no object is lost, and a watch has no gap", async () => {
+  await check("the leading member is killed: no object is lost, and a watch has no gap", async () => {
     const list = await maps.list();
     using watch = new Watch(server.client, maps.path, versionOf(list));
     const stream = new CreateStream(maps);
@@ -43,7 +37,7 @@ export async function checkFaults(
     await until("the events of all objects", async () => (seen().length >= wanted.length ? true : undefined));
     deepEqual(seen().toSorted(), wanted);
   });
-  await checks.check("the API server is killed and finds everything when it is back", async () => {
+  await check("the API server is killed and finds everything when it is back", async () => {
     const before = await maps.list();
     await server.kill();
     await server.start();

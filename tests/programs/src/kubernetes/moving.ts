@@ -2,12 +2,10 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { programPaths } from "@quorate/tests-compat";
-import { MemberProcess } from "@quorate/tests-harness";
-import type { Checks } from "../checks.js";
+import { check, type Identity, MemberProcess } from "@quorate/tests-harness";
 import { type ApiObject, given, versionOf } from "./api-client.js";
 import { ApiServer } from "./api-server.js";
 import { ConfigMaps } from "./collection.js";
-import type { Identity } from "./identity.js";
 import { Watch } from "./watch.js";
 
 const commandMs = 60_000;
@@ -19,8 +17,8 @@ const kinds = [
 ];
 
 /** Takes what an API server has written to etcd to a member of ours, in the way that etcd's manual has for Kubernetes. */
-export async function checkMoving(checks: Checks, identity: Identity): Promise<void> {
-  await checks.check("a cluster's data moves here from etcd by a snapshot", async () => {
+export async function checkMoving(identity: Identity): Promise<void> {
+  await check("a cluster's data moves here from etcd by a snapshot", async () => {
     await using etcd = await MemberProcess.launch({ binary: "etcd" });
     const file = join(identity.directory, "snapshot.db");
     const before = await fillEtcd(identity, etcd.clientUrl);

@@ -1,18 +1,17 @@
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
-import { until } from "@quorate/tests-harness";
-import type { Checks } from "../checks.js";
+import { check, until } from "@quorate/tests-harness";
 import { type ApiClient, type ApiObject, given, versionOf } from "./api-client.js";
 import { ConfigMaps } from "./collection.js";
 import { Watch } from "./watch.js";
 
 /** What every client of Kubernetes relies on. @param kind says which API server this is, for the names of the checks */
-export async function checkObjects(checks: Checks, client: ApiClient, kind: string): Promise<void> {
+export async function checkObjects(client: ApiClient, kind: string): Promise<void> {
   const maps = await ConfigMaps.make(client, `objects-${kind}`);
-  await checks.check(`${kind}: create, read, update, patch, delete`, () => changeOne(maps));
-  await checks.check(`${kind}: pages stay as they were when the first was read`, () => readPages(maps));
-  await checks.check(`${kind}: lists of a resource version, lists by labels and fields`, () => select(maps));
-  await checks.check(`${kind}: watches from an old resource version`, () => watchTheOld(maps));
-  await checks.check(`${kind}: a watch that begins with a list and a bookmark`, () => watchFromList(maps));
+  await check(`${kind}: create, read, update, patch, delete`, () => changeOne(maps));
+  await check(`${kind}: pages stay as they were when the first was read`, () => readPages(maps));
+  await check(`${kind}: lists of a resource version, lists by labels and fields`, () => select(maps));
+  await check(`${kind}: watches from an old resource version`, () => watchTheOld(maps));
+  await check(`${kind}: a watch that begins with a list and a bookmark`, () => watchFromList(maps));
 }
 
 async function changeOne(maps: ConfigMaps): Promise<void> {
@@ -120,8 +119,8 @@ async function watchFromList(maps: ConfigMaps): Promise<void> {
 }
 
 /** Kinds of objects that the API server is taught while it runs. */
-export async function checkCustomResource(checks: Checks, client: ApiClient): Promise<void> {
-  await checks.check("a custom resource is served and watched", async () => {
+export async function checkCustomResource(client: ApiClient): Promise<void> {
+  await check("a custom resource is served and watched", async () => {
     const schema = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
     await client.ask("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
       body: {
@@ -145,8 +144,8 @@ export async function checkCustomResource(checks: Checks, client: ApiClient): Pr
   });
 }
 
-export async function checkSizes(checks: Checks, client: ApiClient): Promise<void> {
-  await checks.check("a large object is kept, one that is too large for the store is refused", async () => {
+export async function checkSizes(client: ApiClient): Promise<void> {
+  await check("a large object is kept, one that is too large for the store is refused", async () => {
     const maps = await ConfigMaps.make(client, "sizes");
     const value = "0123456789".repeat(100_000);
     await maps.create("large", value);

@@ -1,8 +1,7 @@
 // The long form of the Kubernetes suite's soak test. Takes --minutes (30) and --seed (1).
 import { parseArgs } from "node:util";
-import { isInstalled } from "@quorate/tests-compat";
-import { Checks, skip } from "../checks.js";
-import { checkSoak, soakChecks } from "./soak.js";
+import { isInstalled, skip } from "@quorate/tests-harness";
+import { checkSoak } from "./soak.js";
 
 const { values } = parseArgs({
   options: { minutes: { type: "string", default: "30" }, seed: { type: "string", default: "1" } },
@@ -11,7 +10,5 @@ const options = { minutes: Number(values.minutes), seed: Number(values.seed) };
 if (!(options.minutes >= 0 && Number.isInteger(options.seed))) throw new Error("--minutes and --seed take numbers");
 
 if (isInstalled("kube-apiserver")) {
-  const checks = new Checks();
-  await checkSoak(checks, options);
-  checks.finish();
-} else skip("kube-apiserver", soakChecks);
+  await checkSoak(options);
+} else skip("kube-apiserver");

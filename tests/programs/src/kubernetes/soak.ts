@@ -5,11 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { programPaths, SecureCluster } from "@quorate/tests-compat";
-import { until } from "@quorate/tests-harness";
-import type { Checks } from "../checks.js";
+import { check, makeIdentity, until } from "@quorate/tests-harness";
 import { given } from "./api-client.js";
 import { ApiServer } from "./api-server.js";
-import { makeIdentity } from "./identity.js";
 import { SoakLoad } from "./soak-load.js";
 
 type Setup = Readonly<{ cluster: SecureCluster; server: ApiServer; load: SoakLoad; directory: string; writes: number }>;
@@ -24,14 +22,11 @@ const steps: readonly Step[] = [
   ["a restored snapshot", restoreSnapshot],
 ];
 
-/** The number of checks in one round. */
-export const soakChecks = steps.length;
-
 /**
  * Runs an API server on three members under a load of large objects, through each maintenance step. After each, all
  * objects are as written, the hashes are equal, and no member has had an incident. Rounds repeat for `minutes`.
  */
-export async function checkSoak(checks: Checks, options: { minutes: number; seed: number }): Promise<void> {
+export async function checkSoak(options: { minutes: number; seed: number }): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "quorate-soak-"));
   using _directory = { [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }) };
   await using cluster = await SecureCluster.launch({ users: [] });
@@ -45,7 +40,7 @@ export async function checkSoak(checks: Checks, options: { minutes: number; seed
   await load.during(setup.writes);
   do {
     for (const [name, run] of steps) {
-      const hasPassed = await checks.check(`large objects stay intact through ${name}`, async () => {
+      const hasPassed = await check(`large objects stay intact through ${name}`, async () => {
         await run(setup);
         await load.verify();
         await compareHashes(cluster);

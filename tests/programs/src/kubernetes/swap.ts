@@ -5,14 +5,21 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseArgs, promisify } from "node:util";
-import { isInstalled, makeCertificates } from "@quorate/tests-compat";
-import { Cluster, memberBinary, type MemberProcess, until } from "@quorate/tests-harness";
-import { Checks, skip } from "../checks.js";
+import {
+  check,
+  Cluster,
+  isInstalled,
+  makeCertificates,
+  makeIdentity,
+  memberBinary,
+  type MemberProcess,
+  skip,
+  until,
+} from "@quorate/tests-harness";
 import { namesOf, versionOf } from "./api-client.js";
 import { ApiServer } from "./api-server.js";
 import { ConfigMaps } from "./collection.js";
 import { CreateStream } from "./create-stream.js";
-import { makeIdentity } from "./identity.js";
 import { Watch } from "./watch.js";
 
 const { peer } = parseArgs({ options: { peer: { type: "string", default: "etcd" } } }).values;
@@ -58,7 +65,7 @@ async function swapUnderLoad(directory: string, members: readonly MemberProcess[
 }
 
 const missing = ["kube-apiserver", peer].find((program) => !isInstalled(program));
-if (missing !== undefined) skip(missing, 1);
+if (missing !== undefined) skip(missing);
 else {
   const directory = mkdtempSync(join(tmpdir(), "quorate-kubernetes-"));
   // etcd ignores the variable.
@@ -68,11 +75,9 @@ else {
     environment: { ETCD_MIGRATE_FROM_ETCD: "true" },
   }).prepare();
   for (const member of cluster.members) member.start();
-  const checks = new Checks();
-  await checks.check("the API server serves, and its watch continues, through a swap of all members", () =>
+  await check("the API server serves, and its watch continues, through a swap of all members", () =>
     swapUnderLoad(directory, cluster.members),
   );
   await cluster.dispose();
   rmSync(directory, { recursive: true, force: true });
-  checks.finish();
 }

@@ -1,6 +1,5 @@
 import { notEqual } from "node:assert/strict";
-import { until } from "@quorate/tests-harness";
-import type { Checks } from "../checks.js";
+import { check, until } from "@quorate/tests-harness";
 import { type ApiClient, type ApiObject, given } from "./api-client.js";
 
 const node = "node-1";
@@ -9,8 +8,8 @@ const apps = "/apis/apps/v1/namespaces/shop";
 const leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
 
 /** What the controllers and the scheduler make of a Deployment. They find out all of it by watches. */
-export async function checkWorkloads(checks: Checks, client: ApiClient): Promise<void> {
-  await checks.check("the controller manager and the scheduler lead, and renew their leases", async () => {
+export async function checkWorkloads(client: ApiClient): Promise<void> {
+  await check("the controller manager and the scheduler lead, and renew their leases", async () => {
     for (const name of ["kube-controller-manager", "kube-scheduler"]) {
       const renewed = async () => (await client.ask("GET", `${leases}/${name}`)).spec?.renewTime;
       const first = await until(`${name} leads`, renewed);
@@ -21,25 +20,25 @@ export async function checkWorkloads(checks: Checks, client: ApiClient): Promise
       notEqual(next, first);
     }
   });
-  await checks.check("a Deployment becomes pods, and these get a node", async () => {
+  await check("a Deployment becomes pods, and these get a node", async () => {
     await client.ask("POST", "/api/v1/nodes", { body: makeNode(node) });
     await client.ask("POST", "/api/v1/namespaces", { body: { metadata: { name: "shop" } } });
     await client.ask("POST", `${apps}/deployments`, { body: makeDeployment(3) });
     await untilPods(client, 3);
   });
-  await checks.check("a Deployment grows and shrinks", async () => {
+  await check("a Deployment grows and shrinks", async () => {
     for (const replicas of [8, 2]) {
       const type = "application/merge-patch+json";
       await client.ask("PATCH", `${apps}/deployments/web/scale`, { type, body: { spec: { replicas } } });
       await untilPods(client, replicas);
     }
   });
-  await checks.check("the garbage collector removes what belonged to a Deployment", async () => {
+  await check("the garbage collector removes what belonged to a Deployment", async () => {
     await client.ask("DELETE", `${apps}/deployments/web`, { body: { propagationPolicy: "Background" } });
     await untilPods(client, 0);
     await untilEmpty(client, `${apps}/replicasets`);
   });
-  await checks.check("a namespace goes with all that is in it", async () => {
+  await check("a namespace goes with all that is in it", async () => {
     await client.ask("POST", `${apps}/deployments`, { body: makeDeployment(2) });
     await untilPods(client, 2);
     await client.ask("DELETE", namespace);

@@ -5,8 +5,8 @@ import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { isInstalled, sessionClients } from "@quorate/tests-compat";
-import { skip } from "../checks.js";
+import { sessionClients } from "@quorate/tests-compat";
+import { isInstalled, isolated, skip } from "@quorate/tests-harness";
 import { findInstallation } from "../patroni/installation.js";
 import { faults, type Plan, programs } from "./plan.js";
 
@@ -18,18 +18,6 @@ const { values } = parseArgs({
     programs: { type: "string", default: programs.join() },
   },
 });
-// Every process and firewall rule ends with these namespaces. The shell is their first process, because it reaps orphans.
-const isolated = [
-  "--net",
-  "--pid",
-  "--fork",
-  "--kill-child",
-  "--mount-proc",
-  "sh",
-  "-c",
-  'ip link set lo up && "$@"; exit $?',
-  "sh",
-];
 
 function choose<Name extends string>(list: string, known: readonly Name[]): Name[] {
   const unknown = list.split(",").find((name) => !known.includes(name as Name));
@@ -44,7 +32,7 @@ function isAvailable(program: Plan["programs"][number]): boolean {
     patroni: findInstallation,
     sessions: () => undefined,
   }[program]();
-  if (typeof found === "string") skip(found, 1);
+  if (typeof found === "string") skip(found);
   return typeof found !== "string";
 }
 
@@ -52,7 +40,7 @@ function prepareSessions(): Plan["commands"] {
   const entries = sessionClients.flatMap(({ name, prepare }) => {
     const prepared = prepare();
     if (prepared.kind === "ready") return [[name, prepared.command]];
-    skip(`the toolchain of ${name}`, 1);
+    skip(`the toolchain of ${name}`);
     return [];
   });
   return Object.fromEntries(entries);
@@ -63,9 +51,9 @@ if (!(seconds >= 10 && seconds <= 200)) throw new Error("--seconds must be from 
 const chosen = { faults: choose(values.faults, faults), programs: choose(values.programs, programs) };
 const missing = [values.peer, "ip", "iptables", "setpriv"].find((program) => !isInstalled(program));
 const marking = "iptables -A OUTPUT -m owner --gid-owner 1 -j CONNMARK --set-mark 1".split(" ");
-if (missing !== undefined) skip(missing, 1);
+if (missing !== undefined) skip(missing);
 else if (spawnSync("unshare", [...isolated, ...marking]).status !== 0)
-  skip("support for namespaces and connection marks, as root,", 1);
+  skip("support for namespaces and connection marks, as root,");
 else {
   const plan: Plan = {
     peer: values.peer,

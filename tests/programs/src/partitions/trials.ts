@@ -1,7 +1,6 @@
 // Runs inside the namespaces of main.ts. All clusters suffer a fault at the same time, because the programs mostly wait.
 import { setTimeout as sleep } from "node:timers/promises";
-import { memberBinary } from "@quorate/tests-harness";
-import { Checks } from "../checks.js";
+import { check, memberBinary } from "@quorate/tests-harness";
 import { namespace } from "../patroni/settings.js";
 import { startKubernetes } from "./kubernetes.js";
 import { PartitionedCluster } from "./partitioned-cluster.js";
@@ -50,7 +49,6 @@ async function strike(trials: readonly Trial[], fault: Fault): Promise<Outcome[]
   return (await Promise.all(outcomes)).flat();
 }
 
-const checks = new Checks();
 for (const fault of plan.faults) {
   await using stack = new AsyncDisposableStack();
   const sides = await Promise.all([memberBinary(), plan.peer].map((program) => prepare(stack, program, fault)));
@@ -58,7 +56,7 @@ for (const fault of plan.faults) {
   const onEtcd = new Map(peer.map(({ claim, violation }) => [claim, violation]));
   const brief = (violation = "yes"): string => violation.split(/, |\. /)[0] ?? "";
   for (const { claim, violation, excusedBy = [] } of own) {
-    await checks.check(
+    await check(
       `cut ${fault}: ${claim} [Quorate: ${brief(violation)}; etcd: ${brief(onEtcd.get(claim))}]`,
       async () => {
         if (violation !== undefined && !excusedBy.some((other) => onEtcd.get(other))) throw new Error(violation);
@@ -68,4 +66,3 @@ for (const fault of plan.faults) {
   if (process.env.PROGRAM_LOGS === "1")
     for (const { store } of sides[0] ?? []) for (const { log } of store.cluster.members) process.stderr.write(log);
 }
-checks.finish();

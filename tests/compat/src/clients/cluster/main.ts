@@ -1,4 +1,5 @@
 // Runs real clients against three members with TLS and auth, and kills each member once. Arguments: names of clients, all when absent.
+import { report, skip } from "@quorate/tests-harness";
 import { commonChecks, goChecks, readReport } from "./checks.js";
 import { ClientProgram } from "./client-program.js";
 import { clusterClients } from "./programs.js";
@@ -8,7 +9,6 @@ import { SecureCluster } from "./secure-cluster.js";
 const tokenTtlSeconds = 8;
 const programWithinMs = 400_000;
 
-const total = { passed: 0, failed: 0, skipped: 0 };
 const wanted = process.argv.slice(2);
 const commands = new Map<string, readonly string[]>();
 for (const { name, prepare } of clusterClients) {
@@ -19,13 +19,9 @@ for (const { name, prepare } of clusterClients) {
     if (prepared.kind === "ready") {
       commands.set(name, prepared.command);
       console.log(`${name}: built in ${Math.round((performance.now() - started) / 1000)} s`);
-    } else {
-      console.log(`SKIPPED ${name}: ${prepared.reason}`);
-      total.skipped += commonChecks.length;
-    }
+    } else skip(name, prepared.reason);
   } catch (error) {
-    console.log(`FAILED ${name}: ${error instanceof Error ? error.message : error}`);
-    total.failed++;
+    report(name, String(error));
   }
 }
 
@@ -51,14 +47,9 @@ if (commands.size > 0) {
     for (const program of programs) program.kill();
   }
   for (const { name, lines } of programs) {
-    const report = readReport(lines, name === "go" ? [...commonChecks, ...goChecks] : commonChecks);
-    for (const one of report.skipped) console.log(`  skipped ${name}: ${one}`);
-    for (const one of report.failures) console.log(`  FAILED ${name}: ${one}`);
-    console.log(`${name}: ${report.passed.length} checks right, ${report.failures.length} not`);
-    total.passed += report.passed.length;
-    total.failed += report.failures.length;
-    total.skipped += report.skipped.length;
+    const result = readReport(lines, name === "go" ? [...commonChecks, ...goChecks] : commonChecks);
+    for (const one of result.passed) report(`${name}: ${one}`);
+    for (const one of result.skipped) skip(`${name}: ${one}`, "not supported");
+    for (const one of result.failures) report(name, one);
   }
 }
-console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
-process.exitCode = total.failed === 0 ? 0 : 1;

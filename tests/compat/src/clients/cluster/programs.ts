@@ -1,7 +1,8 @@
 import { copyFileSync, mkdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { type ClientDriver, isInstalled, mustRun, type Preparation, preparePython, root } from "../drivers.js";
+import { isInstalled } from "@quorate/tests-harness";
+import { type ClientDriver, mustRun, type Preparation, preparePython, root } from "../drivers.js";
 
 /** The first of `tools` that is not installed, as a reason to leave a client out. */
 export function missing(tools: readonly string[]): Preparation | undefined {

@@ -1,9 +1,14 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Cluster, type ClusterOptions, type MemberProcess } from "@quorate/tests-harness";
+import {
+  type Certificates,
+  Cluster,
+  type ClusterOptions,
+  makeCertificates,
+  type MemberProcess,
+} from "@quorate/tests-harness";
 import { Etcd3 } from "etcd3";
-import { type Certificates, makeCertificates } from "./certificates.js";
 
 const ready = "ready to serve client requests";
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { createClient, prefix } from "@quorate/client";
 import { DataGenerator } from "@quorate/tests-data";
-import { type MemberProcess, until } from "@quorate/tests-harness";
+import { type MemberProcess, report, skip, until } from "@quorate/tests-harness";
 import { SecureCluster } from "../cluster/secure-cluster.js";
 import { type SessionClient, sessionClients } from "./clients.js";
 import { Session } from "./session.js";
@@ -13,7 +13,6 @@ const tokenTtlSeconds = 15;
 /** The programs have the same number. */
 const leaseTtlSeconds = 30;
 
-const total = { passed: 0, failed: 0, skipped: 0 };
 const { values, positionals: wanted } = parseArgs({
   options: { "simple-tokens": { type: "boolean" } },
   allowPositionals: true,
@@ -23,8 +22,7 @@ const clients = sessionClients.flatMap((client) => {
   if (wanted.length > 0 && !wanted.includes(client.name)) return [];
   const prepared = client.prepare();
   if (prepared.kind === "ready") return { client, command: prepared.command };
-  console.log(`SKIPPED ${client.name}: ${prepared.reason}`);
-  total.skipped++;
+  skip(client.name, prepared.reason);
   return [];
 });
 
@@ -60,7 +58,7 @@ try {
         key,
       ]);
       running.push({ key, client, member, session });
-      await until(key, () => admin.text.get(key)).catch(() => report(`${key} starts`, false, session));
+      await until(key, () => admin.text.get(key)).catch(() => judge(`${key} starts`, false, session));
     }
   }
   await write();
@@ -83,13 +81,11 @@ try {
   );
   for (const { key, client, member, session } of running) {
     if (client.losesLease && (usesJwt || member === leader)) continue;
-    report(`${key} keeps its lease`, (await admin.text.get(key)) !== undefined, session);
+    judge(`${key} keeps its lease`, (await admin.text.get(key)) !== undefined, session);
   }
 } finally {
   for (const { session } of running) session.signal("SIGKILL");
 }
-console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
-process.exitCode = total.failed === 0 ? 0 : 1;
 
 /** Four writers create small and large keys. A write that is repeated after a failure creates another key. */
 async function write(): Promise<void> {
@@ -112,11 +108,10 @@ async function checkEvents(after: string, watching: typeof running): Promise<voi
   await until("all events", haveAll, { withinMs: 30_000 }).catch(() => {});
   for (const { key, session } of watching) {
     const check = `${key} has ${session.events.length} of ${expected.length} events after ${after}`;
-    report(check, session.events.join() === expected.join(), session);
+    judge(check, session.events.join() === expected.join(), session);
   }
 }
 
-function report(check: string, hasPassed: boolean, { errors }: Session): void {
-  total[hasPassed ? "passed" : "failed"]++;
-  if (!hasPassed) console.log(`FAILED ${check}: ${errors.replaceAll("\n", " ")}`);
+function judge(check: string, hasPassed: boolean, { errors }: Session): void {
+  report(check, ...(hasPassed ? [] : [errors.replaceAll("\n", " ")]));
 }

@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
-import { findFreePort } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
-import { PeerProxy } from "../src/index.js";
+import { findFreePort, PeerProxy } from "../src/index.js";
 import { breakSocket } from "../src/peer-proxy.js";
 
 /** A server that sends back what it gets. */

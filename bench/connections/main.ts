@@ -20,7 +20,17 @@ function hold(mebibytes: number, count: number): Promise<Held> {
     await sleep(5000);
     const idleBytes = anonymousBytesOf(member.pid);
     const written = await run("write", count);
-    return { mebibytes, count, held, written, startBytes, idleBytes, usedBytes: anonymousBytesOf(member.pid) };
+    const writtenLarge = await run("write-large", count);
+    return {
+      mebibytes,
+      count,
+      held,
+      written,
+      writtenLarge,
+      startBytes,
+      idleBytes,
+      usedBytes: anonymousBytesOf(member.pid),
+    };
   });
 }
 

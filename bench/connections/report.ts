@@ -3,7 +3,9 @@ import { type Conditions, conditionsOf, provenance } from "../report/runs.ts";
 import { markdownTable } from "../table.mjs";
 
 type Figures<Name extends string> = Readonly<Record<Name, number>>;
-export type Held = Figures<"mebibytes" | "count" | "held" | "written" | "startBytes" | "idleBytes" | "usedBytes">;
+export type Held = Figures<
+  "mebibytes" | "count" | "held" | "written" | "writtenLarge" | "startBytes" | "idleBytes" | "usedBytes"
+>;
 export type Burst = Figures<"count" | "millicores" | "served" | "cpuSeconds">;
 export type ConnectionsRun = Conditions & { held: Held[]; bursts: Record<"quorate" | "peer", Burst[]> };
 export type ChurnRun = Conditions & Figures<"connections" | "failures" | "startBytes"> & { bytes: number[] };
@@ -13,12 +15,13 @@ const mib = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
 const mean = (values: readonly number[]): number => values.reduce((sum, one) => sum + one, 0) / values.length;
 
 export function connectionsText(run: ConnectionsRun): string {
-  const rows = run.held.map(({ mebibytes, count, held, written, startBytes, idleBytes, usedBytes }) => [
+  const rows = run.held.map(({ mebibytes, count, held, written, writtenLarge, startBytes, idleBytes, usedBytes }) => [
     whole(mebibytes),
     `${whole(held)} of ${whole(count)}`,
     mib(idleBytes),
     whole((idleBytes - startBytes) / held / 1024),
     whole(written),
+    whole(writtenLarge),
     mib(usedBytes),
   ]);
   const { quorate, peer } = run.bursts;
@@ -32,9 +35,9 @@ export function connectionsText(run: ConnectionsRun): string {
   return `## Many connections
 
 \`node bench/connections/main.ts\`: ${run.peer === undefined ? provenance(run) : conditionsOf(run)}.
-Each connection uses Go's TLS with a client certificate, and has one watch. Then each puts 2 KB to the key that it watches.
+Each connection uses Go's TLS with an ECDSA client certificate, and has one watch. Then each puts 256 bytes to the key that it watches, and then 2 KB, which [makes a connection grow](sizing.md#connections). Nothing is retried.
 
-${markdownTable(["limit, MiB", "connections served", "idle, MiB", "KiB for each", "puts served", "afterwards, MiB"], rows)}
+${markdownTable(["limit, MiB", "connections served", "idle, MiB", "KiB for each", "256 B puts served", "2 KB puts served", "afterwards, MiB"], rows)}
 
 When ${whole(count)} such clients connect at once to a new member under a CPU limit of ${millicores}m, Quorate serves ${outcome(quorate)} of CPU time (mean of ${quorate.length} runs)${compared}.`;
 }

@@ -11,7 +11,7 @@ import type { Conditions } from "../report/runs.ts";
 type Stage = Readonly<{
   member: MemberProcess;
   /** Runs a command of go/main.go. @returns how many of `count` succeeded. */
-  run(command: "hold" | "reconnect" | "write" | "visit", count: number): Promise<number>;
+  run(command: "hold" | "reconnect" | "write" | "write-large" | "visit", count: number): Promise<number>;
 }>;
 
 export function conditions(peer?: string): Conditions {

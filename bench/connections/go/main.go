@@ -36,7 +36,9 @@ func main() {
 		case "reconnect":
 			fmt.Println(repeat(count, count, reconnect))
 		case "write":
-			fmt.Println(repeat(count, 16, write))
+			fmt.Println(repeat(count, 16, func(n int) error { return write(n, 256) }))
+		case "write-large":
+			fmt.Println(repeat(count, 16, func(n int) error { return write(n, 2000) }))
 		case "visit":
 			fmt.Println(repeat(count, 16, visit))
 		default:
@@ -106,13 +108,13 @@ func reconnect(n int) error {
 	}
 }
 
-// write puts 2 KB on a held connection, to the key that it watches.
-func write(n int) error {
+// write puts a value on a held connection, to the key that it watches.
+func write(n, size int) error {
 	c, isHeld := watching.Load(n)
 	if !isHeld {
 		return fmt.Errorf("no connection")
 	}
-	value := make([]byte, 2000)
+	value := make([]byte, size)
 	rand.Read(value)
 	return c.(*connection).put(keyOf(n), value)
 }

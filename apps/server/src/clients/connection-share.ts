@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/common";
+import type { Clock, Timer } from "@quorate/common";
 import type { ConnectionGate, ConnectionPermit } from "@quorate/transport";
 import { connectionFraction, reserveFraction } from "../core/contract/fair-share.js";
 import { Holdings } from "./holdings.js";
@@ -14,15 +14,17 @@ const arrivalMs = 2000;
 const replaceEveryMs = 250;
 /** What probes and commands need: so many connections of a client, and streams of a connection. */
 const few = 4;
+/** While writes stay refused, this part of the connections is closed at each check, and not replaced for a while. */
+const shedding = { everyMs: 3000, fraction: 1 / 16, lastsMs: 600_000 } as const;
 const streamBytes = 4000;
 /** More would exhaust Node's heap, whatever the memory limit. */
 const streamsMax = 750_000;
 
 type Accepted = Parameters<ConnectionGate["admit"]>[0];
-type Entry = { readonly connection: Accepted; holder: string; bytes: number; sinceMs: number; isInShare: boolean };
+type Entry = { readonly connection: Accepted; holder: string; bytes: number; sinceMs: number };
 
 type Ports = Readonly<{
-  clock: Pick<Clock, "monotonicMs">;
+  clock: Pick<Clock, "monotonicMs" | "after">;
   /** This thread's part of the budget. */
   connectionBytes(): number;
   heapBytes(): number;
@@ -33,32 +35,34 @@ type Ports = Readonly<{
 
 /**
  * Decides which client connections and streams one thread has memory for. A connection within the share is never closed
- * for another. docs/decisions/0072-what-clients-hold.md has the reasons.
+ * to admit another. docs/decisions/0072-what-clients-hold.md has the reasons.
  */
 export class ConnectionShare implements ConnectionGate {
   readonly refusal = "too many connections for the memory of this member: close unused ones, or raise --memory-limit";
   readonly #ports: Ports;
-  #sharedBytes = 0;
   /** By address, until the client is known. */
   readonly #arriving = new Holdings<Entry>();
   /** By address, certificate name and protocol. */
+  readonly #shared = new Holdings<Entry>();
   readonly #reserve = new Holdings<Entry>();
   #replacedMs = Number.NEGATIVE_INFINITY;
+  #ceiling = { fraction: 1, untilMs: Number.NEGATIVE_INFINITY };
+  #timer: Timer | undefined;
 
   constructor(ports: Ports) {
     this.#ports = ports;
   }
 
   admit(connection: Accepted): ConnectionPermit | undefined {
-    const entry: Entry = { connection, holder: connection.address, bytes: 0, sinceMs: 0, isInShare: false };
+    const entry: Entry = { connection, holder: connection.address, bytes: 0, sinceMs: 0 };
     if (!this.#arrive(entry, costs.socket)) return undefined;
     return {
       beginHandshake: () => this.#arrive(entry, costs.tls),
       establish: ({ isTls, commonName = "" }, protocol) => {
         this.#release(entry);
         entry.bytes = costs[isTls ? "tls" : protocol];
-        if (this.#enterShare(entry)) return true;
         entry.holder = `${connection.address} ${protocol} ${commonName}`;
+        if (this.#enterShare(entry)) return true;
         return this.#enterReserve(entry, { isPreferred: connection.isLocal || protocol === "http1" });
       },
       release: () => this.#release(entry),
@@ -78,7 +82,11 @@ export class ConnectionShare implements ConnectionGate {
   /** A full share causes memory pressure by itself, so it is halved only when the member refuses writes. */
   get #freeBytes(): number {
     const shareBytes = this.#ports.connectionBytes() / (this.#ports.state()?.hasMemory === false ? 2 : 1);
-    return Math.max(shareBytes - this.#sharedBytes, 0);
+    const ceilingBytes =
+      this.#ports.clock.monotonicMs() < this.#ceiling.untilMs
+        ? this.#ceiling.fraction * this.#ports.connectionBytes()
+        : shareBytes;
+    return Math.max(Math.min(shareBytes, ceilingBytes) - this.#shared.bytes, 0);
   }
 
   #arrive(entry: Entry, bytes: number): boolean {
@@ -102,9 +110,33 @@ export class ConnectionShare implements ConnectionGate {
   }
 
   #enterShare(entry: Entry): boolean {
-    entry.isInShare = entry.bytes <= this.#freeBytes;
-    if (entry.isInShare) this.#sharedBytes += entry.bytes;
-    return entry.isInShare;
+    if (entry.bytes > this.#freeBytes) return false;
+    this.#shared.add(entry);
+    if (this.#timer === undefined && this.#shared.bytes > reserveOf(0)) this.#checkLater({ hadMemory: true });
+    return true;
+  }
+
+  #checkLater({ hadMemory }: { hadMemory: boolean }): void {
+    const check = (): void => {
+      const hasMemory = this.#ports.state()?.hasMemory !== false;
+      this.#checkLater({ hadMemory: hasMemory });
+      if (!hadMemory && !hasMemory) this.#shed();
+    };
+    this.#timer = this.#ports.clock.after(shedding.everyMs, check, "coarse");
+  }
+
+  /** Connections grow with use, and a limit can be lowered. Without this, they could keep a member from writing forever. */
+  #shed(): void {
+    const shared = this.#shared;
+    const shareBytes = this.#ports.connectionBytes();
+    const keptBytes = Math.max(shared.bytes * (1 - shedding.fraction), shareBytes / 2);
+    if (shared.bytes <= keptBytes) return;
+    this.#ceiling = { fraction: keptBytes / shareBytes, untilMs: this.#ports.clock.monotonicMs() + shedding.lastsMs };
+    while (shared.bytes > keptBytes) {
+      const largest = [...shared.largest()];
+      for (const newest of largest.slice(-Math.ceil(largest.length * shedding.fraction)).reverse())
+        if (shared.bytes > keptBytes) this.#close(newest);
+    }
   }
 
   /** A client may hold as much of the reserve as is left. Then its connection replaces one of whoever holds the most. */
@@ -134,7 +166,9 @@ export class ConnectionShare implements ConnectionGate {
   #release(entry: Entry): void {
     this.#arriving.delete(entry);
     this.#reserve.delete(entry);
-    if (entry.isInShare) this.#sharedBytes -= entry.bytes;
-    entry.isInShare = false;
+    this.#shared.delete(entry);
+    if (this.#shared.bytes > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
   }
 }

@@ -5,9 +5,15 @@ import { divideMemory } from "../../src/config/memory-budget.js";
 const tlsBytes = 65_536;
 
 function begin(bytes = 100 * tlsBytes) {
-  const world = { bytes, nowMs: 0, hasMemory: true, hasPressure: false, queued: 0 };
+  const world = { bytes, nowMs: 0, hasMemory: true, hasPressure: false, queued: 0, check() {} };
   const share = new ConnectionShare({
-    clock: { monotonicMs: () => world.nowMs },
+    clock: {
+      monotonicMs: () => world.nowMs,
+      after: (_ms, run) => {
+        world.check = run;
+        return { cancel() {} };
+      },
+    },
     connectionBytes: () => world.bytes,
     heapBytes: () => 80_000_000,
     state: () => world,
@@ -71,6 +77,22 @@ it("frees what has closed, follows the budget, and halves the share while writes
   expect(count()).toBe(316);
   world.hasMemory = false;
   expect(count()).toBe(166);
+});
+
+it("closes the newest connections of the largest client while writes stay refused, down to half the share", () => {
+  const { world, connect, closed } = begin();
+  for (let i = 0; i < 96; i++) connect(i < 90 ? "a" : "b");
+  const check = (hasMemory: boolean): void => Object.assign(world, { hasMemory }).check();
+  for (const hasMemory of [false, true, false]) check(hasMemory);
+  expect(closed).toEqual([]);
+  check(false);
+  expect(closed).toEqual([89, 88, 87, 86, 85, 84]);
+  for (let i = 0; i < 50; i++) check(false);
+  expect([closed.length, Math.max(...closed)]).toEqual([46, 89]);
+  check(true);
+  expect(untilRefused(() => connect())).toHaveLength(17);
+  world.nowMs += 600_000;
+  expect(untilRefused(() => connect())).toHaveLength(51);
 });
 
 it("closes a slow or silent connection only at the limit, and for its own address only after a while", () => {

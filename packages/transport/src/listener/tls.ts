@@ -106,6 +106,7 @@ export class TlsAcceptor {
       });
     }
     socket.on("close", () => endHandshake("socket hang up"));
+    passHello(plain, socket);
   }
 
   private get asksForCertificate(): boolean {
@@ -205,6 +206,19 @@ export class TlsAcceptor {
       this.resumableChains.clear();
     }
     this.resumableChains.set(fingerprint, chain);
+  }
+}
+
+/** Node begins with an input buffer of 1 KiB, and adds 16 KiB for good when one piece of input fills that. */
+const helloPieceBytes = 1000;
+
+/** Hands over what has been read before the handshake. Without this undocumented method, Node does so in one piece. */
+function passHello(plain: Socket, socket: TLSSocket): void {
+  const { ssl } = socket as { ssl?: { receive?(bytes: Buffer): void } | null };
+  while (ssl?.receive !== undefined && plain.readableLength > 0 && !socket.destroyed) {
+    const piece = plain.read(Math.min(plain.readableLength, helloPieceBytes)) as Buffer | null;
+    if (piece === null) return;
+    ssl.receive(piece);
   }
 }
 

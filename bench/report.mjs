@@ -25,6 +25,8 @@ export function makeReport() {
     goClient: goClient?.date > full.date ? goClient : full,
     planes: Object.keys(scenarios).map((name) => results(`control-plane-${name}`)),
     release: results("release"),
+    connections: results("connections"),
+    churn: results("connection-churn"),
     failover: results("failover"),
     grayFailures: results("gray-failures"),
     grayClients: results("gray-clients"),

@@ -1,4 +1,5 @@
 // docs/performance.md: the main results, their method and the known weak points.
+import { type ChurnRun, churnText, type ConnectionsRun, connectionsText } from "../connections/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
@@ -51,6 +52,8 @@ other shapes of pods, and up to a million watchers and leases.`;
 export function makeManual(data: {
   planes: readonly PlaneRun[];
   goClient: Run;
+  connections: ConnectionsRun;
+  churn: ChurnRun;
   failover: FailoverRun;
   grayFailures: GrayRun;
   grayClients: GrayClientsRun;
@@ -66,6 +69,8 @@ export function makeManual(data: {
     goText(data.goClient),
     podsText(data.pods, data.podsOnVolume),
     ...(data.neighbors ? [neighborsText(data.neighbors)] : []),
+    connectionsText(data.connections),
+    churnText(data.churn),
     failoverText(data.failover),
     grayFailuresText(data.grayFailures),
     grayClientsText(data.grayClients),

@@ -24,6 +24,8 @@ const benchmarks: Readonly<Record<string, string>> = {
   "control-plane-small": `${plane} small`,
   "control-plane-tiny": `${plane} tiny`,
   bench: `main.mjs ${peer}`,
+  connections: `connections/main.ts ${peer}`,
+  "connection-churn": "connections/churn.ts",
   failover: `failover.ts ${peer}`,
   neighbors: `main.mjs neighbors ${peer}`,
   kubernetes: `kubernetes.mjs ${peer} --seconds 10`,

@@ -15,8 +15,8 @@ if [ -z "$directory" ]; then
   exit 2
 fi
 shift
-pnpm="npx --yes pnpm@12.21.0"
-$pnpm install --frozen-lockfile --prefer-offline --reporter=append-only
+# npm has put node_modules/.bin on the path, where this installs pnpm.
+npx --yes pnpm@12.21.0 install --frozen-lockfile --prefer-offline --reporter=append-only
 
 failed=
 # Usage: check LABEL [arguments of pnpm]. A failure does not stop the other checks.
@@ -24,7 +24,7 @@ check() {
   label=$1
   shift
   echo "== $label"
-  $pnpm "$@" || failed="$failed
+  pnpm "$@" || failed="$failed
   $label: pnpm $*"
 }
 

@@ -9,7 +9,8 @@ import { test } from "node:test";
 function verify(context, failing) {
   const bin = mkdtempSync(join(tmpdir(), "verify-"));
   context.after(() => rmSync(bin, { recursive: true }));
-  writeFileSync(join(bin, "npx"), `#!/bin/sh\ncase "$*" in ${failing}) exit 1 ;; esac\n`, { mode: 0o755 });
+  for (const name of ["npx", "pnpm"])
+    writeFileSync(join(bin, name), `#!/bin/sh\ncase "$*" in ${failing}) exit 1 ;; esac\n`, { mode: 0o755 });
   const env = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
   return spawnSync("sh", [join(import.meta.dirname, "../../verify.sh"), "wal"], { env, encoding: "utf8" });
 }

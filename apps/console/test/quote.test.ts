@@ -14,6 +14,7 @@ const strange = [
   "\u001b[31mred\u0007\nline\ttab\r",
   "键/值",
   "\u202egpj.exe",
+  "'quoted' twice",
 ].map(fromText);
 const halves = ["\xff\xfe", "a\xe9", "\xe9\x94", "x\xe9\x94y\xf0\x9f"].map((text) => text as ByteString);
 

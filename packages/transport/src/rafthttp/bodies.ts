@@ -1,10 +1,14 @@
 import { type Clock, withCode } from "@quorate/common";
 
+/** A reader's wait for the next chunk. Giving it up has no effect once the chunk has arrived. */
+export type BodyWait = Readonly<{ sinceMs: number; giveUp(): void }>;
+
 /** The chunks of a body. @throws when the sender lets the reader wait for `stallMs`. */
 export async function* withoutStalls(
   body: AsyncIterable<Uint8Array> | undefined,
   stallMs: number,
   clock: Clock,
+  waiting?: (wait: BodyWait) => void,
 ): AsyncGenerator<Uint8Array, void> {
   const chunks = body?.[Symbol.asyncIterator]();
   if (chunks === undefined) return;
@@ -13,6 +17,10 @@ export async function* withoutStalls(
     const timer = clock.after(stallMs, () =>
       reject(withCode("transport/timeout", new Error(`no data within ${stallMs} ms`))),
     );
+    waiting?.({
+      sinceMs: clock.monotonicMs(),
+      giveUp: () => reject(withCode("transport/timeout", new Error("the sender is silent, and another one waits"))),
+    });
     chunks.next().then(resolve, reject);
     const next = await promise.finally(() => timer.cancel());
     if (next.done === true) return;

@@ -1,6 +1,6 @@
 import { AssertionError, type MemberId, withCode } from "@quorate/common";
 import { hex } from "../peers/handshake.js";
-import { readWhole, withoutStalls } from "./bodies.js";
+import { type BodyWait, readWhole, withoutStalls } from "./bodies.js";
 import type { EtcdLink, StreamKind } from "./etcd-link.js";
 import { FrameCutter } from "./frames.js";
 import { type LinkHost, quorateHeader } from "./link-host.js";
@@ -40,6 +40,7 @@ export class RaftRoutes {
   /** Of all request bodies that are being read into memory. */
   private heldBytes = 0;
   private isReceivingSnapshot = false;
+  private snapshotWait: BodyWait | undefined;
 
   constructor(host: LinkHost, links: Links) {
     this.host = host;
@@ -113,14 +114,20 @@ export class RaftRoutes {
     const from = this.poster(call);
     // An unlisted leader has posted a heartbeat before it sends a snapshot.
     if (this.links.get(from) === undefined) throw new Refusal(404, "error sender not found");
-    if (this.isReceivingSnapshot) throw new Refusal(503, "another snapshot is being received");
     const { limits, clock, metrics, owner } = this.host;
     const startMs = clock.monotonicMs();
+    if (this.isReceivingSnapshot) {
+      // An upload whose link was cut leaves its connection open. It makes way for the sender's next attempt.
+      if (startMs - (this.snapshotWait?.sinceMs ?? startMs) >= limits.keepAliveTimeoutMs) this.snapshotWait?.giveUp();
+      throw new Refusal(503, "another snapshot is being received");
+    }
     const ended = metrics.snapshotBegins("receive", from);
     let isGood = false;
     this.isReceivingSnapshot = true;
     try {
-      const chunks = withoutStalls(call.body, limits.snapshotStallMs, clock);
+      const chunks = withoutStalls(call.body, limits.snapshotStallMs, clock, (wait) => {
+        this.snapshotWait = wait;
+      });
       const { store, file } = await splitSnapshot(chunks, limits.messageBytesMax)
         .then(({ message, file }) => ({ store: owner.snapshot(from, message), file }))
         .catch((error: Error) => {

@@ -18,7 +18,7 @@ const etcdHeaders = {
 };
 
 /** A member, and a stand-in for its etcd peer that hands requests below `/raft` to `handle`. */
-async function start(handle: (request: IncomingMessage, response: ServerResponse) => void = () => {}) {
+async function start(handle: (request: IncomingMessage, response: ServerResponse) => void = () => {}, more = {}) {
   const events: string[] = [];
   const remote = { headers: {} as Record<string, string> };
   const server = createServer((request, response) => {
@@ -48,7 +48,7 @@ async function start(handle: (request: IncomingMessage, response: ServerResponse
     appendExpander: () => () => new Uint8Array(0),
     linkLost: () => void events.push("lost"),
   };
-  const limits = { messageBytesMax: 1000, reconnectMinMs: 5 };
+  const limits = { messageBytesMax: 1000, reconnectMinMs: 5, ...more };
   const wire = new (await loadRafthttp())({ self, cluster, peerUrls: [], limits }, owner, realPorts());
   wire.setPeers([{ member: peer, urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] }]);
   const listener = createListener(
@@ -142,6 +142,27 @@ describe("etcd's peer protocol", () => {
     expect((await ask("/raft", {}, "hello")).status).toBe(204);
     expect((await ask("/raft/snapshot", {}, Buffer.concat([framed("head"), Buffer.from("file")]))).status).toBe(204);
     expect(events).toEqual(expect.arrayContaining(["pipeline 2:hello", "snapshot head:file"]));
+  });
+
+  it("lets a new snapshot replace one whose sender has become silent", async () => {
+    const { wire, events, ask } = await start(undefined, { keepAliveTimeoutMs: 1000 });
+    async function* body() {
+      yield framed("old");
+      await new Promise(() => {});
+    }
+    const old = wire.routes.serve({
+      method: "POST",
+      path: "/raft/snapshot",
+      headers: new Headers(etcdHeaders),
+      body: body(),
+    });
+    const send = async () => (await ask("/raft/snapshot", {}, framed("new"))).status;
+    expect(await send()).toBe(503);
+    await expect.poll(send, { timeout: 20_000 }).toBe(204);
+    expect([(await old).status, events.filter((event) => event.startsWith("snapshot"))]).toEqual([
+      500,
+      ["snapshot new:"],
+    ]);
   });
 
   it("opens a stream to an unlisted member once that has posted a message", async () => {

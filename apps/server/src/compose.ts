@@ -128,7 +128,8 @@ class ServingMember implements RunningMember {
     });
     this.#cpuLimit = watchCpuLimit(ports.clock);
     if (ports.sharesProcess !== true) {
-      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads: this.#listeners.threads });
+      const { threads, clients } = this.#listeners;
+      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads, resized: () => clients.resized() });
       this.#runtime = new Runtime(host, { clock: ports.clock, logger });
     }
     this.#directories = directoriesOf(config.dataDir, config.walDir);

@@ -9,7 +9,7 @@ import {
   LocalCaller,
 } from "@quorate/transport";
 import type { Config, ListenerPlan } from "../config/config.js";
-import { httpPolicy } from "../config/listener-policy.js";
+import { clientMemoryLimits, httpPolicy } from "../config/listener-policy.js";
 import type { StartFailure } from "../failure/start-failure.js";
 import type { Front } from "../front/front.js";
 import { registerInterceptors } from "../front/interceptors.js";
@@ -117,6 +117,11 @@ export class ClientSide {
     let bytes = 0;
     for (const { listener } of this.#listeners) bytes += listener.unsentBytes();
     return bytes;
+  }
+
+  /** The memory budget has changed. */
+  resized(): void {
+    for (const { listener } of this.#listeners) listener.resize?.(clientMemoryLimits(this.#config));
   }
 
   /** @see Listener.dropStalled */

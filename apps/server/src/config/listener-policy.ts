@@ -72,18 +72,26 @@ function messageBytesMax({ limits }: Config): number {
   return limits.requestBytesMax + grpcOverheadBytes;
 }
 
-function clientLimits(config: Config): Partial<Limits> {
-  const { limits, keepAlive, memory } = config;
+/** The limits of a client port that follow the memory budget. */
+export function clientMemoryLimits(config: Config) {
+  const { memory } = config;
   // Ranges and watches stop at their own bounds. Beyond this, the client that has stalled longest is dropped.
   const queuedBytes = Math.floor(1.25 * memory.responseBytes) + memory.watchBytes;
-  const sendsPings = keepAlive.intervalMs > 0 && keepAlive.timeoutMs > 0;
   return {
-    ...httpTimeouts,
-    maxConcurrentStreams: streamLimit(limits.concurrentStreamsMax),
     queuedBytesPerConnection: queuedBytes,
     queuedBytesTotal: queuedBytes,
     admittedBytes: memory.admittedBytes,
     heldBytesTotal: Math.max(memory.requestBytes, 2 * messageBytesMax(config)),
+  };
+}
+
+function clientLimits(config: Config): Partial<Limits> {
+  const { limits, keepAlive } = config;
+  const sendsPings = keepAlive.intervalMs > 0 && keepAlive.timeoutMs > 0;
+  return {
+    ...httpTimeouts,
+    maxConcurrentStreams: streamLimit(limits.concurrentStreamsMax),
+    ...clientMemoryLimits(config),
     maxReceiveBytes: messageBytesMax(config),
     keepAliveMinPingMs: keepAlive.clientMinMs,
     keepAliveIntervalMs: sendsPings ? Math.max(keepAlive.intervalMs, pingIntervalMinMs) : 0,

@@ -90,8 +90,15 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
   };
 }
 
-/** The shares that their consumers read at each use. The others keep their sizes until a restart. */
-export const resizable = ["limitBytes", "heapBytes", "responseBytes", "connectionBytes"] as const;
+/** The shares that follow a resize. The others keep their sizes until a restart. */
+export const resizable = [
+  "limitBytes",
+  "heapBytes",
+  "responseBytes",
+  "requestBytes",
+  "admittedBytes",
+  "connectionBytes",
+] as const;
 
 /** Changes a budget in place when its container is resized. @returns whether its limit has changed. */
 export function resizeBudget(

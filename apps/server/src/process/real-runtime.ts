@@ -12,10 +12,15 @@ import type { FrontThreads } from "../threads/front-threads.js";
 import type { RuntimeHost } from "./runtime.js";
 import { flagWriter } from "./v8-flags.js";
 
-type Ports = Readonly<{ logger: Logger; cpuLimit: CpuLimit; threads: Pick<FrontThreads, "collectGarbage"> }>;
+type Ports = Readonly<{
+  logger: Logger;
+  cpuLimit: CpuLimit;
+  threads: Pick<FrontThreads, "collectGarbage">;
+  resized(): void;
+}>;
 
 /** This process, for a member that has it to itself. The memory budget of `config` follows the container's limit. */
-export function realRuntime(config: Config, { logger, cpuLimit, threads }: Ports): RuntimeHost {
+export function realRuntime(config: Config, { logger, cpuLimit, threads, resized }: Ports): RuntimeHost {
   const container = containerMemory();
   const millicoresMax = 1000 * availableParallelism();
   const free = (scope: "all" | "all-and-shrink") => (): void => {
@@ -25,8 +30,10 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads }: Ports
   };
   return {
     limits: () => {
-      if (resizeBudget(config, container.limitBytes()))
+      if (resizeBudget(config, container.limitBytes())) {
+        resized();
         logger.info("the memory limit has changed", { "memory-limit-bytes": config.memory.limitBytes });
+      }
       return {
         memoryBytes: config.memory.limitBytes,
         millicores: Math.min(cpuLimit.millicores || millicoresMax, millicoresMax),

@@ -92,6 +92,8 @@ export interface ListenerPorts {
 /** Running counts of a listener, all its connections together. */
 export type ListenerStats = Readonly<Counts> & { readonly inputBytes: number };
 
+type MemoryLimits = Pick<Limits, "queuedBytesPerConnection" | "queuedBytesTotal" | "admittedBytes" | "heldBytesTotal">;
+
 /** A server on one or several addresses. */
 export interface Listener {
   /** Binds another address. @returns the port bound (0 for a path). @throws the system's error: EADDRINUSE, EACCES, ... */
@@ -114,6 +116,8 @@ export interface Listener {
    * `stalledMs`. For a host that is short of memory. @returns false when there is none.
    */
   dropStalled(stalledMs: number): boolean;
+  /** Changes the limits on bytes in memory, also for open connections. */
+  resize?(limits: MemoryLimits): void;
   /** Carries what was counted since the last call over to the meter. To be called before metrics are read. */
   report(): void;
 }
@@ -501,6 +505,10 @@ class PortListener implements Listener {
 
   report(): void {
     this.metrics.run(this.counts);
+  }
+
+  resize(limits: MemoryLimits): void {
+    Object.assign(this.limits, resolveLimits({ ...this.limits, ...limits }));
   }
 
   unsentBytes(): number {

@@ -42,7 +42,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
     inServer("{listen,certificates}"),
   ],
   "memory, scheduling": [
-    "go-load crash-loop smallest-limit memory-limit cpu-limit",
+    "go-load crash-loop smallest-limit memory-limit resize cpu-limit",
     inServer("{process,ports,core/schedule}"),
   ],
   "gRPC proxy": [
@@ -182,6 +182,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "differential", 255, "pnpm differential", ["@tests-differential"], { ...alone, needs: ["go", "history"] }],
   ["slow", "configurations", 80, script("differential", "configurations"), ["@tests-differential"], { ...alone, needs: ["go", "openssl"] }],
   ["slow", "memory-limit", 100, node("memory-limit.ts"), system, limited],
+  ["slow", "resize", 200, `${node("memory-limit.ts 256 1024")} && ${node("memory-limit.ts 1024 128")}`, system, limited],
   ["slow", "smallest-limit", 25, node("smallest-limit.ts"), system, limited],
   ["slow", "cpu-limit", 180, node("cpu-limit.ts"), system, limited],
   ["slow", "crash-loop", 130, node("crash-loop.ts"), system, { ...alone, needs: ["cgroups", "history"] }],

@@ -1,5 +1,5 @@
 // Runs three members, each in a cgroup of 256 MiB and without any memory flag, through the loads that take the most memory.
-// An argument sets another limit in MiB. Needs root and the memory controller.
+// An argument sets another limit in MiB, and a second one the limit from which running members are resized. Needs root and the memory controller.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { connect } from "node:http2";
@@ -7,10 +7,11 @@ import { connect as connectTcp } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesField, grpcMessage, numberField } from "@quorate/bench/load/wire.mjs";
 import { keyOf } from "@quorate/bench/load/requests.mjs";
-import { check, finishChecks } from "@quorate/tests-harness";
+import { check, finishChecks, until } from "@quorate/tests-harness";
 import { LimitedCluster, type Member } from "./limited-cluster.ts";
 
 const limitBytes = Number(process.argv[2] ?? 256) * 2 ** 20;
+const startBytes = Number(process.argv[3] ?? 0) * 2 ** 20 || limitBytes;
 
 type Response = { status: string; message: string; bytes: number };
 
@@ -77,7 +78,7 @@ async function metric({ clientPort: port }: Member, name: string): Promise<numbe
 
 // With so few entries kept, a member that was down gets a snapshot and not the leader's WAL.
 const cluster = await LimitedCluster.prepare({
-  limits: { memoryBytes: limitBytes },
+  limits: { memoryBytes: startBytes },
   environment: { ETCD_SNAPSHOT_CATCHUP_ENTRIES: "10" },
 });
 const [first, second, third] = cluster.members;
@@ -95,7 +96,11 @@ const putLarge = (member: Member, total: number) =>
 const checks: Record<string, () => Promise<unknown>> = {
   "takes its limit from the cgroup": async () => {
     await cluster.start();
-    assert.equal(await metric(first, "quorate_memory_limit_bytes"), limitBytes);
+    assert.equal(await metric(first, "quorate_memory_limit_bytes"), startBytes);
+    for (const member of cluster.members) {
+      cluster.groupOf(member).resize({ memoryBytes: limitBytes });
+      await until("the new limit", async () => (await metric(member, "quorate_memory_limit_bytes")) === limitBytes);
+    }
   },
   "takes 40 MB of keys from 1,000 clients": () =>
     many(first, { total: 10_000, atOnce: 1000 }, (i) => [

@@ -13,12 +13,9 @@ const [{ clientUrl, directory }] = cluster.members;
 const save = (name: string): string[] => ["snapshot", "save", join(directory, name)];
 /** The commands of one step run at the same time. */
 const steps = [[save("a")], [["endpoint", "hashkv"]], [["defrag"]], [save("b"), save("c"), ["scrub"]]];
-const run = (command: readonly string[]) =>
-  promisify(execFile)(join(dirname(memberBinary()), "quoratectl"), [
-    `--endpoints=${clientUrl}`,
-    "--command-timeout=60s",
-    ...command,
-  ]);
+const quoratectl = join(dirname(memberBinary()), "quoratectl");
+const run = (command: readonly string[], program = quoratectl) =>
+  promisify(execFile)(program, [`--endpoints=${clientUrl}`, "--command-timeout=60s", ...command]);
 try {
   await cluster.start();
   await using client = createClient({ endpoints: clientUrl, timeoutMs: 60_000 });
@@ -27,10 +24,19 @@ try {
     await client.bytes.put(Buffer.from(`key-${i}`), value);
   }
   for (const commands of steps) {
-    const measured = await cluster.measure(() => Promise.all(commands.map(run)));
+    const measured = await cluster.measure(() => Promise.all(commands.map((command) => run(command))));
     assert.equal(cluster.kills, 0);
     report(`${commands.map((command) => command.slice(0, 2).join(" ")).join(", ")} (${measured})`);
   }
+  // As with `kubectl exec`. Whether a snapshot fits depends on what the member uses at that moment.
+  const inside = cluster.groupOf(cluster.members[0]).launcher(quoratectl, join(directory, "exec"));
+  const refusal = /could get the member in its container killed|does not fit beside the member/;
+  await assert.rejects(run(["get", "key-", "--prefix"], inside), refusal);
+  await run(save("d"), inside).catch((error: Error) => assert.match(error.message, refusal));
+  cluster.groupOf(cluster.members[0]).resize({ memoryBytes: 256 * 2 ** 20 });
+  await run(save("d"), inside);
+  assert.equal(cluster.kills, 0);
+  report("commands in a member's container are refused unless they fit");
 } finally {
   await cluster.destroy();
 }

@@ -11,23 +11,28 @@ export class ControlGroup {
   readonly #directories = new Set<string>();
 
   /** @throws without root, or without a controller that the limits need. */
-  constructor({ memoryBytes, millicores }: Limits) {
+  constructor(limits: Limits) {
     try {
-      if (memoryBytes !== undefined) {
-        const { directory, isV1 } = this.#create("memory");
-        write(`${directory}/${isV1 ? "memory.limit_in_bytes" : "memory.max"}`, memoryBytes);
-        const swap = `${directory}/${isV1 ? "memory.swappiness" : "memory.swap.max"}`;
-        if (existsSync(swap)) write(swap, 0);
-      }
-      if (millicores !== undefined) {
-        const { directory, isV1 } = this.#create("cpu");
-        write(`${directory}/${isV1 ? "cpu.cfs_quota_us" : "cpu.max"}`, millicores * 100); // of a period of 100 ms
-        // Eight times the usual weight, so that the group gets its quota on a busy machine too.
-        write(`${directory}/${isV1 ? "cpu.shares" : "cpu.weight"}`, isV1 ? 8192 : 800);
-      }
+      this.resize(limits);
     } catch (error) {
       this.remove();
       throw error;
+    }
+  }
+
+  /** Sets the given limits, also while processes run. */
+  resize({ memoryBytes, millicores }: Limits): void {
+    if (memoryBytes !== undefined) {
+      const { directory, isV1 } = this.#create("memory");
+      write(`${directory}/${isV1 ? "memory.limit_in_bytes" : "memory.max"}`, memoryBytes);
+      const swap = `${directory}/${isV1 ? "memory.swappiness" : "memory.swap.max"}`;
+      if (existsSync(swap)) write(swap, 0);
+    }
+    if (millicores !== undefined) {
+      const { directory, isV1 } = this.#create("cpu");
+      write(`${directory}/${isV1 ? "cpu.cfs_quota_us" : "cpu.max"}`, millicores * 100); // of a period of 100 ms
+      // Eight times the usual weight, so that the group gets its quota on a busy machine too.
+      write(`${directory}/${isV1 ? "cpu.shares" : "cpu.weight"}`, isV1 ? 8192 : 800);
     }
   }
 

@@ -1,7 +1,16 @@
 import { silentLogger } from "@quorate/common";
-import { CampaignRequest, CampaignResponse, LockRequest, LockResponse } from "@quorate/proto";
+import {
+  CampaignRequest,
+  CampaignResponse,
+  LeaderRequest,
+  LockRequest,
+  LockResponse,
+  ResignRequest,
+  UnlockRequest,
+} from "@quorate/proto";
 import { Code } from "@quorate/transport";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { OwnClient } from "../../src/front/concurrency/own-client.js";
 import { WaitingCalls } from "../../src/front/concurrency/waiting-calls.js";
 import { FakeUnary } from "../support/fake-call.js";
 import type { Harness } from "../support/harness.js";
@@ -17,8 +26,8 @@ const campaign = (harness: Harness, lease: bigint): FakeUnary =>
   harness.unary("/v3electionpb.Election/Campaign", CampaignRequest.encode({ name, lease, value: Buffer.from("v") }));
 
 /** A member with leases 1 to 4. */
-async function startWithLeases(): Promise<Harness> {
-  const harness = await mustStart();
+async function startWithLeases(given?: Parameters<typeof mustStart>[0]): Promise<Harness> {
+  const harness = await mustStart(given);
   for (const ID of [1n, 2n, 3n, 4n]) await harness.must("Lease/LeaseGrant", { ID, TTL: 600n });
   return harness;
 }
@@ -146,4 +155,37 @@ it("refuses more calls than may wait, and forgets those that have ended", async 
   first?.cancel();
   await harness.settle();
   expect([calls.waiting, begin().isOver]).toEqual([1, false]);
+});
+
+it.each(["unlock", "resign"])("lets the owner %s while waiting calls fill their share", async (verb) => {
+  const harness = await startWithLeases({ options: { heapShareBytes: 32_000 } });
+  const calls: FakeUnary[] = [];
+  for (const lease of [1n, 2n, 3n, 4n]) {
+    calls.push(campaign(harness, lease));
+    await harness.advance(50);
+  }
+  expect(calls.map(({ isOver }) => isOver)).toEqual([true, false, false, true]);
+  expect(calls[3]?.status?.message).toBe("etcdserver: too many requests");
+  const { leader } = CampaignResponse.decode(calls[0]?.message as Uint8Array);
+  const release =
+    verb === "unlock"
+      ? harness.unary("/v3lockpb.Lock/Unlock", UnlockRequest.encode({ key: Buffer.from("l/1") }))
+      : harness.unary("/v3electionpb.Election/Resign", ResignRequest.encode({ leader }));
+  await harness.advance(50);
+  expect([release.status?.code, calls[1]?.status?.code]).toEqual([Code.OK, Code.OK]);
+});
+
+it("polls once a second while the watchers of waiting calls are refused", async () => {
+  const harness = await startWithLeases({ options: { watchersMax: 0 } });
+  const watch = vi.spyOn(OwnClient.prototype, "watch");
+  onTestFinished(() => watch.mockRestore());
+  lock(harness, 1n);
+  await harness.advance(50);
+  const waiter = lock(harness, 2n);
+  const observer = harness.stream("/v3electionpb.Election/Observe", LeaderRequest.encode({ name }));
+  await harness.advance(2500);
+  expect([watch.mock.calls.length, waiter.isOver, observer.sentMessages]).toEqual([6, false, 1]);
+  await harness.must("KV/DeleteRange", { key: "l/1" });
+  await harness.advance(1000);
+  expect([waiter.status?.code, observer.sentMessages]).toEqual([Code.OK, 2]);
 });

@@ -35,16 +35,16 @@ export function registerElection(services: Routes, calls: WaitingCalls): void {
   });
   services.unary(`${service}Proclaim`, (call, message) => {
     const request = decodeRequest(call, ProclaimRequest, new Uint8Array(message));
-    if (request !== undefined) calls.answer(call, (client) => proclaim(client, request));
+    if (request !== undefined) calls.answerBrief(call, (client) => proclaim(client, request));
   });
   services.unary(`${service}Resign`, (call, message) => {
     const request = decodeRequest(call, ResignRequest, new Uint8Array(message));
-    if (request !== undefined) calls.answer(call, (client) => resign(client, request));
+    if (request !== undefined) calls.answerBrief(call, (client) => resign(client, request));
   });
   services.unary(`${service}Leader`, (call, message) => {
     const request = decodeRequest(call, LeaderRequest, new Uint8Array(message));
     if (request === undefined) return;
-    calls.answer(call, async (client) => {
+    calls.answerBrief(call, async (client) => {
       const { header, kv } = await findOwner(client, request.name);
       return kv === undefined ? { code: "server/election-no-leader" } : LeaderResponse.encode({ header, kv });
     });
@@ -94,13 +94,15 @@ type Observed = Readonly<{ call: StreamCall; name: Uint8Array }>;
 
 /** Tells who leads and what it says, and each change of either, until the caller has enough. */
 async function observe(client: OwnClient, { call, name }: Observed, signal: AbortSignal): Promise<void> {
+  let told: KeyValue | undefined;
   try {
     while (!signal.aborted) {
       const { header, kv } = await findOwner(client, name);
       const after = header?.revision ?? 0n;
       if (kv === undefined) await untilPut(client, { name, after }, signal);
       else {
-        tell(call, header, kv);
+        if (kv.modRevision !== told?.modRevision || Buffer.compare(kv.key, told.key) !== 0) tell(call, header, kv);
+        told = kv;
         await tellChanges(client, { call, key: kv.key, after }, signal);
       }
     }

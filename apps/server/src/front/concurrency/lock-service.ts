@@ -23,7 +23,7 @@ export function registerLock(services: Routes, calls: WaitingCalls): void {
     const request = decodeRequest(call, UnlockRequest, message);
     if (request === undefined) return;
     const key = request.key.slice();
-    calls.answer(call, async (client) => {
+    calls.answerBrief(call, async (client) => {
       const { header } = await client.txn({ success: [{ request: deletion(key) }] });
       return UnlockResponse.encode({ header });
     });

@@ -1,3 +1,4 @@
+import type { Clock, Timer } from "@quorate/common";
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -13,6 +14,9 @@ import {
 import { type CallInfo, Code, type LocalCall, type LocalCaller, Metadata, type Status } from "@quorate/transport";
 import type { CallSteps, RequestMark } from "../call-steps.js";
 import { failoverHeader } from "../failover/retry-habit.js";
+
+/** A refused watch ends after this time. Its caller then reads again, so it polls and keeps its place in the queue. */
+const refusedWatchMs = 1000;
 
 /** A question that the member's own services have refused. */
 export class RefusedError extends Error {
@@ -42,8 +46,10 @@ export class OwnClient {
   readonly #caller: LocalCaller;
   readonly #client: CallInfo;
   readonly #steps: CallSteps;
+  readonly #clock: Clock;
 
-  constructor(caller: LocalCaller, client: CallInfo, steps: CallSteps) {
+  constructor(caller: LocalCaller, client: CallInfo, steps: CallSteps, clock: Clock) {
+    this.#clock = clock;
     this.#steps = steps;
     this.#caller = caller;
     this.#client = client;
@@ -93,18 +99,23 @@ export class OwnClient {
       end = resolve;
     });
     void ended.then(this.#steps.begin("/etcdserverpb.Watch/Watch").end);
+    let pause: Timer | undefined;
     const call = this.#open("Watch/Watch", {
       message: (parts) => {
         const response = WatchResponse.decode(Buffer.concat(parts));
         if (!response.canceled) return take(response);
-        end();
+        if (response.created) pause = this.#clock.after(refusedWatchMs, end);
+        else end();
         return true;
       },
-      end,
+      end: () => {
+        if (pause === undefined) end();
+      },
     });
     const value = WatchCreateRequest.create(create);
     call.request(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
     const close = (): void => {
+      pause?.cancel();
       call.cancel();
       end();
     };

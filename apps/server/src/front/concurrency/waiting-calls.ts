@@ -30,17 +30,22 @@ export type Waiting = (client: OwnClient, signal: AbortSignal) => Promise<Uint8A
 export class WaitingCalls {
   readonly #front: Front;
   readonly #caller: LocalCaller;
+  readonly #clock: Clock;
   readonly #share: FairShare;
+  readonly #briefShare: FairShare;
   #waiting = 0;
 
   constructor(front: Front, ports: { clock: Clock; logger: Logger }, options: { waitingMax?: number } = {}) {
     this.#front = front;
-    this.#share = new FairShare({
+    this.#clock = ports.clock;
+    const bounds = {
       shareBytes: () => front.limits.heapShareBytes,
       hasPressure: () => front.state.hasPressure,
       countMax: options.waitingMax ?? waitingMaxDefault,
       itemBytes: waitingBytes,
-    });
+    };
+    this.#share = new FairShare(bounds);
+    this.#briefShare = new FairShare(bounds);
     const services = new GrpcServices({ borrowsMessages: true });
     registerKv(services, front);
     registerLease(services, front);
@@ -57,7 +62,16 @@ export class WaitingCalls {
 
   /** Answers a call with one message. */
   answer(call: UnaryCall, run: Waiting): void {
-    this.#serve(call, async (client, signal) => {
+    this.#answer(call, this.#share, run);
+  }
+
+  /** The same for a call that waits for no other. It has its own share, or waiters could keep an owner from unlocking. */
+  answerBrief(call: UnaryCall, run: Waiting): void {
+    this.#answer(call, this.#briefShare, run);
+  }
+
+  #answer(call: UnaryCall, share: FairShare, run: Waiting): void {
+    this.#serve(call, share, async (client, signal) => {
       const answer = await run(client, signal);
       if (call.isOver) return;
       if (answer instanceof Uint8Array) call.reply(answer);
@@ -67,16 +81,20 @@ export class WaitingCalls {
 
   /** Lets `run` answer a call with a stream. It ends when `run` does. */
   stream(call: StreamCall, run: (client: OwnClient, signal: AbortSignal) => Promise<void>): void {
-    this.#serve(call, async (client, signal) => {
+    this.#serve(call, this.#share, async (client, signal) => {
       await run(client, signal);
       if (!call.isOver) call.end();
     });
   }
 
-  #serve(call: UnaryCall | StreamCall, run: (client: OwnClient, signal: AbortSignal) => Promise<void>): void {
+  #serve(
+    call: UnaryCall | StreamCall,
+    share: FairShare,
+    run: (client: OwnClient, signal: AbortSignal) => Promise<void>,
+  ): void {
     const { remoteAddress, remotePort, commonName = "" } = call.peer;
     const holder = { client: `${remoteAddress} ${commonName}`, connection: { id: remotePort } };
-    const allotment = this.#share.take(holder, waitingBytes);
+    const allotment = share.take(holder, waitingBytes);
     if (allotment === undefined) return this.#front.fail(call as UnaryCall, { code: "server/too-many-requests" });
     this.#waiting++;
     const controller = new AbortController();
@@ -88,7 +106,7 @@ export class WaitingCalls {
     };
     this.#front.joinStreams(stream);
     call.onCancel(() => controller.abort("gone" satisfies WaitEnd));
-    run(new OwnClient(this.#caller, call, this.#front.recorder.recordSteps(call)), controller.signal)
+    run(new OwnClient(this.#caller, call, this.#front.recorder.recordSteps(call), this.#clock), controller.signal)
       .catch((error: unknown) => {
         if (!(error instanceof RefusedError)) throw error;
         // etcd's services are clients of their own server and pass its errors on without their
@@ -97,7 +115,7 @@ export class WaitingCalls {
       })
       .finally(() => {
         this.#waiting--;
-        this.#share.release(holder, allotment);
+        share.release(holder, allotment);
         this.#front.leaveStreams(stream);
       });
   }

@@ -5,11 +5,16 @@ const reservedBytes = 8 * 1024 * 1024;
 
 let container: ReturnType<typeof containerMemory> | undefined;
 
+/** A member's name may end in a version or a platform. Scripts and tools such as `etcd-backup.sh` are not members. */
+export function isMemberName(name: string): boolean {
+  return /^(quorate|etcd)($|[-_]v?\d|[-_]linux)/.test(name.trim());
+}
+
 /** The memory that this process can still take without getting a member in its container killed; infinite if there is none. */
 export function spareBytesBesideMember(): number {
   container ??= containerMemory();
   const unusedBytes = container.roomBytes(0);
-  const isMember = (pid: number): boolean => /^(quorate|etcd)(?!ctl|utl)/.test(readText(`/proc/${pid}/comm`) ?? "");
+  const isMember = (pid: number): boolean => isMemberName(readText(`/proc/${pid}/comm`) ?? "");
   return Number.isFinite(unusedBytes) && container.processes().some(isMember)
     ? unusedBytes - reservedBytes
     : Number.POSITIVE_INFINITY;

@@ -129,7 +129,11 @@ class ServingMember implements RunningMember {
     this.#cpuLimit = watchCpuLimit(ports.clock);
     if (ports.sharesProcess !== true) {
       const { threads, clients } = this.#listeners;
-      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads, resized: () => clients.resized() });
+      const resized = (): void => {
+        clients.resized();
+        threads.resized();
+      };
+      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads, resized });
       this.#runtime = new Runtime(host, { clock: ports.clock, logger });
     }
     this.#directories = directoriesOf(config.dataDir, config.walDir);

@@ -121,6 +121,9 @@ class FrontThread {
         return this.#clients?.divert(message.isDiverted);
       case "collect-garbage":
         return collectGarbage(message.scope);
+      case "resized":
+        Object.assign(this.#data.config.memory, message.memory);
+        return this.#clients?.resized();
       case "count":
         return void this.#count();
       case "page":

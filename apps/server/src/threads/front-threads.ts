@@ -102,6 +102,7 @@ export class FrontThreads {
   /** The threads ask this member from now on. */
   join(member: Member): void {
     this.#member = member;
+    this.resized(); // A thread misses a change while it starts.
     const { id, startMs } = member;
     const store = member.state.mvcc.mirrorPlace;
     for (const { front, line } of this.#threads) {
@@ -130,6 +131,11 @@ export class FrontThreads {
 
   divert(isDiverted: boolean): void {
     for (const { line } of this.#threads) line.tell({ kind: "divert", isDiverted });
+  }
+
+  /** The memory budget has changed. Each thread has a copy of it. */
+  resized(): void {
+    for (const { line } of this.#threads) line.tell({ kind: "resized", memory: this.#config.memory });
   }
 
   /** Each thread has a heap of its own. They collect while the caller does. */

@@ -59,6 +59,7 @@ export type ToFrontThread =
   | { kind: "open"; readiness: Readiness }
   | { kind: "divert"; isDiverted: boolean }
   | { kind: "collect-garbage"; scope: "all" | "all-and-shrink" }
+  | { kind: "resized"; memory: Config["memory"] }
   | { kind: "count" }
   | { kind: "page"; id: number; answer: PageAnswer }
   | { kind: "stages"; id: number; stages: RequestStages }

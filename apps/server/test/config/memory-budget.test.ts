@@ -3,6 +3,7 @@ import { parseByteSize } from "../../src/config/byte-size.js";
 import type { Config } from "../../src/config/config.js";
 import { resizeBudget, divideMemory } from "../../src/config/memory-budget.js";
 import { readConfig } from "../../src/config/read-config.js";
+import { ResponseMemory } from "../../src/core/respond/response-memory.js";
 import { storeMemoryOf } from "../../src/member/memory-shares.js";
 import { memberSettings } from "../../src/process/member-settings.js";
 import { realMachine } from "../../src/process/real-process.js";
@@ -68,4 +69,18 @@ it("resizes a budget, but not beyond --memory-limit", () => {
   const config = { frontThreads: 0, memory: { ...divideMemory(3e8, { frontThreads: 0 }), configuredBytes: 6e8 } };
   const after = (bytes: number) => [resizeBudget(config, bytes), config.memory.heapBytes];
   expect([after(9e8), after(12e8), after(15e7)].flat()).toEqual([true, 2e8, false, 2e8, true, 5e7]);
+});
+
+it.each([192, 4096])("bounds sorts and watch queues after a resize to %i MiB as after a start", (mebibytes) => {
+  const config = { frontThreads: 0, memory: divideMemory(1024 * mebibyte, { frontThreads: 0 }) };
+  const resized = new ResponseMemory(config, {});
+  resizeBudget(config, mebibytes * mebibyte);
+  const started = new ResponseMemory({ memory: divideMemory(mebibytes * mebibyte, config) }, {});
+  const boundsOf = ({ forReads, bounds }: ResponseMemory) => [
+    forReads.reserveSort(),
+    forReads.sortedBytesMax,
+    bounds.rangeBytes,
+    bounds.watchBytes,
+  ];
+  expect(boundsOf(resized)).toEqual(boundsOf(started));
 });

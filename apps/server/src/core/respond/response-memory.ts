@@ -36,7 +36,13 @@ export class ResponseMemory {
       sortedBytesMax: Number.POSITIVE_INFINITY,
       allocated: (bytes) => this.allocated(bytes),
     };
-    this.forReads = { ...this.forWrites, sortedBytesMax: sortPassesMax * this.bounds.sortBytes };
+    const { bounds } = this;
+    this.forReads = {
+      ...this.forWrites,
+      get sortedBytesMax() {
+        return sortPassesMax * bounds.sortBytes;
+      },
+    };
   }
 
   /** Bytes that are read or sent at a time. */

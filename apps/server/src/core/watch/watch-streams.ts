@@ -134,7 +134,9 @@ export class WatchStreams {
    * and history is read in pieces of that size. Otherwise a few hundred slow readers would exceed
    * what a listener may queue, and be disconnected.
    */
-  readonly #inFlightTotalMax: number;
+  get #inFlightTotalMax(): number {
+    return this.#memory.bounds.watchBytes;
+  }
   readonly #inFlightBytesMin: number;
   readonly #damaged: CorePorts["damaged"];
   readonly #deliveryBytes: number;
@@ -166,7 +168,6 @@ export class WatchStreams {
     this.#pacer = parts.pacer;
     this.#scheduler = parts.scheduler;
     this.#flows = parts.flows;
-    this.#inFlightTotalMax = parts.memory.bounds.watchBytes;
     this.#inFlightBytesMin = watchStreamBytesMin(parts.memory.bounds);
     this.#hub = parts.hub;
     const stepBytes = () => (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : undefined);

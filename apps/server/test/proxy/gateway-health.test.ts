@@ -34,7 +34,9 @@ async function startMember(priority: number, isTls: boolean) {
     if (headers[":method"] === "GET") return void stream.end(`${priority}`);
     member.probes++;
     if (member.state === "silent") return;
-    const refusal = { "grpc-status": 14, "grpc-message": "etcdserver: no leader" };
+    if (member.state === "closing") return stream.session?.destroy();
+    const reason = member.state === "learner" ? "rpc not supported for learner" : "no leader";
+    const refusal = { "grpc-status": 14, "grpc-message": `etcdserver: ${reason}` };
     stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
     stream.once("wantTrailers", () => stream.sendTrailers(member.state === "serving" ? { "grpc-status": 0 } : refusal));
     stream.end(Buffer.alloc(5));
@@ -80,10 +82,11 @@ it.each([
   await openAtFirst();
 });
 
-it("closes nothing while no member is better", async () => {
+it.each(["leaderless", "learner", "closing"])("keeps a leaderless member beside a %s one", async (state) => {
   const { routes, open, openAtFirst } = await started();
   const session = await openAtFirst();
-  for (const member of routes) member.state = "leaderless";
+  routes[0].state = "leaderless";
+  routes[1].state = state;
   const enough = routes[0].probes + 6;
   await until("failed probes", () => routes[0].probes >= enough);
   expect(await memberOf(session)).toBe("0");

@@ -1,6 +1,6 @@
 import { type Clock, joinHostPort, type Logger, type Timer } from "@quorate/common";
 import { type EndpointFault, EndpointPolicy } from "@quorate/common/internal";
-import { MemberProbe, type ProbeOptions } from "./member-probe.js";
+import { MemberProbe, type ProbeOptions, rejectsProbes } from "./member-probe.js";
 import type { Route } from "./routes.js";
 
 type Ports = Readonly<{
@@ -31,7 +31,7 @@ export class MemberHealth {
       clock: ports.clock,
       probe: async (route, kind, signal) => {
         const fault = await this.#probes.get(route)?.run(kind, signal);
-        if (this.#monitors.length > 0) this.#note(route, fault);
+        if (this.#monitors.length > 0) this.#note(route, fault === rejectsProbes ? undefined : fault);
         return fault;
       },
     });

@@ -15,6 +15,12 @@ export type ProbeOptions = Readonly<{
 const limits = { connectTimeoutMs: 20_000, answerBytesMax: 1 << 20, pings: undefined };
 
 /**
+ * The member may only want a certificate. But it may be a learner, or a port forwarder whose member is gone, so it is no
+ * better than a member without a leader.
+ */
+export const rejectsProbes: EndpointFault = { reason: "it rejects health probes", responds: true };
+
+/**
  * Asks one member whether it serves. The gateway is not told whether members use TLS, so both ways are tried. The member's
  * certificate is not verified: a probe carries no secret, and each client verifies the member by itself.
  */
@@ -25,7 +31,7 @@ export class MemberProbe {
   #isTls = false;
   #connection: CallChannel | undefined;
   /** The last check of a member that rejects probes. */
-  #lastCheck: Readonly<{ atMs: number; fault: EndpointFault | undefined }> | undefined;
+  #lastCheck: Readonly<{ atMs: number; fault: EndpointFault }> | undefined;
 
   constructor(address: HostPort, options: ProbeOptions, ports: { clock: Clock }) {
     this.#address = address;
@@ -83,8 +89,8 @@ export class MemberProbe {
       signal.throwIfAborted();
     }
     (await dial(this.#address, { signal })).destroy();
-    this.#lastCheck = { atMs: this.#clock.monotonicMs(), fault: undefined };
-    return undefined;
+    this.#lastCheck = { atMs: this.#clock.monotonicMs(), fault: rejectsProbes };
+    return rejectsProbes;
   }
 
   #open(isTls: boolean): CallChannel {

@@ -7,6 +7,7 @@ import {
   type PeerReceiver,
   type PeerStatus,
   type Random,
+  RefusalLog,
   type Timer,
 } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
@@ -69,6 +70,7 @@ export class PeerLink {
   private questions = 0;
   private readonly prober: Prober;
   private readonly pathCheck: PathCheck;
+  private readonly overflowLog: RefusalLog;
   /** The peer has answered the last attempt with a refusal. */
   private isTurnedAway = false;
   private readonly toLabel: Readonly<{ To: string }>;
@@ -104,6 +106,7 @@ export class PeerLink {
       { member, limits, ask: (timeoutMs) => this.unary(peerMethods.probe, noBytes, timeoutMs) },
       host,
     );
+    this.overflowLog = new RefusalLog("dropped internal Raft message since sending buffer is full", host);
     this.pathCheck = new PathCheck(
       {
         dial: (signal) => dialPeer(this.url, signal),
@@ -378,9 +381,8 @@ export class PeerLink {
 
   private overflow(): void {
     this.host.metrics.sendFailures.add(1, this.toLabel);
-    if (this.hasOverflown) return;
     this.hasOverflown = true;
-    this.host.logger.warn("dropped internal Raft message since sending buffer is full", {
+    this.overflowLog.add("the peer receives too slowly", {
       "local-member-id": hex(this.host.identity.self),
       "remote-peer-id": hex(this.member),
       "remote-peer-active": true,

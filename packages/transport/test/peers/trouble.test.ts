@@ -68,6 +68,16 @@ describe("a peer in trouble", () => {
     expect(sent).toEqual([...new Array<boolean>(10).fill(true), false, false]);
   });
 
+  it("whose queue overflows again and again does not flood the log", async () => {
+    const { a } = await startThree({ limits: { queueMessagesMax: 10 } });
+    for (let round = 0; round < 5; round++) {
+      for (let count = 0; count < 12; count++) a.network.send(two, [Buffer.from("x")]);
+      a.network.flush();
+    }
+    expect(a.lost.filter((member) => member === two)).toHaveLength(5);
+    expect(a.lines.filter(({ message }) => message.endsWith("sending buffer is full"))).toHaveLength(1);
+  });
+
   it("that is slow to take what is large still gets what is urgent", async () => {
     const { a, b, relay } = await startThree();
     relay.stallAfter(2_000_000);

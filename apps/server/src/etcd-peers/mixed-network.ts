@@ -49,7 +49,7 @@ export async function loadMixedNetwork(): Promise<(parts: MixedParts, ports: Pee
  * The peer network of a migrating member. It speaks etcd's protocol with each peer that runs etcd
  * and Quorate's with the others. When the migration is finished, only Quorate's is left.
  */
-export class MixedNetwork implements GrpcPeerNetwork, EtcdPages {
+export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   readonly direct: RaftExchange;
   readonly #parts: MixedParts;
   readonly #ports: PeerNetworkPorts;
@@ -176,6 +176,14 @@ export class MixedNetwork implements GrpcPeerNetwork, EtcdPages {
 
   status(member: MemberId): PeerStatus | undefined {
     return this.#own.status(member) ?? this.#wire.status(member);
+  }
+
+  suspect(member: MemberId): void {
+    this.#own.suspect?.(member);
+  }
+
+  async passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean> {
+    return this.#own.passesSmallPackets?.(member, timeoutMs) ?? false;
   }
 
   register(services: GrpcServices): void {

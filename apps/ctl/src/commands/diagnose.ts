@@ -12,7 +12,7 @@ import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
 import { findDifferentStores, groupByStore, hasQuorum, conditionsToRelay } from "./diagnose-views.js";
-import { findingsOf, findUnusable, isOutage, probeEndpoints } from "./probe-endpoints.js";
+import { describeLeaderless, findingsOf, findUnusable, isOutage, probeEndpoints } from "./probe-endpoints.js";
 import { corruptEndpoints, repairingEndpoints } from "./repairing-endpoints.js";
 
 const probeMsMax = 2000;
@@ -69,10 +69,17 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
       },
     );
   const quorum = Promise.withResolvers<void>();
+  const leaderless = new Set<string>();
   const results = await Promise.all(
     [...new Set(session.endpoints)].sort().map(async (endpoint) => {
       const over = new AbortController();
       void quorum.promise.then(() => abortIfSilent(session, endpoint, over));
+      // A member that is cut off holds a call whose token it has never seen, but it checks for a leader first.
+      void quorum.promise.then(async () => {
+        if (over.signal.aborted) return;
+        const [probe] = await probeEndpoints({ client: session.client, endpoints: [endpoint] }, signOfLifeMs);
+        if (probe?.state === "no-leader") leaderless.add(endpoint);
+      });
       const result = await ask(endpoint, {}, over.signal);
       over.abort();
       if ("response" in result && hasQuorum(result)) quorum.resolve();
@@ -90,7 +97,9 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
   const findings = [
     ...findDifferentStores(stores),
     ...response.findings,
-    ...failures.flatMap(({ endpoint, error }) => findUnusable(endpoint, error)),
+    ...failures.flatMap(({ endpoint, error }) =>
+      leaderless.has(endpoint) ? describeLeaderless([endpoint], Severity.WARNING) : findUnusable(endpoint, error),
+    ),
   ];
   return { ...response, findings: findings.sort((a, b) => b.severity - a.severity) };
 }

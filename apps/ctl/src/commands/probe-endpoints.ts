@@ -12,8 +12,11 @@ export function isOutage({ code, status }: ClientError): boolean {
   return status === StatusCode.Unavailable || status === StatusCode.DeadlineExceeded;
 }
 
-/** @param session without credentials, since authentication needs a quorum. */
-export function probeEndpoints({ client, endpoints }: Session, timeoutMs: number): Promise<Probe[]> {
+/** @param session without credentials or with a token, since authentication needs a quorum. */
+export function probeEndpoints(
+  { client, endpoints }: Pick<Session, "client" | "endpoints">,
+  timeoutMs: number,
+): Promise<Probe[]> {
   // Declared as a write, since only writes can be sent without retries.
   const statusOnce = { ...rpcs.status, effect: "write" } as const;
   return Promise.all(
@@ -52,7 +55,14 @@ function describeUnreachable({ endpoint, reason }: { endpoint: string; reason: s
 export function findingsOf(probes: readonly Probe[]): Finding[] {
   const severity = probes.some(({ state }) => state === "has-leader") ? Severity.WARNING : Severity.CRITICAL;
   const leaderless = probes.filter(({ state }) => state === "no-leader").map(({ endpoint }) => endpoint);
-  const noLeader = Finding.create({
+  const unreachable = probes.flatMap((probe) =>
+    probe.state === "unreachable" ? [describeUnreachable(probe, severity)] : [],
+  );
+  return leaderless.length === 0 ? unreachable : [describeLeaderless(leaderless, severity), ...unreachable];
+}
+
+export function describeLeaderless(leaderless: readonly string[], severity: number): Finding {
+  return Finding.create({
     severity,
     kind: "no-leader",
     sentence: `There is no leader at ${leaderless.join(", ")}: writes are unavailable there, and password authentication needs a quorum.`,
@@ -61,8 +71,4 @@ export function findingsOf(probes: readonly Probe[]): Finding[] {
         ? "Other endpoints have a leader. Use those, and check the network between the members."
         : "Repeat this with the endpoints of all members, since the others may have a quorum. Start the members that are down. If a majority is permanently lost, follow docs/recovery.md.",
   });
-  const unreachable = probes.flatMap((probe) =>
-    probe.state === "unreachable" ? [describeUnreachable(probe, severity)] : [],
-  );
-  return leaderless.length === 0 ? unreachable : [noLeader, ...unreachable];
 }

@@ -60,6 +60,18 @@ describe("diagnose with several endpoints", () => {
     expect(stdout.match(/^WARNING.*/gm)).toEqual(["WARNING   No member responds at silent:1: the request timed out."]);
   });
 
+  it("does not call a member silent that waits for a token and has no leader", async () => {
+    const view = DiagnoseResponse.encode({ members: [MemberCondition.create({ memberId: 1n })] });
+    const { stdout } = await runFake(["diagnose", "--endpoints=well:1,cut:1", "--command-timeout=1h"], {
+      answers: {
+        "/quoratepb.Insight/Diagnose": (_, { host }) => (host === "cut" ? "silent" : view),
+        "/etcdserverpb.Cluster/MemberList": () => "silent",
+        "/etcdserverpb.Maintenance/Status": () => ({ status: 14, message: "etcdserver: no leader", wasSent: true }),
+      },
+    });
+    expect(stdout.match(/^WARNING.*:1/gm)).toEqual(["WARNING   There is no leader at cut:1"]);
+  });
+
   it.each<[string, Member, Member]>([
     ["cluster IDs", { hears: [1] }, { hears: [1], clusterId: 2n }],
     ["bootstraps", { hears: [1], generation: "a" }, { hears: [1], generation: "b" }],

@@ -48,6 +48,7 @@ type History = Readonly<{
   heavyUntilMs: number;
   /** Consecutive samples in which the main thread has waited for a CPU. */
   contendedSamples: number;
+  isWorthOptimizing: boolean;
   collectAtMs: number;
   releaseAtMs: number;
   releaseUntilMs: number;
@@ -64,8 +65,11 @@ const lightLoad = {
   activeMs: { perMs: 0.8, burst: 4000 },
 };
 const heavyLastsMs = 15_000;
-/** TurboFan would take half of saturated CPUs. While the main thread waits for one, it runs only after every so many samples. */
-const contention = { waitShare: 0.2, turbofanEvery: 8 };
+/**
+ * TurboFan needs up to 40 MB in each of two threads, and does not repay its CPU time in a member that is nearly idle.
+ * It would take half of saturated CPUs, so while the main thread waits for one, it runs only after every so many samples.
+ */
+const turbofan = { bytes: 96 * mebibyte, activeShareMin: 0.1, waitShareMax: 0.2, contendedEvery: 8 };
 /** A start leaves as much garbage as a heavy load. By then, clients have reconnected. */
 const collectAfterStartMs = 60_000;
 const garbageBytesMin = 64 * mebibyte;
@@ -73,8 +77,6 @@ const garbageBytesMin = 64 * mebibyte;
 const release = { grownBytesMin: 2 * mebibyte, everyMs: 5000, lastsMs: 40_000 };
 /** A smaller limit has no space for larger young generations. */
 const spareMemoryFromBytes = 192 * mebibyte;
-/** TurboFan needs up to 40 MB for one function, in each of two threads. */
-const turbofanBytes = 96 * mebibyte;
 /** Garbage may take more memory up to this part of the limit, which is well below the guard's first stage. */
 const plentifulShare = 0.45;
 
@@ -89,8 +91,8 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
     growsYoungGeneration: hasSpace && (isHeavy || phase !== "running"),
     runsTurbofan:
       hasSpace &&
-      sample.usedBytes + turbofanBytes <= limits.memoryBytes &&
-      next.contendedSamples % contention.turbofanEvery === 0,
+      sample.usedBytes + turbofan.bytes <= limits.memoryBytes &&
+      (phase === "opening" || next.isWorthOptimizing),
     collectsInSteps: limits.millicores < 500,
   };
   const isDue = phase === "running" && !isHeavy && sample.atMs >= next.releaseAtMs;
@@ -103,6 +105,7 @@ function firstHistory(last: LoadSample): History {
     excess: { entries: 0, cpuMs: 0, activeMs: 0 },
     heavyUntilMs: last.atMs,
     contendedSamples: 0,
+    isWorthOptimizing: false,
     collectAtMs: last.atMs + collectAfterStartMs,
     releaseAtMs: last.atMs + release.everyMs,
     releaseUntilMs: last.atMs,
@@ -114,8 +117,10 @@ function firstHistory(last: LoadSample): History {
 function withLoad(history: History, sample: LoadSample): History {
   const { last } = history;
   const next = { ...history, last: sample, excess: { ...history.excess } };
-  const isContended = sample.cpuWaitMs - last.cpuWaitMs > contention.waitShare * (sample.atMs - last.atMs);
+  const isContended = sample.cpuWaitMs - last.cpuWaitMs > turbofan.waitShareMax * (sample.atMs - last.atMs);
   next.contendedSamples = isContended ? history.contendedSamples + 1 : 0;
+  const isActive = sample.activeMs - last.activeMs > turbofan.activeShareMin * (sample.atMs - last.atMs);
+  next.isWorthOptimizing = isActive && next.contendedSamples % turbofan.contendedEvery === 0;
   for (const name of ["entries", "cpuMs", "activeMs"] as const) {
     const { perMs, burst } = lightLoad[name];
     const added = sample[name] - last[name] - perMs * (sample.atMs - last.atMs);

@@ -104,15 +104,15 @@ describe("the settings", () => {
     expect(await run(11)).toEqual(["collect"]);
   });
 
-  it("give TurboFan a small part of the time while the main thread waits for a CPU", async () => {
+  it("give TurboFan a small part of the time while the main thread waits for a CPU, and none while it is idle", async () => {
     const { applied, open, run } = start();
     open();
-    const runs = async (cpuWaitMs: number) => {
+    const runs = async (cpuWaitMs: number, activeMs = 600) => {
       applied.length = 0;
-      await run(20, { cpuWaitMs });
+      await run(20, { cpuWaitMs, activeMs });
       return applied.filter(({ runsTurbofan }) => runsTurbofan).length / applied.length;
     };
-    expect([await runs(500), await runs(100)]).toEqual([1 / 8, 1]);
+    expect([await runs(500), await runs(100), await runs(0, 50)]).toEqual([1 / 8, 1, 0]);
   });
 });
 
@@ -149,7 +149,7 @@ it("follows the limits in both directions, and counts the rest of the container"
   open();
   const after = async (change: object) => {
     Object.assign(host, change);
-    await run(3);
+    await run(3, { activeMs: 200 });
     return [runtime.guard.pressure, applied.at(-1)?.runsTurbofan];
   };
   expect(await after({})).toEqual(["critical", false]);

@@ -42,6 +42,15 @@ describe("the leadership moves", () => {
     expect(elections()).toBe(1);
   });
 
+  it("in one election when all members are far apart", async () => {
+    const { harness, cluster, leader, followers, around, load, elections } = await faulty(await mustStart());
+    for (const id of cluster.running) around(id, { delayMs: 170 });
+    await load(15_000);
+    around(leader, cut);
+    await load(3000);
+    expect([followers.includes(harness.leader ?? leader), elections()]).toEqual([true, 1]);
+  });
+
   it("from a leader that is heard but hears nothing", async () => {
     const { harness, cluster, leader, followers, load, elections } = await faulty(await mustStart());
     for (const id of followers) cluster.network.impair(id, leader, cut);

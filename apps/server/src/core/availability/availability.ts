@@ -28,7 +28,7 @@ type Parts = Readonly<{
   progress: Progress;
   stall: DiskStall;
   leadership: Pick<Leadership, "move">;
-  failover: Pick<Failover, "giveUp" | "abstains" | "isLeaderThrottled">;
+  failover: Pick<Failover, "giveUp" | "abstains" | "isLeaderThrottled" | "areVotersDistant">;
   conditions: Pick<MemberConditions, "all" | "links" | "leaders">;
 }>;
 
@@ -89,6 +89,9 @@ export class Availability {
     this.#serve(service);
     failover.abstains = abstains;
     failover.isLeaderThrottled = this.peers.some(({ id, standing }) => id === leader && standing?.isThrottled === true);
+    failover.areVotersDistant = facts.links.every(
+      (link) => link.id === leader || (link.roundTripMs ?? 0) > 2 * heartbeatMs,
+    );
     if (service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
     const wanted = status?.transferee === undefined || leaderChange?.to === undefined ? leaderChange : undefined;
     if (this.#office?.isDue(wanted, this.#nowMs) === true) this.#handOver(wanted as LeaderChange);

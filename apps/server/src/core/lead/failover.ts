@@ -44,6 +44,8 @@ export class Failover {
   abstains = false;
   /** Its silence is probably a pause, so it gets a second election timeout. */
   isLeaderThrottled = false;
+  /** Votes would not return before the next early campaign, so a silent leader is left to Raft. */
+  areVotersDistant = false;
   readonly #parts: Parts;
   readonly #options: Options;
   readonly #clock: Clock;
@@ -91,7 +93,8 @@ export class Failover {
   ticked({ isStalled }: { isStalled: boolean }): void {
     const { raft, inbox } = this.#parts;
     const heard = this.#heard;
-    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || !this.#isMasking) return;
+    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || this.areVotersDistant || !this.#isMasking)
+      return;
     inbox.stepNow();
     if (heard.ticks === 0 || heard.leader === undefined || heard.term !== raft.term) return;
     if (raft.confState.voters.includes(raft.id)) this.#replace(heard.leader);

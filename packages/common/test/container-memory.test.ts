@@ -29,8 +29,13 @@ describe("the limit", () => {
 });
 
 it.each([
-  ["cgroup cgroup rw,memory", "4:memory:/a", "memory.limit_in_bytes", "total_rss 500\ntotal_shmem 10\n"],
-  ["cgroup2 cgroup2 rw", "0::/a", "memory.max", "anon 500\nfile 300\nshmem 10\n"],
+  [
+    "cgroup cgroup rw,memory",
+    "4:memory:/a",
+    "memory.limit_in_bytes",
+    "total_rss 900\ntotal_active_anon 10\ntotal_inactive_anon 500\ntotal_shmem 10\n",
+  ],
+  ["cgroup2 cgroup2 rw", "0::/a", "memory.max", "anon 900\ninactive_anon 500\nactive_anon 10\nfile 300\nshmem 10\n"],
 ])("follows a resize and other processes: %s", (mount, group, limit, stat) => {
   const files = new Map([
     ["/proc/self/mountinfo", `30 25 0:26 / /cg rw - ${mount}\n`],

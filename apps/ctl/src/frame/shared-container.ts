@@ -25,6 +25,6 @@ export function responseBytesMax(world: World): number {
 export function explainResponseLimit(world: World, message: string): string {
   const bytes = Number(/received message larger than max \((\d+)/.exec(message)?.[1] ?? 0);
   return bytes > 0 && bytes > responseBytesMax(world)
-    ? `The response does not fit beside the member in this container. ${advice}\n`
+    ? `The response does not fit beside the member in this container. If the request was a write, it has been applied. ${advice}\n`
     : "";
 }

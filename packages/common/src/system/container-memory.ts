@@ -40,8 +40,10 @@ export function containerMemory(read: ReadText = readText, machineBytes = totalm
       const stat = read(`${own.directory}/memory.stat`) ?? "";
       // The group's figure lags, so the difference is not zero even for a process that is alone.
       const isAlone = processes().length <= 1;
-      const otherBytes = isAlone ? 0 : Math.max(field(stat, own.isV2 ? "anon" : "total_rss") - ownBytes, 0);
-      return limitBytes - otherBytes - field(stat, own.isV2 ? "shmem" : "total_shmem");
+      const total = (name: string): number => field(stat, own.isV2 ? name : `total_${name}`);
+      // These lists hold anonymous memory and files in memory, but not what a process has freed lazily.
+      const usedBytes = total("active_anon") + total("inactive_anon");
+      return limitBytes - (isAlone ? total("shmem") : Math.max(usedBytes - ownBytes, 0));
     },
   };
 }

@@ -1,5 +1,4 @@
-import { checkBytes, checkType, isBytes, withCode, parseJsonText } from "@quorate/common";
-import { toJsonText } from "@quorate/common/internal";
+import { checkBytes, checkType, invalidArgument, isBytes, withCode, parseJsonText } from "@quorate/common";
 import { checked } from "./checks.js";
 
 /** Bytes as a caller may give them: text stands for its UTF-8 form. */
@@ -60,7 +59,12 @@ export const bytes: Codec<Uint8Array> = {
  */
 export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
   return {
-    encode: (value) => encoder.encode(checked("client/bad-value", () => toJsonText(value, "a value"))),
+    encode(value) {
+      const encoded: string | undefined = checked("client/bad-value", () => JSON.stringify(value));
+      return encoder.encode(
+        encoded ?? checked("client/bad-value", () => invalidArgument("a value", "JSON data", value)),
+      );
+    },
     decode(value) {
       const parsed: unknown = parseJsonText(strictDecoder.decode(value));
       return check === undefined ? (parsed as T) : check(parsed);

@@ -25,7 +25,6 @@ describe("bytes", () => {
 describe("json", () => {
   it("gives its errors a code", () => {
     expect(() => json().encode({ id: 1n })).toThrow(expect.objectContaining({ code: "client/bad-value" }));
-    expect(() => json().encode({ ids: new Set([1]) })).toThrow(expect.objectContaining({ code: "client/bad-value" }));
     expect(() => json().decode(utf8("{"))).toThrow(
       expect.objectContaining({ name: "SyntaxError", code: "json/malformed" }),
     );

@@ -20,7 +20,7 @@ it("refuses wrong arguments before it sends anything", async () => {
     "must be a string, but is undefined": () => client.text.delete(prefix(undefined)),
     "lone surrogate": () => client.text.put("a", "\ud800"),
     "must be a Uint8Array, but is a string": () => client.bytes.put(Buffer.from("a"), "text"),
-    "must be a JSON value": () => client.keyspace({ key: text, value: json() }).put("a", undefined),
+    "must be JSON data": () => client.keyspace({ key: text, value: json() }).put("a", undefined),
   });
   const endpoints = member.url;
   await expectRefusals("client/bad-option", {

@@ -8,7 +8,6 @@ export { checkOptionNames } from "./arguments.js";
 export { copyBytes } from "./bytes.js";
 export { consoleErrorLogger } from "./console-logger.js";
 export { interruptible } from "./interruptible.js";
-export { toJsonText } from "./json-text.js";
 export { normalizedPem } from "./pem.js";
 export { readCredentialText } from "./saved-text.js";
 export { type EndpointFault, EndpointPolicy, type ProbeKind } from "./net/endpoint-policy.js";

@@ -1,5 +1,5 @@
 import { checkBytes, checkType, invalidArgument, parseJsonText, withCode } from "@quorate/common";
-import { toJsonText } from "@quorate/common/internal";
+import { toJsonText } from "./json-text.js";
 import type { CallKind } from "../grpc/call.js";
 
 /**

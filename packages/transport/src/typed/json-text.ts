@@ -1,4 +1,4 @@
-import { invalidArgument } from "./arguments.js";
+import { invalidArgument } from "@quorate/common";
 
 /**
  * `JSON.stringify` that refuses an object whose content it would replace with `{}`, such as a `Map` or a promise.

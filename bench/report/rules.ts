@@ -26,24 +26,16 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | \`--external-memory-accounted-in-global-limit\` | \`large\` and \`huge\`: CPU time 1.25 and 1.22 |
 | \`--v8-pool-size\`, \`--max-semi-space-size\` | no difference beyond the noise. They stay as the bounds that the CPU and memory limits rely on |
 
-These were measured on two Intel Xeon cores at 2 GHz. The first two rows have 200 writes a second beside lists and snapshots of 14 kB pods on a modelled cloud volume.
+These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writes a second beside lists and snapshots of 14 kB pods on a modelled cloud volume.
 
 | stays | without it |
 | --- | --- |
 | \`SCHED_BATCH\` for background threads | write p99 is 46 ms instead of 36, with the policy alternating every 250 ms in one member. A lower priority gives 31 ms |
-| TurboFan pauses beside busy threads | V8's helpers take about 6 CPU seconds instead of 3 during the first list and snapshot after a start |
+| TurboFan yields saturated CPUs | three new members with 2,000 puts in flight for 8 s: V8's helpers take 7.3 CPU seconds instead of 4.3, and throughput is 0.66 (one run of 0.4.0 between three with the rule) |
+| no TurboFan in a nearly idle member | \`control-plane --scenario three --nodes 30 --seconds 40\`: idle CPU time is 1.22 times that of 0.4.0 instead of 1.11, in one run of each |
 | Maglev, V8's faster compiler, starts ten times later below 200m | three new members under 100m, with 2,000 writes in 20 s: 258 writes time out instead of none |
 | collections run in steps below 500m | \`tests/system/cpu-limit.ts 100m\`: a snapshot caused an election in one of two runs, instead of none of three |
 | no TurboFan below 192 MiB | \`control-plane --scenario tiny\`: the memory guard stops the member for 3 to 5 s during the set-up, in three runs of three |
 | no reader threads for a small store, a young generation that shrinks, and 2 MiB of replicated log instead of 8 | \`control-plane --scenario three\`: the idle peak was 31 MiB higher, in one run of each with phases of different lengths |
 
-These gained less than the noise on a local disk, and are not in the product:
-
-| rule | throughput without it, with one member and with three |
-| --- | --- |
-| holding the writes of a small client pool for one sync | \`pool\`: 1.03, 0.92 |
-| blocking the main thread for a fast sync | \`single\`: 0.90, 1.04 |
-| running a get inside the task that has read it | \`gets\`: 1.06 |
-| serial minor collections | replay: CPU time 1.01 |
-
-Thread priorities are left out because they [starve a member under a CPU limit](../docs/decisions/0061-cost-follows-the-load.md).`;
+Setting the flags before threads start has a cost: on the same cores, a restart of an empty member takes 0.87 s instead of 0.58 s (medians of four alternating starts).`;

@@ -1,6 +1,7 @@
+import { INVALID_SPAN_CONTEXT, trace } from "@opentelemetry/api";
 import { HealthCheckResponse } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { createMetricsHandler } from "../../src/http/http-handler.js";
 import { viewMember } from "../../src/http/show-member.js";
 import { buildPorts } from "../http/fake-member.js";
@@ -39,6 +40,15 @@ describe("a member that is cut off", () => {
     cluster.network.heal();
     await cluster.until(() => causeAt(at) === "none", 500);
     expect(await harness.must(at, "KV/Range", { key: "a" }, go())).toMatchObject({ count: 0n });
+  });
+
+  it("gives the cause of a refusal in the call's span", async () => {
+    const { harness, at, cutOff } = await started();
+    await cutOff(700);
+    const span = trace.wrapSpanContext(INVALID_SPAN_CONTEXT);
+    const setAttribute = vi.spyOn(span, "setAttribute");
+    harness.begin(at, "KV/Put", { key: "a" }, { ...go(), span });
+    expect(setAttribute).toHaveBeenCalledWith("quorate.refusal.cause", "no-quorum");
   });
 
   it("refuses a read that was waiting, but not a write that has left", async () => {

@@ -42,13 +42,18 @@ describe.each([false, true])("at the connection limit (TLS: %s)", (isTls) => {
         clock.advance(1);
         const socket = isTls ? connectTls({ ...address, ca: file("ca.crt") }) : connect(address);
         let seen = "";
+        // The time of a new connection begins again with its handshake.
+        let isReady = !isTls;
         socket
           .on("error", () => {})
+          .on("secureConnect", () => {
+            isReady = true;
+          })
           .on("data", (chunk) => {
             seen += chunk;
           })
           .write(request);
-        await expect.poll(() => seen.includes(awaited) || socket.closed, { interval: 2 }).toBe(true);
+        await expect.poll(() => (isReady && seen.includes(awaited)) || socket.closed, { interval: 2 }).toBe(true);
         return { socket, isServed: seen.includes(awaited), seen: () => seen };
       };
       return { open, stats: () => listener.stats() };

@@ -75,9 +75,7 @@ const quorumWaitElections = 3;
  */
 export function memberStarter(ports: ComposePorts): StartMember {
   return async (context) => {
-    // The settings are frozen, but the memory budget follows the limit of the container.
-    const config = { ...context.config, memory: { ...context.config.memory } };
-    const serving = new ServingMember({ ...context, config }, ports);
+    const serving = new ServingMember(context, ports);
     try {
       const failure = await serving.start();
       if (failure === undefined) return serving;

@@ -48,13 +48,13 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     store: storeConfig(settings),
     limits: limitsConfig(settings),
     frontThreads: settings["front-threads"],
-    memory: {
+    memory: Object.seal({
       ...divideMemory(Math.min(settings["memory-limit"] || availableBytes, availableBytes), {
         frontThreads: settings["front-threads"],
       }),
       availableBytes,
       configuredBytes: settings["memory-limit"] || undefined,
-    },
+    }),
     blockFile: { directory: settings["block-file-dir"] || undefined, bytesMax: settings["block-file-size"] },
     http: {
       isGatewayOn: settings["enable-grpc-gateway"],
@@ -209,8 +209,9 @@ function allWhenEmpty(names: readonly string[]): readonly string[] {
   return names.length === 0 || (names.length === 1 && names[0] === "") ? ["*"] : names;
 }
 
+/** A part that has been sealed stays writable. */
 function deepFreeze<Value>(value: Value): Value {
-  if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
+  if (typeof value !== "object" || value === null || Object.isSealed(value)) return value;
   Object.freeze(value);
   for (const part of Object.values(value)) deepFreeze(part);
   return value;

@@ -82,7 +82,7 @@ export type RegistrySettings = Readonly<{
   credentials: Readonly<{ user: string; password: string }> | undefined;
 }>;
 
-/** All settings of a member, checked. Times are milliseconds, sizes bytes. Frozen. */
+/** All settings of a member, checked. Times are milliseconds, sizes bytes. Frozen, except that `memory` follows a resize. */
 export type Config = Readonly<{
   name: string;
   dataDir: string;

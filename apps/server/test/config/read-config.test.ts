@@ -110,8 +110,9 @@ describe("readConfig", () => {
     expect(config.clientListeners.map(({ address }) => "host" in address && address.host)).toEqual(hosts);
   });
 
-  it("is frozen to the bottom", () => {
+  it("is frozen to the bottom, except for the memory budget", () => {
     const config = configOf([]);
+    expect(Object.isFrozen(config.memory)).toBe(false);
     expect(Object.isFrozen(config.raft)).toBe(true);
     expect(Object.isFrozen(config.clientListeners[0]?.address)).toBe(true);
   });

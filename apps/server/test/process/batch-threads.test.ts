@@ -6,7 +6,7 @@ const script = `
   const start = (name) => events.once(new worker_threads.Worker("setInterval(() => {}, 1000)", { eval: true, name }), "online");
   (async () => {
     await Promise.all([start("wal"), start("mvcc-store")]);
-    batchBackgroundThreads();
+    batchBackgroundThreads({ after: (_, run) => run() });
     await start("mvcc-read");
     await timers.promises.setImmediate();
     for (const thread of fs.readdirSync("/proc/self/task")) fs.writeSync(1, fs.readFileSync("/proc/self/task/" + thread + "/stat"));

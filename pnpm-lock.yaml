@@ -314,6 +314,9 @@ importers:
       '@opentelemetry/sdk-trace-base':
         specifier: 2.12.2
         version: 2.12.2(@opentelemetry/api@1.10.0)
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
 
   packages/common:
     dependencies:
@@ -760,6 +763,9 @@ importers:
 
   tests/interop:
     dependencies:
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../harness
       '@quorate/transport':
         specifier: workspace:*
         version: link:../../packages/transport

@@ -4,7 +4,14 @@ import { globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { ControlGroup, findFreePort, type Limits, MemberProcess, until } from "@quorate/tests-harness";
+import {
+  ControlGroup,
+  findFreePort,
+  type Limits,
+  makeCertificates,
+  MemberProcess,
+  until,
+} from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import type { Conditions } from "../report/runs.ts";
 
@@ -28,13 +35,7 @@ export function prepareTools(): string {
   const folder = mkdtempSync(join(tmpdir(), "quorate-connections-"));
   process.on("exit", () => rmSync(folder, { recursive: true }));
   execFileSync("go", ["build", "-o", join(folder, "clients"), ...globSync(join(import.meta.dirname, "go/*.go"))]);
-  const certify = (name: string, more = ""): void => {
-    const key = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${name}.key`;
-    const words = `req -x509 ${key} -days 365 -out ${name}.crt -subj /CN=${name} ${more}`.trim().split(" ");
-    execFileSync("openssl", words, { cwd: folder, stdio: "pipe" });
-  };
-  certify("ca");
-  certify("leaf", "-CA ca.crt -CAkey ca.key -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE");
+  makeCertificates(folder);
   return folder;
 }
 
@@ -45,9 +46,9 @@ export async function onStage<Result>(
   const [securePort, clientPort] = [await findFreePort(), await findFreePort()];
   const flags = [
     `--listen-client-urls=https://127.0.0.1:${securePort},http://127.0.0.1:${clientPort}`,
-    `--cert-file=${tools}/leaf.crt`,
-    `--key-file=${tools}/leaf.key`,
-    `--trusted-ca-file=${tools}/ca.crt`,
+    `--cert-file=${tools}/member.crt`,
+    `--key-file=${tools}/member.key`,
+    `--trusted-ca-file=${tools}/authority.crt`,
     "--client-cert-auth",
   ];
   const group = new ControlGroup(limits);

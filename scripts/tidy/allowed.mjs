@@ -48,6 +48,7 @@ export const edges = {
 export const testEdges = {
   "packages/backup": ["tests-harness", "testkit"],
   "packages/bbolt": ["testkit"],
+  "packages/client": ["tests-harness"],
   "packages/datadir": ["testkit"],
   "packages/wal": ["testkit"],
   "packages/raft": ["testkit"],

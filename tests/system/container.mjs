@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { check, eventually, findFreePort, skip } from "@quorate/tests-harness";
+import { check, eventually, findFreePort, isInstalled, skip } from "@quorate/tests-harness";
 import { baseImage, makeBaseArchive, preparePodman } from "./podman.ts";
 
 const run = promisify(execFile);
@@ -33,7 +33,7 @@ async function makeBase() {
 /** What is missing for the checks, in words; `undefined` when nothing is. */
 async function findObstacle() {
   for (const program of ["podman", "mmdebstrap"]) {
-    if (spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0) return `${program} is not installed`;
+    if (!isInstalled(program)) return `${program} is not installed`;
   }
   await preparePodman(directory);
   const startedAt = performance.now();

@@ -48,11 +48,11 @@ func main() {
 }
 
 func readCertificates(folder string) *tls.Config {
-	pair, err := tls.LoadX509KeyPair(folder+"/leaf.crt", folder+"/leaf.key")
+	pair, err := tls.LoadX509KeyPair(folder+"/member.crt", folder+"/member.key")
 	if err != nil {
 		log.Fatal(err)
 	}
-	authority, err := os.ReadFile(folder + "/ca.crt")
+	authority, err := os.ReadFile(folder + "/authority.crt")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -1,7 +1,7 @@
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { authorityExtensions, issueCertificate } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../src/index.js";
 import { FakeMember } from "./fake/fake-member.js";
@@ -12,33 +12,10 @@ const file = (name: string) => readFileSync(join(directory, name));
 /** A root, an intermediate authority below it, and a certificate for 127.0.0.1 that the latter has issued. */
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "quorate-trust-"));
-  const openssl = (...words: string[]) => execFileSync("openssl", words, { cwd: directory, stdio: "pipe" });
-  const issue = (name: string, issuer: string | undefined, extensions: string) => {
-    writeFileSync(join(directory, `${name}.ext`), extensions);
-    const subject = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", `/CN=${name}`];
-    openssl("req", ...subject, "-keyout", `${name}.key`, "-out", `${name}.csr`);
-    const signer =
-      issuer === undefined
-        ? ["-signkey", `${name}.key`]
-        : ["-CA", `${issuer}.crt`, "-CAkey", `${issuer}.key`, "-CAcreateserial"];
-    openssl(
-      "x509",
-      "-req",
-      "-in",
-      `${name}.csr`,
-      ...signer,
-      "-days",
-      "2",
-      "-out",
-      `${name}.crt`,
-      "-extfile",
-      `${name}.ext`,
-    );
-  };
-  const authority = "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign,cRLSign\n";
-  issue("root", undefined, authority);
-  issue("between", "root", authority);
-  issue("member", "between", "subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth\n");
+  issueCertificate(directory, "root", { issuer: "root", extensions: authorityExtensions });
+  issueCertificate(directory, "between", { issuer: "root", extensions: authorityExtensions });
+  const extensions = "subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth";
+  issueCertificate(directory, "member", { issuer: "between", extensions });
   // OpenSSL looks at it when the machine's authorities are read, which is once in the life of a process.
   process.env.SSL_CERT_FILE = join(directory, "root.crt");
 });

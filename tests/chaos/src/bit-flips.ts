@@ -6,7 +6,7 @@ import { closeSync, cpSync, openSync, readSync, rmSync, statSync, writeSync } fr
 import { join } from "node:path";
 import { type Client, createClient, rpcs } from "@quorate/client";
 import { DataGenerator } from "@quorate/tests-data";
-import { MemberProcess, until } from "@quorate/tests-harness";
+import { MemberProcess, report, until } from "@quorate/tests-harness";
 
 const seed = Number(process.env.SEED ?? 1);
 const flipCount = Number(process.env.FLIPS ?? 1000);
@@ -147,8 +147,5 @@ for (let from = 0; from < unnoticed.length; from += batchSize) {
       problems.push(`bit ${flip.bit} at offset ${flip.offset} passes the scrub, and is ${verdict} later`);
   }
 }
-for (const problem of problems) console.log(`problem: ${problem}`);
 const counts = `${flipCount - unnoticed.length} detected by the next scrub, ${unnoticed.length - problems.length} harmless`;
-console.log(`bit flips: SEED=${seed}, ${flipCount} flips in ${size} bytes: ${counts}`);
-console.log(`${flipCount - problems.length} passed, ${problems.length} failed`);
-process.exitCode = problems.length === 0 ? 0 : 1;
+report(`bit flips: SEED=${seed}, ${flipCount} flips in ${size} bytes: ${counts}`, ...problems);

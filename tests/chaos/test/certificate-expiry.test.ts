@@ -1,15 +1,22 @@
 // Certificates come from openssl, and the alerts are evaluated by Prometheus's promtool.
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Cluster, eventually, findFreePort, memberBinary, ProgramProcess } from "@quorate/tests-harness";
+import {
+  Cluster,
+  eventually,
+  findFreePort,
+  isInstalled,
+  memberBinary,
+  openssl,
+  ProgramProcess,
+} from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 const dayMs = 86_400_000;
-const has = (program: string) => spawnSync("sh", ["-c", `command -v ${program}`]).status === 0;
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-expiry-"));
@@ -21,7 +28,6 @@ function scratch(): string {
 function buildIssuer() {
   const directory = scratch();
   const path = (name: string) => join(directory, name);
-  const openssl = (words: string) => execFileSync("openssl", words.split(" "), { cwd: directory, stdio: "pipe" });
   const config = `[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=any
 unique_subject=no\n[any]\ncommonName=optional\norganizationName=optional\n[authority]\nbasicConstraints=CA:TRUE\n[leaf]\nsubjectAltName=IP:127.0.0.1`;
   writeFileSync(path("config"), config);
@@ -30,12 +36,12 @@ unique_subject=no\n[any]\ncommonName=optional\norganizationName=optional\n[autho
   /** A certificate of a year. With `key`, a reissued authority. */
   function issue(name: string, daysLeft: number, { subject = `/CN=${name}`, key = "", isAuthority = false } = {}) {
     const newKey = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${name}.key`;
-    openssl(`req -new ${key === "" ? newKey : `-key ${key}`} -subj ${subject} -out request`);
+    openssl(directory, `req -new ${key === "" ? newKey : `-key ${key}`} -subj ${subject} -out request`);
     const signer = isAuthority
       ? `-selfsign -keyfile ${key || `${name}.key`} -extensions authority`
       : "-cert ca.crt -keyfile ca.key -extensions leaf";
     const dates = `-startdate ${day(daysLeft - 365)} -enddate ${day(daysLeft)}`;
-    openssl(`ca -batch -notext -config config ${signer} ${dates} -in request -out ${name}.crt`);
+    openssl(directory, `ca -batch -notext -config config ${signer} ${dates} -in request -out ${name}.crt`);
     return Date.parse(new X509Certificate(readFileSync(path(`${name}.crt`))).validTo) / 1000;
   }
   return { path, issue };
@@ -55,7 +61,7 @@ async function scrape(url: string): Promise<Record<string, number>> {
 }
 
 // `.ci/run tools` installs it.
-describe.skipIf(!has("openssl"))("certificates that expire (needs openssl)", () => {
+describe.skipIf(!isInstalled("openssl"))("certificates that expire (needs openssl)", () => {
   it("show in the metrics and in diagnose, until they are renewed", async () => {
     const { path, issue } = buildIssuer();
     const ca = issue("ca", 300, { isAuthority: true });
@@ -137,48 +143,51 @@ describe.skipIf(!has("openssl"))("certificates that expire (needs openssl)", () 
 });
 
 // `.ci/run tools` installs it.
-it.skipIf(!has("promtool"))("the certificate alerts fire in time, and not for a renewed one (needs promtool)", () => {
-  const hour = 3600;
-  const series = (source: string, serial: string, expiry: number, warning: number, minutes = 180, from = 0) =>
-    Object.entries({ expiry, warning }).map(([name, value]) => ({
-      series: `quorate_certificate_${name}_timestamp_seconds{instance="m1",source="${source}",subject="CN=a",serial="${serial}"}`,
-      values: `${from === 0 ? "" : `_x${from} `}${value}+0x${minutes - 1} stale`,
-    }));
-  const firing = (minute: number, ...expected: readonly (readonly [alert: string, source: string])[]) => ({
-    expr: 'count by (alertname, source) (ALERTS{alertstate="firing"})',
-    eval_time: `${minute}m`,
-    exp_samples: expected.map(([alert, source]) => ({
-      labels: `{alertname="QuorateCertificate${alert}",source="${source}"}`,
-      value: 1,
-    })),
-  });
-  const overdue = [
-    ["Expiring", "cert-file"],
-    ["Expiring", "client"],
-  ] as const;
-  const tests = [
-    {
-      interval: "1m",
-      input_series: [...series("cert-file", "1", 2 * hour, hour), ...series("client", "2", 2 * hour, hour)],
-      promql_expr_test: [
-        firing(59),
-        firing(62, ...overdue),
-        firing(107, ...overdue),
-        ...[110, 150].map((minute) => firing(minute, ...overdue, ["NearlyExpired", "cert-file"])),
-      ],
-    },
-    {
-      // Certificates of an hour, renewed after 50 minutes.
-      interval: "1m",
-      input_series: [0, 50, 100].flatMap((from) =>
-        series("cert-file", `${from}`, 60 * from + hour, 60 * from + 0.9 * hour, 50, from),
-      ),
-      promql_expr_test: Array.from({ length: 160 }, (_, minute) => firing(minute)),
-    },
-  ];
-  const rules = fileURLToPath(new URL("../../../contrib/prometheus/alerts.yml", import.meta.url));
-  const file = join(scratch(), "alerts.test.yml");
-  writeFileSync(file, JSON.stringify({ rule_files: [rules], evaluation_interval: "1m", tests }));
-  const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", file], { encoding: "utf8" });
-  expect(status, stdout + stderr).toBe(0);
-});
+it.skipIf(!isInstalled("promtool"))(
+  "the certificate alerts fire in time, and not for a renewed one (needs promtool)",
+  () => {
+    const hour = 3600;
+    const series = (source: string, serial: string, expiry: number, warning: number, minutes = 180, from = 0) =>
+      Object.entries({ expiry, warning }).map(([name, value]) => ({
+        series: `quorate_certificate_${name}_timestamp_seconds{instance="m1",source="${source}",subject="CN=a",serial="${serial}"}`,
+        values: `${from === 0 ? "" : `_x${from} `}${value}+0x${minutes - 1} stale`,
+      }));
+    const firing = (minute: number, ...expected: readonly (readonly [alert: string, source: string])[]) => ({
+      expr: 'count by (alertname, source) (ALERTS{alertstate="firing"})',
+      eval_time: `${minute}m`,
+      exp_samples: expected.map(([alert, source]) => ({
+        labels: `{alertname="QuorateCertificate${alert}",source="${source}"}`,
+        value: 1,
+      })),
+    });
+    const overdue = [
+      ["Expiring", "cert-file"],
+      ["Expiring", "client"],
+    ] as const;
+    const tests = [
+      {
+        interval: "1m",
+        input_series: [...series("cert-file", "1", 2 * hour, hour), ...series("client", "2", 2 * hour, hour)],
+        promql_expr_test: [
+          firing(59),
+          firing(62, ...overdue),
+          firing(107, ...overdue),
+          ...[110, 150].map((minute) => firing(minute, ...overdue, ["NearlyExpired", "cert-file"])),
+        ],
+      },
+      {
+        // Certificates of an hour, renewed after 50 minutes.
+        interval: "1m",
+        input_series: [0, 50, 100].flatMap((from) =>
+          series("cert-file", `${from}`, 60 * from + hour, 60 * from + 0.9 * hour, 50, from),
+        ),
+        promql_expr_test: Array.from({ length: 160 }, (_, minute) => firing(minute)),
+      },
+    ];
+    const rules = fileURLToPath(new URL("../../../contrib/prometheus/alerts.yml", import.meta.url));
+    const file = join(scratch(), "alerts.test.yml");
+    writeFileSync(file, JSON.stringify({ rule_files: [rules], evaluation_interval: "1m", tests }));
+    const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", file], { encoding: "utf8" });
+    expect(status, stdout + stderr).toBe(0);
+  },
+);

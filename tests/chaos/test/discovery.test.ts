@@ -1,16 +1,6 @@
-import { execFileSync } from "node:child_process";
 import { createClient } from "@quorate/client";
-import { MemberProcess } from "@quorate/tests-harness";
+import { isInstalled, MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
-
-function has(command: string): boolean {
-  try {
-    execFileSync("sh", ["-c", `command -v ${command}`], { stdio: "ignore" });
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 /** A member that is told of no other, but where to find them. */
 function founder(name: string, registry: MemberProcess, flags: readonly string[] = []): Promise<MemberProcess> {
@@ -30,31 +20,34 @@ const sizeKey = "/_etcd/registry/t/_config/size";
 describe("discovery by another cluster", () => {
   for (const binary of [undefined, "etcd"]) {
     // The full check installs an etcd; elsewhere there may be none.
-    it.skipIf(binary !== undefined && !has(binary))(`brings three together by ${binary ?? "a member"}`, async () => {
-      await using registry = await MemberProcess.launch({ binary });
-      await using client = createClient({ endpoints: registry.clientUrl });
-      await client.text.put(sizeKey, "3");
-      await using one = await founder("one", registry);
-      await using two = await founder("two", registry);
-      await using three = await founder("three", registry);
-      for (const member of [one, two, three]) member.start();
-      // A member has no name in the list until it has published it, which it does before it serves.
-      await Promise.all([namesIn(one), namesIn(two)]);
-      expect(await namesIn(three)).toEqual(["one", "three", "two"]);
-      expect(await namesIn(one)).toEqual(["one", "three", "two"]);
+    it.skipIf(binary !== undefined && !isInstalled(binary))(
+      `brings three together by ${binary ?? "a member"}`,
+      async () => {
+        await using registry = await MemberProcess.launch({ binary });
+        await using client = createClient({ endpoints: registry.clientUrl });
+        await client.text.put(sizeKey, "3");
+        await using one = await founder("one", registry);
+        await using two = await founder("two", registry);
+        await using three = await founder("three", registry);
+        for (const member of [one, two, three]) member.start();
+        // A member has no name in the list until it has published it, which it does before it serves.
+        await Promise.all([namesIn(one), namesIn(two)]);
+        expect(await namesIn(three)).toEqual(["one", "three", "two"]);
+        expect(await namesIn(one)).toEqual(["one", "three", "two"]);
 
-      await using late = await founder("late", registry);
-      late.start();
-      expect(await late.exit).toEqual({ code: 1, signal: undefined });
-      expect(late.log).toContain("failed to join discovery cluster (discovery: cluster is full)");
+        await using late = await founder("late", registry);
+        late.start();
+        expect(await late.exit).toEqual({ code: 1, signal: undefined });
+        expect(late.log).toContain("failed to join discovery cluster (discovery: cluster is full)");
 
-      // With a log a member knows the others, and the registry is not needed any more.
-      await one.stop();
-      await registry.stop();
-      one.start();
-      expect(await namesIn(one)).toEqual(["one", "three", "two"]);
-      expect(one.log).toContain("discovery token is ignored since cluster already initialized");
-    });
+        // With a log a member knows the others, and the registry is not needed any more.
+        await one.stop();
+        await registry.stop();
+        one.start();
+        expect(await namesIn(one)).toEqual(["one", "three", "two"]);
+        expect(one.log).toContain("discovery token is ignored since cluster already initialized");
+      },
+    );
   }
 
   it("logs in, and says what the registry refuses", async () => {

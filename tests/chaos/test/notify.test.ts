@@ -1,7 +1,21 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { MemberClient } from "@quorate/tests-crash";
-import { Cluster, MemberProcess } from "@quorate/tests-harness";
-import { describe, expect, it } from "vitest";
-import { canNotify, NotifySocket } from "./support/notify-socket.js";
+import { type Background, Cluster, isInstalled, MemberProcess, openNotifySocket } from "@quorate/tests-harness";
+import { describe, expect, it, onTestFinished } from "vitest";
+
+const canNotify = process.platform === "linux" && isInstalled("perl");
+const notices = ({ lines }: Background): string[] => lines.filter((line) => /^(READY|STOPPING)=/.test(line));
+
+async function openSocket(): Promise<{ path: string; init: Background }> {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-notify-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, "socket");
+  const init = await openNotifySocket(path);
+  onTestFinished(() => init.signal("SIGKILL"));
+  return { path, init };
+}
 
 /** One request, once: it is answered, or this throws. */
 async function serves(member: MemberProcess): Promise<boolean> {
@@ -16,19 +30,19 @@ async function serves(member: MemberProcess): Promise<boolean> {
 // It needs Linux, and Perl for the other end of the socket.
 describe.skipIf(!canNotify)("a member under an init system", () => {
   it("is ready when a client is served, and says that it stops", async () => {
-    using socket = await NotifySocket.open();
+    const socket = await openSocket();
     await using member = await MemberProcess.prepare({ environment: { NOTIFY_SOCKET: socket.path } });
     member.start();
-    expect(await socket.next()).toBe("READY=1");
+    await socket.init.printed("READY=1");
     expect(await serves(member)).toBe(true);
-    expect(socket.notices).toEqual(["READY=1"]);
+    expect(notices(socket.init)).toEqual(["READY=1"]);
     await member.stop("SIGTERM", 60_000);
-    expect(await socket.next()).toBe("STOPPING=1");
-    expect(socket.notices).toEqual(["READY=1", "STOPPING=1"]);
+    await socket.init.printed("STOPPING=1");
+    expect(notices(socket.init)).toEqual(["READY=1", "STOPPING=1"]);
   });
 
   it("is not ready before its cluster has a quorum", async () => {
-    using socket = await NotifySocket.open();
+    const socket = await openSocket();
     const optionsOf = (name: string) => (name === "m1" ? { environment: { NOTIFY_SOCKET: socket.path } } : {});
     await using cluster = await new Cluster({ size: 3, optionsOf }).prepare();
     const [one, two] = cluster.members as [MemberProcess, MemberProcess];
@@ -36,10 +50,10 @@ describe.skipIf(!canNotify)("a member under an init system", () => {
     // It has waited for as long as a request may take by then.
     await one.waitForLog("failed to publish local member to cluster through raft");
     expect(one.log).not.toContain("notifying init daemon");
-    expect(socket.notices).toEqual([]);
+    expect(notices(socket.init)).toEqual([]);
     two.start();
-    expect(await socket.next()).toBe("READY=1");
+    await socket.init.printed("READY=1");
     expect(await serves(one)).toBe(true);
-    expect(socket.notices).toEqual(["READY=1"]);
+    expect(notices(socket.init)).toEqual(["READY=1"]);
   });
 });

@@ -26,6 +26,12 @@ function add(name: string, skip: string | false, problems: readonly string[]): v
 export const report = (name: string, ...problems: string[]): void => add(name, false, problems);
 export const skip = (name: string, reason = "is not installed"): void => add(name, reason, []);
 
+/** Reports the rounds of a loop that stops after the first round with problems. */
+export function reportRounds({ rounds, problems }: Readonly<{ rounds: number; problems: readonly string[] }>): void {
+  for (let round = 1; round < rounds; round++) report(`round ${round}`);
+  report(`round ${rounds}`, ...problems.slice(0, 50));
+}
+
 /** Runs and reports a check. A string that it returns is shown in place of its duration. @returns whether it has passed. */
 export async function check(name: string, body: () => unknown): Promise<boolean> {
   const beganMs = performance.now();

@@ -1,3 +1,4 @@
+export { Background, systemEnvironment } from "./background.js";
 export {
   authorityExtensions,
   type Certificates,
@@ -6,7 +7,7 @@ export {
   makeCertificates,
   openssl,
 } from "./certificates.js";
-export { check, finishChecks, isInstalled, report, skip, skipSuite } from "./checks.js";
+export { check, finishChecks, isInstalled, report, reportRounds, skip, skipSuite } from "./checks.js";
 export { Cluster, type ClusterOptions } from "./cluster.js";
 export { ControlGroup, type Limits } from "./control-group.js";
 export { findFreePort } from "./free-port.js";
@@ -21,6 +22,7 @@ export {
   memberBinary,
 } from "./member-process.js";
 export { isolated } from "./namespaces.js";
+export { openNotifySocket } from "./notify-socket.js";
 export { type Cut, PeerProxy } from "./peer-proxy.js";
 export { anonymousBytesOf, cpuSecondsOf, directoryBytesOf, writtenBytesOf } from "./process-usage.js";
 export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./program-process.js";

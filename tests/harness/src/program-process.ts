@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { connect } from "node:net";
 import type { Incidents } from "./incidents.js";
@@ -50,6 +50,14 @@ export function killPrograms(): void {
   }
 }
 
+/** Starts a process that dies with this one. */
+export function spawnOwned(program: string, words: readonly string[], options: SpawnOptions) {
+  killProgramsAtExit();
+  const child = spawn(program, words, { ...options, stdio: ["ignore", "pipe", "pipe"] });
+  running.add(child);
+  return child.once("close", () => running.delete(child));
+}
+
 /** A program that goes on until it is stopped, and can be started again. One that is forgotten dies with this process. */
 export class ProgramProcess {
   #options: ProgramOptions;
@@ -93,30 +101,22 @@ export class ProgramProcess {
 
   start(): void {
     if (this.#child !== undefined) throw new Error("it runs already");
-    killProgramsAtExit();
     this.#isStopping = false;
     const { program, words, directory, environment, user, logFile, incidents } = this.#options;
     incidents?.started();
-    const child = spawn(program, words, {
-      cwd: directory,
-      env: { ...process.env, ...environment },
-      stdio: ["ignore", "pipe", "pipe"],
-      ...user,
-    });
+    const child = spawnOwned(program, words, { cwd: directory, env: { ...process.env, ...environment }, ...user });
     this.#child = child;
-    running.add(child);
     const keep = (chunk: Buffer) => {
       this.#log = (this.#log + chunk.toString("utf8")).slice(-logBytesMax);
       if (logFile !== undefined) appendFileSync(logFile, chunk);
     };
     for (const output of [child.stdout, child.stderr]) {
-      output?.on("data", keep);
+      output.on("data", keep);
       const read = incidents?.reader();
-      if (read !== undefined) output?.on("data", (chunk: Buffer) => read(chunk.toString("utf8")));
+      if (read !== undefined) output.on("data", (chunk: Buffer) => read(chunk.toString("utf8")));
     }
     this.#exit = new Promise((resolve) => {
       const ended = (exit: ProgramExit) => {
-        running.delete(child);
         if (!this.#isStopping) this.#unexpectedExit ??= exit;
         if (!this.#isStopping && !killed.has(child)) incidents?.exited(exit.signal ?? `status ${exit.code}`);
         const record = { ts: new Date(), msg: "process exited", ...exit, requested: this.#isStopping };
@@ -171,7 +171,7 @@ export class ProgramProcess {
   }
 }
 
-function accepts(port: number): Promise<boolean> {
+export function accepts(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
     socket.once("connect", () => {

@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { Background, report } from "@quorate/tests-harness";
 import { createListener, GrpcServices, systemPorts } from "@quorate/transport";
 import { goDirectory, testTls } from "./fixtures.js";
 
@@ -8,8 +8,8 @@ const givenUp: ReadonlySet<string> = new Set([
   "Sends PRIORITY frame that depend on itself",
 ]);
 
-/** Runs h2spec against an HTTP/2 site over TLS. @returns how many cases passed and failed; a case given up that fails is neither. */
-export async function runH2spec(): Promise<{ passed: number; failed: number }> {
+/** Runs h2spec against an HTTP/2 site over TLS. A case of `givenUp` may fail. */
+export async function runH2spec(): Promise<void> {
   // Answers take a moment: h2spec breaks rules on streams that it believes open, and a stream that was answered already is not.
   const http = async (request: Request): Promise<Response> => {
     await new Promise((resolve) => setTimeout(resolve, 60));
@@ -19,17 +19,13 @@ export async function runH2spec(): Promise<{ passed: number; failed: number }> {
   const listener = createListener({ services: new GrpcServices(), http, tls: testTls, limits }, systemPorts());
   const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });
   const args = ["tool", "h2spec", "-h", "127.0.0.1", "-p", String(port), "-t", "-k", "-o", "2"];
-  const child = spawn("go", args, { cwd: goDirectory, stdio: ["ignore", "pipe", "inherit"] });
-  let output = "";
-  child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    output += text;
-  });
-  await new Promise((resolve) => child.on("close", resolve));
+  const h2spec = new Background(["go", ...args], { cwd: goDirectory, env: process.env });
+  await h2spec.ended;
   await listener.stop({ graceMs: 0 });
-  const summary = /(\d+) tests, (\d+) passed, (\d+) skipped, (\d+) failed/.exec(output);
-  const failures = output.slice(output.indexOf("Failures:")).matchAll(/× \d+: (.*)/g);
-  const unexpected = [...failures].map((match) => match[1] as string).filter((title) => !givenUp.has(title));
-  for (const title of unexpected) process.stdout.write(`h2spec: FAILED ${title}\n`);
-  if (summary === null) process.stdout.write(`h2spec: FAILED to run\n${output}\n`);
-  return { passed: Number(summary?.[2] ?? 0), failed: summary === null ? 1 : unexpected.length };
+  if (!/\d+ tests, \d+ passed/.test(h2spec.log)) report("h2spec runs", h2spec.log);
+  const [cases = "", details = ""] = h2spec.log.split("Failures:");
+  for (const [, mark, title = ""] of cases.matchAll(/([✔×]) \d+: (.*)/g)) {
+    if (mark === "✔") report(`h2spec: ${title}`);
+    else if (!givenUp.has(title)) report(`h2spec: ${title}`, details);
+  }
 }

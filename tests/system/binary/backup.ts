@@ -5,8 +5,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { eventually } from "@quorate/tests-harness";
-import { Background, executable, memberAddresses, temporaryDirectory, timeout } from "./processes.ts";
+import { Background, eventually } from "@quorate/tests-harness";
+import { executable, memberAddresses, temporaryDirectory, timeout } from "./processes.ts";
 
 const credentials = {
   AWS_ACCESS_KEY_ID: "PRIVATEKEYID",

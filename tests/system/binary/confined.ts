@@ -12,8 +12,8 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { Background } from "@quorate/tests-harness";
 import {
-  Background,
   executable,
   memberAddresses,
   ready,

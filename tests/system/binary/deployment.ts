@@ -3,24 +3,14 @@ import assert from "node:assert/strict";
 import { chownSync, copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "@quorate/tests-harness";
-import { Background, executable, run, skipWithoutRoot, temporaryDirectory, timeout } from "./processes.ts";
+import { Background, eventually, openNotifySocket } from "@quorate/tests-harness";
+import { executable, run, skipWithoutRoot, temporaryDirectory, timeout } from "./processes.ts";
 
 const skip = skipWithoutRoot(
   "unshare --net sh -c 'ip link add name br0 type bridge && ip link add name v0 type veth peer name v1' && perl -v && setpriv -V",
   "network namespaces with bridge and veth, ip, setpriv and perl",
 );
 const user = 54321;
-
-/** Prints the notices that arrive at a socket. Node opens no Unix datagram sockets. */
-const initSystem = `
-use Socket; $| = 1;
-socket(my $s, AF_UNIX, SOCK_DGRAM, 0) or die $!;
-bind($s, sockaddr_un($ARGV[0])) or die $!;
-chmod 0666, $ARGV[0];
-print "bound\\n";
-for (;;) { recv($s, my $m, 4096, 0); print "$m\\n"; }
-`;
 
 type Host = Readonly<{ name: string; client: string; peer: string; directory: string; enter: readonly string[] }>;
 
@@ -66,8 +56,7 @@ async function startService(stack: AsyncDisposableStack, host: Host, bin: string
   writeFileSync(join(host.directory, "etcd.env"), [...settings, ...cluster, ""].join("\n"), { mode: 0o644 });
   const socket = join(host.directory, "notify");
   rmSync(socket, { force: true });
-  const init = stack.use(new Background(["perl", "-e", initSystem, socket]));
-  await init.printed("bound");
+  const init = stack.use(await openNotifySocket(socket));
   const script = 'set -a && . ./etcd.env && PATH="$0" exec etcd';
   const options = { cwd: host.directory, env: { NOTIFY_SOCKET: socket } };
   return { init, etcd: stack.use(new Background([...host.enter, "sh", "-c", script, bin], options)) };

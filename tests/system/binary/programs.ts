@@ -6,18 +6,9 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { Background } from "@quorate/tests-harness";
 import { checkRestore } from "../check-restore.ts";
-import {
-  Background,
-  executable,
-  memberAddresses,
-  ready,
-  root,
-  run,
-  temporaryDirectory,
-  timeout,
-  useThreads,
-} from "./processes.ts";
+import { executable, memberAddresses, ready, root, run, temporaryDirectory, timeout, useThreads } from "./processes.ts";
 
 const page = async (url: string): Promise<string> => (await fetch(url)).text();
 
@@ -122,8 +113,7 @@ test("a member uses all of its parts after its file was replaced", { timeout }, 
   assert.equal(title, words.join(" ").replace("secret", "***"));
   const libraries = readFileSync(`/proc/${member.pid}/maps`, "utf8").match(/\/\.quorate-\S+ \(deleted\)/g);
   assert.equal(new Set(libraries).size, 4, "each addon is loaded once, for all threads");
-  member.signal("SIGTERM");
-  assert.equal(await member.ended, "SIGTERM");
+  assert.equal(await member.stop(), "SIGTERM");
   await exported;
   assert.deepEqual(
     member.lines.filter((line) => !line.startsWith('{"level"')),

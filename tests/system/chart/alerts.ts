@@ -1,8 +1,8 @@
 // Tests the chart's alerts against what its PodMonitor scrapes from real members.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually } from "@quorate/tests-harness";
-import { Background, executable, memberAddresses, ready, temporaryDirectory, timeout } from "../binary/processes.ts";
+import { Background, eventually } from "@quorate/tests-harness";
+import { executable, memberAddresses, ready, temporaryDirectory, timeout } from "../binary/processes.ts";
 import { helm, needs, needsExecutable } from "./helm.ts";
 
 function render(...values: string[]): string {

@@ -1,7 +1,14 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, makeCertificates, makeIdentity, makeKubeconfig, startApiServer } from "@quorate/tests-harness";
-import { Background, executable, run } from "../binary/processes.ts";
+import {
+  Background,
+  eventually,
+  makeCertificates,
+  makeIdentity,
+  makeKubeconfig,
+  startApiServer,
+} from "@quorate/tests-harness";
+import { executable, run } from "../binary/processes.ts";
 
 /** Sends a request through `kubectl proxy`. A body is a merge patch. @throws unless the status is a success. */
 export async function api<T>(path: string, patch?: object): Promise<T> {

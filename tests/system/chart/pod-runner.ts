@@ -2,7 +2,8 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Background, executable, run } from "../binary/processes.ts";
+import { Background } from "@quorate/tests-harness";
+import { executable, run } from "../binary/processes.ts";
 import { api } from "./control-plane.ts";
 import { directoryOf, environmentOf, missingImage, namespace, type Pod, type Probe } from "./pod.ts";
 
@@ -72,8 +73,7 @@ export class PodRunner {
 
   async #stop({ pod, process }: Running): Promise<void> {
     rmSync(join(this.#work, `exec-${pod.metadata.name}`));
-    process.signal("SIGTERM");
-    await process.ended;
+    await process.stop();
     this.#running.delete(pod.metadata.name);
   }
 

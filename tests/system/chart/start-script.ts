@@ -4,16 +4,8 @@ import { existsSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, wri
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually } from "@quorate/tests-harness";
-import {
-  Background,
-  executable,
-  memberAddresses,
-  ready,
-  run,
-  temporaryDirectory,
-  timeout,
-} from "../binary/processes.ts";
+import { Background, eventually } from "@quorate/tests-harness";
+import { executable, memberAddresses, ready, run, temporaryDirectory, timeout } from "../binary/processes.ts";
 import { chart, needsExecutable } from "./helm.ts";
 
 const options = { timeout, skip: needsExecutable };
@@ -139,8 +131,7 @@ test("a pod reports the removal of its member, and no other end", options, async
   writeFileSync(log, "");
   const stopped = startPod({ TERMINATION_LOG: log }).script;
   await stopped.printed(ready);
-  stopped.signal("SIGTERM");
-  assert.equal(await stopped.ended, 0);
+  assert.equal(await stopped.stop(), 0);
   await stopped.printed("closed etcd server");
   assert.equal(await startPod({ TERMINATION_LOG: log, ETCD_HEARTBEAT_INTERVAL: "wrong" }).script.ended, 1);
   assert.equal(readFileSync(log, "utf8"), "");
@@ -164,8 +155,7 @@ test("the only member's database is kept when it has lost its log", options, asy
   const { script } = startPod({ CLUSTER_CLIENT_URLS: "" });
   await script.printed(ready);
   await ctl(podUrl, "put", "last", "copy");
-  script.signal("SIGTERM");
-  await script.ended;
+  await script.stop();
   rmSync(join(data, "member/wal"), { recursive: true });
   await startPod({ CLUSTER_CLIENT_URLS: podUrl }).script.printed("recover/log-behind-database");
   assert.ok(existsSync(join(data, "member/snap/db")));
@@ -181,8 +171,7 @@ test("a new cluster is restored to a time on a timeline, with a separate log dir
   await sleep(1000);
   await ctl(url, "put", "greeting", "too late");
   await ctl(url, "backup", "now");
-  member.signal("SIGTERM");
-  await member.ended;
+  await member.stop();
   const list = await run([join(work, "quorateutl"), "backup", "list", archive]);
   const restore = {
     CLUSTER_CLIENT_URLS: "",
@@ -204,8 +193,7 @@ test("a pod that restores the backup again does not vote under its old ID, and r
   const archive = `file://${stack.use(temporaryDirectory()).path}`;
   const { work, member, url, ctl, startPod } = await setUp(stack, `--backup-url=${archive}`);
   await eventually(() => ctl(url, "backup", "now"));
-  member.signal("SIGTERM");
-  await member.ended;
+  await member.stop();
   const list = await run([join(work, "quorateutl"), "backup", "list", archive]);
   const prepare = async (name: string) => {
     const own = await memberAddresses();
@@ -236,8 +224,7 @@ test("a pod that restores the backup again does not vote under its old ID, and r
   const [second, third] = [start(intact), start(lagging)];
   for (const { script } of [first, second, third]) await script.printed(ready);
   const oldId = (await idAt(lagging.url)) ?? assert.fail("the pod is not a voter");
-  third.script.signal("SIGTERM");
-  await third.script.ended;
+  await third.script.stop();
   await eventually(() => ctl(intact.url, "put", "greeting", "acknowledged"));
   await Promise.all([first.kill(), second.kill()]);
 
@@ -270,8 +257,7 @@ test("a pod is ready only with authentication, and gives root the Secret's passw
   await open.printed(ready);
   await ctl(podUrl, "user", "add", "root:earlier");
   await assert.rejects(probe(), /authentication is not enabled yet/);
-  open.signal("SIGTERM");
-  await open.ended;
+  await open.stop();
 
   for (const unusable of ["", "secret\n", " secret", "two\nlines"]) {
     const { script } = startPod({ ...auth, ETCDCTL_PASSWORD: unusable });
@@ -283,8 +269,7 @@ test("a pod is ready only with authentication, and gives root the Secret's passw
   await eventually(probe);
   await assert.rejects(ctl(podUrl, "get", "key"), /user name is empty/);
   assert.equal(await ctl(podUrl, `--user=root:${password}`, "put", "key", "value"), "OK\n");
-  first.signal("SIGTERM");
-  await first.ended;
+  await first.stop();
   await assert.rejects(probe());
 
   await startPod({ ...auth, ETCDCTL_PASSWORD: "changed" }).script.printed("authentication is enabled");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { memberBinary, until } from "@quorate/tests-harness";
+import { issueCertificate, memberBinary, until } from "@quorate/tests-harness";
 import { ctl, root, run, withPrograms } from "./programs.mjs";
 
 const quorate = memberBinary();
@@ -62,9 +62,8 @@ export const checks = {
   // The names are aliases in the hosts file that appear after the start, and the certificate has only a wildcard for them.
   "peers by name": ({ directory, hostsFile }) =>
     withPrograms(directory, async (start) => {
-      const request =
-        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out cert -subj /CN=peer";
-      await run("openssl", [...request.split(" "), "-addext", "subjectAltName=DNS:*.store.test"], { cwd: directory });
+      const extensions = "basicConstraints=critical,CA:TRUE\nsubjectAltName=DNS:*.store.test";
+      issueCertificate(directory, "peer", { issuer: "peer", extensions });
       const members = [1, 2].map((n) =>
         start(
           quorate,
@@ -78,7 +77,8 @@ export const checks = {
             `--initial-advertise-peer-urls=https://own.store.test:${n}2380`,
           ],
           "--initial-cluster=m1=https://m1.store.test:12380,m2=https://m2.store.test:22380",
-          ...["--peer-client-cert-auth", "--peer-cert-file=cert", "--peer-key-file=key", "--peer-trusted-ca-file=cert"],
+          "--peer-client-cert-auth",
+          ...["--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=peer.crt"],
         ),
       );
       for (const member of members) await member.waitForLog("failed to resolve URL Host");

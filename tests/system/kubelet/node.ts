@@ -1,7 +1,8 @@
 // One Kubernetes node as kubeadm configures it. Only the store is a static pod: the other components have no local image, and run as processes.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { Background, run } from "../binary/processes.ts";
+import { Background } from "@quorate/tests-harness";
+import { run } from "../binary/processes.ts";
 import { pauseImage } from "./images.ts";
 import { nodeAddress, nodeName } from "../sandbox/isolate.ts";
 import { until } from "./until.ts";

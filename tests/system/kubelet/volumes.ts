@@ -1,7 +1,8 @@
 // Stands in for a storage driver: gives each claim a local volume, which the kubelet mounts.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Background, run } from "../binary/processes.ts";
+import { Background } from "@quorate/tests-harness";
+import { run } from "../binary/processes.ts";
 import { nodeName } from "../sandbox/isolate.ts";
 
 type Claim = {

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { check, eventually, finishChecks } from "@quorate/tests-harness";
-import { Background, executable, root, run } from "../binary/processes.ts";
+import { Background, check, eventually, finishChecks } from "@quorate/tests-harness";
+import { executable, root, run } from "../binary/processes.ts";
 import { isolate } from "../sandbox/isolate.ts";
 import { checkBenchmark } from "./kube-bench.ts";
 

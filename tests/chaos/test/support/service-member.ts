@@ -1,8 +1,7 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findFreePort, memberBinary } from "@quorate/tests-harness";
+import { Background, findFreePort, memberBinary } from "@quorate/tests-harness";
 
 /** What an operator writes into the environment file of a member. */
 export type Settings = Readonly<Record<string, string>>;
@@ -13,9 +12,7 @@ export class ServiceMember implements AsyncDisposable {
   readonly clientUrl: string;
   readonly peerUrl: string;
   readonly #root = mkdtempSync(join(tmpdir(), "quorate-service-"));
-  #child: ChildProcess | undefined;
-  #ended: Promise<unknown> = Promise.resolve();
-  #log = "";
+  readonly #runs: Background[] = [];
 
   private constructor(name: string, urls: { client: string; peer: string }) {
     this.name = name;
@@ -35,7 +32,7 @@ export class ServiceMember implements AsyncDisposable {
   }
 
   get log(): string {
-    return this.#log;
+    return this.#runs.map(({ log }) => log).join("\n");
   }
 
   /** The settings that only this member has; those of the cluster come from whoever founds or extends it. */
@@ -66,23 +63,13 @@ export class ServiceMember implements AsyncDisposable {
         .split("\n")
         .map((line) => [line.slice(0, line.indexOf("=")), line.slice(line.indexOf("=") + 1)]),
     );
-    const child = spawn(memberBinary(), [], {
-      cwd: this.#root,
-      env: { PATH: process.env.PATH, ...settings },
-      stdio: ["ignore", "pipe", "pipe"],
-    });
-    const keep = (chunk: Buffer): void => {
-      this.#log = (this.#log + chunk.toString()).slice(-20_000);
-    };
-    child.stdout.on("data", keep);
-    child.stderr.on("data", keep);
-    this.#child = child;
-    this.#ended = new Promise((resolve) => child.once("close", resolve));
+    this.#runs.push(
+      new Background([memberBinary()], { cwd: this.#root, env: { PATH: process.env.PATH, ...settings } }),
+    );
   }
 
   async kill(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
-    this.#child?.kill(signal);
-    await this.#ended;
+    await this.#runs.at(-1)?.stop(signal);
   }
 
   removeData(): void {

@@ -1,11 +1,10 @@
 // Loads three members and a gRPC proxy with etcd's Go client, far above usual rates. No request may be refused and no connection closed.
 // Arguments: names of scenarios, all when absent. `--seconds` is shared among them, and each runs at least one round.
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { isInstalled, report, skip } from "@quorate/tests-harness";
+import { Background, isInstalled, report, skip } from "@quorate/tests-harness";
 import { mustRun, root } from "../clients/drivers.js";
 import { LoadCluster } from "./load-cluster.js";
 
@@ -25,12 +24,10 @@ async function runAll(): Promise<void> {
   const endpoint = await cluster.endpointOf(values.target);
   for (const name of names) {
     const startedMs = performance.now();
-    const child = spawn(program, [endpoint, name, String(Number(values.seconds) / names.length)]);
-    let output = "";
-    for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
-    const [code] = await once(child, "close");
+    const load = new Background([program, endpoint, name, String(Number(values.seconds) / names.length)]);
+    const code = await load.ended;
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-    report(`${name}: ${output.split("\n", 1)[0]} (${seconds} s)`, ...(code === 0 ? [] : [`exit status ${code}`]));
+    report(`${name}: ${load.lines[0]} (${seconds} s)`, ...(code === 0 ? [] : [`exit status ${code}`]));
   }
   const warnings = cluster.programs.flatMap(({ log }) =>
     log.split("\n").filter((line) => line.includes("exceeded a limit")),

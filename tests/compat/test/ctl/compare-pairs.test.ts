@@ -9,11 +9,11 @@ const known = { titles: ["x"], parts: ["stdout" as const], reason: "3.4 says it 
 describe("comparePairs", () => {
   it("counts equal pairs and tells what is not equal", () => {
     const result = comparePairs([pair("x"), pair("y", { exit: "1" })], []);
-    expect(result).toMatchObject({ passed: 1, failures: [expect.stringContaining("y: exit")] });
+    expect(result).toMatchObject({ passed: ["x"], failures: [expect.stringContaining("y: exit")] });
   });
 
   it("lets known parts differ and no others", () => {
-    expect(comparePairs([pair("x", { stdout: "b\n" })], [known])).toMatchObject({ passed: 1, failures: [] });
+    expect(comparePairs([pair("x", { stdout: "b\n" })], [known])).toMatchObject({ passed: ["x"], failures: [] });
     expect(comparePairs([pair("x", { stdout: "b\n", exit: "1" })], [known]).failures).toHaveLength(1);
   });
 

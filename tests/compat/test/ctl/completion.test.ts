@@ -2,9 +2,10 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { isInstalled } from "@quorate/tests-harness";
 import { afterAll, describe, expect, it } from "vitest";
 import { commandDirectory } from "../../src/index.js";
-import { has, hasTerminals, Terminal } from "./terminal.js";
+import { hasTerminals, Terminal } from "./terminal.js";
 
 const home = mkdtempSync(join(tmpdir(), "quorate-completion-"));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
@@ -27,7 +28,7 @@ const completed = [
 describe("completion", () => {
   for (const [shell, [command, load]] of Object.entries(shells)) {
     // The full check installs the shells, and Python for the terminal.
-    it.skipIf(!has(shell) || !hasTerminals)(`by the tabulator key in ${shell}`, async () => {
+    it.skipIf(!isInstalled(shell) || !hasTerminals)(`by the tabulator key in ${shell}`, async () => {
       using terminal = new Terminal(command, { env, cwd: home });
       terminal.type(`${load}; echo load''ed\n`);
       await terminal.until("loaded");
@@ -43,7 +44,7 @@ describe("completion", () => {
   }
 
   // The full check installs it.
-  it.skipIf(!has("fish"))("by fish itself", () => {
+  it.skipIf(!isInstalled("fish"))("by fish itself", () => {
     const ask = (line: string): readonly string[] => {
       const script = `source (quoratectl completion fish | psub); complete -C '${line}'`;
       return execFileSync("fish", ["-N", "-c", script], { env, cwd: home, encoding: "utf8" }).trim().split("\n");

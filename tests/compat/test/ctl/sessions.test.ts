@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { MemberProcess } from "@quorate/tests-harness";
+import { isInstalled, MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { commandDirectory } from "../../src/index.js";
-import { has, hasTerminals, Terminal } from "./terminal.js";
+import { hasTerminals, Terminal } from "./terminal.js";
 
 const interrupt = "\u0003";
 const own = join(commandDirectory(), "quoratectl");
@@ -33,19 +33,21 @@ async function session(program: string, words: readonly string[], steps: Steps):
 // Both programs have to show the same, so what is expected here is not only what ours does.
 for (const program of [own, "etcdctl"]) {
   // The full check installs Python, which makes the terminal, and an etcdctl.
-  describe.skipIf(!hasTerminals || !has(program))(`a person at a terminal, with ${program.replace(/.*\//, "")}`, () => {
-    it("writes a transaction", async () => {
-      run("put", "a", "1");
-      const [screen, code] = await session(
-        program,
-        ["txn", "-i"],
-        [
-          ["compares:\n", 'value("a") = "1"\n\n'],
-          ["success requests (get, put, del):\n", "put b 2\nget b\n\n"],
-          ["failure requests (get, put, del):\n", "get a\n\n"],
-        ],
-      );
-      expect(screen).toBe(`compares:
+  describe.skipIf(!hasTerminals || !isInstalled(program))(
+    `a person at a terminal, with ${program.replace(/.*\//, "")}`,
+    () => {
+      it("writes a transaction", async () => {
+        run("put", "a", "1");
+        const [screen, code] = await session(
+          program,
+          ["txn", "-i"],
+          [
+            ["compares:\n", 'value("a") = "1"\n\n'],
+            ["success requests (get, put, del):\n", "put b 2\nget b\n\n"],
+            ["failure requests (get, put, del):\n", "get a\n\n"],
+          ],
+        );
+        expect(screen).toBe(`compares:
 value("a") = "1"
 
 success requests (get, put, del):
@@ -62,49 +64,50 @@ OK
 b
 2
 `);
-      expect(code).toBe(0);
-    });
+        expect(code).toBe(0);
+      });
 
-    it("watches one key after another, until the interrupt key", async () => {
-      run("put", "w1", "one");
-      run("put", "w2", "two");
-      using terminal = new Terminal([program, `--endpoints=${member.clientUrl}`, "watch", "-i"]);
-      terminal.type("watch --rev=1 w1\n");
-      await terminal.until("PUT\nw1\none\n");
-      terminal.type("watch --rev=1 w2\n");
-      await terminal.until("PUT\nw2\ntwo\n");
-      run("put", "w1", "more");
-      await terminal.until("PUT\nw1\nmore\n");
-      terminal.type(interrupt);
-      expect(await terminal.ended()).not.toBe(0);
-    });
+      it("watches one key after another, until the interrupt key", async () => {
+        run("put", "w1", "one");
+        run("put", "w2", "two");
+        using terminal = new Terminal([program, `--endpoints=${member.clientUrl}`, "watch", "-i"]);
+        terminal.type("watch --rev=1 w1\n");
+        await terminal.until("PUT\nw1\none\n");
+        terminal.type("watch --rev=1 w2\n");
+        await terminal.until("PUT\nw2\ntwo\n");
+        run("put", "w1", "more");
+        await terminal.until("PUT\nw1\nmore\n");
+        terminal.type(interrupt);
+        expect(await terminal.ended()).not.toBe(0);
+      });
 
-    it("holds a lock until the interrupt key, and gives it back", async () => {
-      const [screen, code] = await session(program, ["lock", "l"], [["l/", interrupt]]);
-      expect(screen).toMatch(/^l\/[0-9a-f]+\n/);
-      expect(code).toBe(0);
-      expect(run("get", "l/", "--prefix", "--keys-only")).toBe("");
-      expect(await session(program, ["lock", "l", "echo", "mine"], [])).toEqual(["mine\n", 0]);
-    });
+      it("holds a lock until the interrupt key, and gives it back", async () => {
+        const [screen, code] = await session(program, ["lock", "l"], [["l/", interrupt]]);
+        expect(screen).toMatch(/^l\/[0-9a-f]+\n/);
+        expect(code).toBe(0);
+        expect(run("get", "l/", "--prefix", "--keys-only")).toBe("");
+        expect(await session(program, ["lock", "l", "echo", "mine"], [])).toEqual(["mine\n", 0]);
+      });
 
-    it("is asked for a password, twice", async () => {
-      const user = program === own ? "ann" : "ben";
-      const again = `Type password of ${user} again for confirmation: `;
-      const add = (second: string) =>
-        session(
-          program,
-          ["user", "add", user],
-          [
-            [`Password of ${user}: `, "secret\n"],
-            [again, `${second}\n`],
-          ],
-        );
-      const [refusal, refused] = await add("other");
-      expect([refusal.split("\n").at(-2), refused]).toEqual(["Error: given passwords are different", 128]);
-      const [screen, code] = await add("secret");
-      expect([screen.split("\n").at(-2), code]).toEqual([`User ${user} created`, 0]);
-      // etcdctl asks before it has switched the echo off.
-      if (program === own) expect(screen).toBe(`Password of ann: \n${again}\nUser ann created\n`);
-    });
-  });
+      it("is asked for a password, twice", async () => {
+        const user = program === own ? "ann" : "ben";
+        const again = `Type password of ${user} again for confirmation: `;
+        const add = (second: string) =>
+          session(
+            program,
+            ["user", "add", user],
+            [
+              [`Password of ${user}: `, "secret\n"],
+              [again, `${second}\n`],
+            ],
+          );
+        const [refusal, refused] = await add("other");
+        expect([refusal.split("\n").at(-2), refused]).toEqual(["Error: given passwords are different", 128]);
+        const [screen, code] = await add("secret");
+        expect([screen.split("\n").at(-2), code]).toEqual([`User ${user} created`, 0]);
+        // etcdctl asks before it has switched the echo off.
+        if (program === own) expect(screen).toBe(`Password of ann: \n${again}\nUser ann created\n`);
+      });
+    },
+  );
 }

@@ -24,11 +24,6 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) % 256)
 /** Whether terminals can be made here. */
 export const hasTerminals = spawnSync("python3", ["-c", "import os, pty; os.waitstatus_to_exitcode"]).status === 0;
 
-/** Whether a program is installed. */
-export function has(command: string): boolean {
-  return spawnSync("sh", ["-c", `command -v ${command}`]).status === 0;
-}
-
 /** What a terminal adds to text: colours, where the cursor goes, and whether pasted text is marked. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: it is about them.
 const controls = /\u001b(?:\[[\d;?]*[a-zA-Z]|[=>]|\][^\u0007]*\u0007|\(B)|\r|\u0007/g;

@@ -1,9 +1,8 @@
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { createInterface } from "node:readline";
+import { Background } from "@quorate/tests-harness";
 import { onTestFinished } from "vitest";
 
 /** The root of this checkout. */
@@ -58,27 +57,14 @@ export class InstalledCopy {
    * @param wrapper a command that runs the words behind it.
    */
   async start(words: readonly string[], readyLine: string, wrapper: readonly string[] = []) {
-    const [program = "", ...rest] = [...wrapper, join(this.root, "bin/quorate"), ...words];
     const env = {
       PATH: `${join(this.work, "path")}:${process.env.PATH}`,
       NODE_COMPILE_CACHE: join(this.work, "cache"),
     };
-    const child = spawn(program, rest, { cwd: this.work, env, stdio: ["ignore", "ignore", "pipe"] });
-    const ended = once(child, "close");
-    onTestFinished(() => void child.kill("SIGKILL"));
-    const lines: string[] = [];
-    await new Promise<void>((resolve, reject) => {
-      createInterface({ input: child.stderr }).on("line", (line) => {
-        lines.push(line);
-        if (line.includes(readyLine)) resolve();
-      });
-      void ended.then(([code]) => reject(new Error(`exit status ${code}:\n${lines.join("\n")}`)));
-    });
-    const stop = async (): Promise<unknown> => {
-      child.kill();
-      return (await ended)[1];
-    };
-    return { pid: child.pid, lines, stop };
+    const server = new Background([...wrapper, join(this.root, "bin/quorate"), ...words], { cwd: this.work, env });
+    onTestFinished(() => server.signal("SIGKILL"));
+    await server.printed(readyLine);
+    return { pid: server.pid, lines: server.lines, stop: () => server.stop() };
   }
 
   /** Runs `quoratectl` or `quorateutl` of the checkout. @returns its output. @throws when it fails. */

@@ -138,7 +138,7 @@ describe("grpc-proxy start", () => {
       "--endpoints-auto-sync-interval=1s",
     );
     const line = `"msg":"Resolver state updated","endpoints":["${member.clientUrl}"]`;
-    await expect.poll(() => proxy.output, { timeout: 30_000 }).toContain(line);
+    await expect.poll(() => proxy.log, { timeout: 30_000 }).toContain(line);
   });
 
   it("tells clients of the proxies that are registered", async () => {
@@ -164,8 +164,8 @@ describe("gateway start", () => {
       await using client = through(gateway);
       await client.text.put("by gateway", String(round));
     }
-    expect(gateway.output).toContain('"msg":"deactivated endpoint"');
-    expect(gateway.output).toContain(nobody);
+    expect(gateway.log).toContain('"msg":"deactivated endpoint"');
+    expect(gateway.log).toContain(nobody);
   });
 });
 
@@ -182,7 +182,8 @@ describe("a program that cannot start", () => {
   ];
   for (const [name, flag, message] of wrong) {
     it(`says why in one line: ${name} ${flag}`, async () => {
-      const { code, output } = await FrontProgram.run(name, flag);
+      const program = new FrontProgram(name, await findFreePort(), [flag]);
+      const [code, output] = [await program.ended, program.log];
       expect(code).toBe(1);
       expect(output).toMatch(/^Error: .*\n$/);
       expect(output).toContain(message);

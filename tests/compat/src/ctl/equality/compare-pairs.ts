@@ -11,7 +11,7 @@ export type KnownDifference = {
 
 /** What came of all pairs. A step that is known to differ and does so counts as passed. */
 export type Comparison = {
-  readonly passed: number;
+  readonly passed: readonly string[];
   readonly failures: readonly string[];
   /** Reasons of known differences and how many steps had them. */
   readonly different: ReadonlyMap<string, number>;
@@ -23,7 +23,7 @@ const parts = ["exit", "stdout", "stderr"] as const satisfies readonly (keyof Ou
 export function comparePairs(pairs: readonly Pair[], differences: readonly KnownDifference[]): Comparison {
   const failures: string[] = [];
   const different = new Map<string, number>();
-  let passed = 0;
+  const passed: string[] = [];
   for (const pair of pairs) {
     const known = differences.find(({ titles }) => titles.includes(pair.title));
     const found = parts.filter((part) => pair.theirs[part] !== pair.ours[part]);
@@ -33,7 +33,7 @@ export function comparePairs(pairs: readonly Pair[], differences: readonly Known
       failures.push(`${pair.title}: ${part}\n${shown("theirs", pair.theirs[part])}${shown("ours  ", pair.ours[part])}`);
     for (const part of missing) failures.push(`${pair.title}: ${part} is equal now: take it off the differences`);
     if (unexpected.length > 0 || missing.length > 0) continue;
-    passed += 1;
+    passed.push(pair.title);
     if (known !== undefined) different.set(known.reason, (different.get(known.reason) ?? 0) + 1);
   }
   const titles = new Set(pairs.map(({ title }) => title));

@@ -1,7 +1,7 @@
 // Runs the same command lines through Debian's etcdctl and ours, against one member of ours. Argument: part of the names of the steps.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { isInstalled, skipSuite } from "@quorate/tests-harness";
+import { isInstalled, report, skipSuite } from "@quorate/tests-harness";
 import { programPaths } from "../ctl-replay.js";
 import { comparePairs, type KnownDifference } from "./compare-pairs.js";
 import { runBoth } from "./run-both.js";
@@ -19,7 +19,6 @@ if (!isInstalled(theirs)) skipSuite("the comparison", `${theirs} is not installe
 process.env.ETCDCTL_API = "3";
 console.log(spawnSync(theirs, ["version"], { encoding: "utf8" }).stdout.split("\n", 1)[0]);
 const result = comparePairs(await runBoth(chosen, { theirs, ours }), part === "" ? differences : []);
-for (const one of result.failures) console.log(`FAILED ${one}`);
+for (const title of result.passed) report(title);
+for (const failure of result.failures) report("the comparison", failure);
 for (const [reason, count] of result.different) console.log(`  differs in ${count}: ${reason}`);
-console.log(`${result.passed} passed, ${result.failures.length} failed, 0 skipped`);
-process.exitCode = result.failures.length === 0 ? 0 : 1;

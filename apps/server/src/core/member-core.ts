@@ -47,13 +47,13 @@ export class MemberCore implements CoreLink {
       propose: (request) => this.#admitWrite(request),
     });
     this.#logParts = openLogParts(kernel, this.#served, features, this.#features);
-    this.#ready = features.origins.passedAfter(kernel.publishMember.published);
+    this.#ready = features.origins.passedAfter(kernel.publishMember.published).then(() => kernel.gate.caughtUp());
     this.cluster = this.#served.leaveCluster;
   }
 
   /**
-   * Resolves when there is a leader and the cluster knows this member's name and URLs: clients may
-   * be served. Rejects when its data differs from that of the others.
+   * Resolves when the cluster knows this member's name and URLs, and it has caught up with the leader:
+   * clients may be served. Rejects when its data differs from that of the others.
    */
   get ready(): Promise<void> {
     return this.#ready;

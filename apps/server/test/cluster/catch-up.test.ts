@@ -156,3 +156,11 @@ describe("a snapshot that is overtaken by more writes than memory holds", () => 
     expect(sent.length).toBe(1);
   });
 });
+
+it("is ready only when it has what was committed while it was away", async () => {
+  const { harness, leader, away } = await start();
+  await harness.cluster.finished(harness.cluster.stop(away));
+  await write(harness, leader, 40);
+  await harness.start(away);
+  expect(harness.member(away).state.mvcc.revision).toBe(41);
+});

@@ -110,6 +110,11 @@ export class ReadGate {
     if (this.#gathering.push(read) === 1) this.#turn(() => this.#askForGathered());
   }
 
+  /** Resolves when all that is committed now has been applied, or when this member cannot get there. */
+  caughtUp(): Promise<void> {
+    return new Promise((resolve) => this.wait({ isBackground: true, serve: resolve, refuse: () => resolve() }));
+  }
+
   /** The read of a client's request, if it waits here. */
   find(serial: number): WaitingRead | undefined {
     return this.#placeOf(serial)?.read ?? this.#gathering.find((read) => read.serial === serial);

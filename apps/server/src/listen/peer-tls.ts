@@ -8,9 +8,10 @@ import { tlsContextReader } from "./tls-context.js";
 export function peerTlsOf({ peerTls }: Pick<Config, "peerTls">, ports: { logger: Logger }): PeerTls {
   if (peerTls === undefined) return { context: () => ({ ca: trustedBySystem(), allowPartialTrustChain: true }) };
   const { clientCertFile: certFile, clientKeyFile: keyFile } = peerTls;
+  const verifiesServer = peerTls.ownCertificate === undefined;
   return {
-    context: tlsContextReader({ ...peerTls, certFile, keyFile }, { trustsSystem: true }, ports),
-    verifiesServer: peerTls.ownCertificate === undefined,
+    context: tlsContextReader({ ...peerTls, certFile, keyFile }, { trustsSystem: verifiesServer }, ports),
+    verifiesServer,
     checkServer: (certificate) => {
       const commonName = commonNameOf(certificate);
       const isFor = (name: string): boolean => matchesHostname(certificate.subjectaltname, name);

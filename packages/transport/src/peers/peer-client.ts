@@ -1,6 +1,7 @@
 import process from "node:process";
 import { addAbortSignal } from "node:stream";
 import type { PeerCertificate, SecureContextOptions } from "node:tls";
+import { isDeepStrictEqual } from "node:util";
 import {
   authorityOf,
   clientContext,
@@ -99,7 +100,22 @@ function peerPlace(url: string): Omit<DialTarget, "tls"> & Readonly<{ isTls: boo
   return { place, isTls, route: { proxy, isDirectFirst: true } };
 }
 
+type Context = ReturnType<typeof clientContext>;
+const lastContexts = new WeakMap<PeerTls, Readonly<{ content: unknown[]; context: Context }>>();
+
+/** A context with the system's authorities takes tens of milliseconds to make, which each attempt at a dead peer would repeat. */
+function contextOf(tls: PeerTls | undefined): Context {
+  if (tls === undefined) return clientContext({});
+  const options = tls.context();
+  const content = Object.entries(options).flat(2);
+  const last = lastContexts.get(tls);
+  if (last !== undefined && isDeepStrictEqual(last.content, content)) return last.context;
+  const context = clientContext(options);
+  lastContexts.set(tls, { content, context });
+  return context;
+}
+
 function clientTls(place: SocketPlace, tls: PeerTls | undefined): ClientTls {
   const { checkServer, verifiesServer, serverName = serverNameOf(place) } = tls ?? {};
-  return { ...clientContext(tls?.context() ?? {}), verifiesServer: verifiesServer !== false, serverName, checkServer };
+  return { ...contextOf(tls), verifiesServer: verifiesServer !== false, serverName, checkServer };
 }

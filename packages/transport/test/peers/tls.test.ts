@@ -3,6 +3,7 @@ import type { SecureContextOptions } from "node:tls";
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import type { PeerTls, TlsOptions } from "../../src/index.js";
+import { peerTarget } from "../../src/peers/peer-client.js";
 import { startPeer, startRelay, type TestPeer, until, untilLinked } from "./support.js";
 
 const file = (name: string): Buffer => readFileSync(new URL(`../fixtures/${name}`, import.meta.url));
@@ -33,6 +34,16 @@ describe("peers over TLS", () => {
       await until(() => b.messages.at(-1) === `1:${url}`);
       a.network.setPeers([]);
     }
+  });
+
+  it("parses its certificates again only when they have changed", () => {
+    const trusted = [ca];
+    const tls = { context: () => ({ ...own, cert: file("server.crt"), ca: trusted }) };
+    const attempt = () => peerTarget("https://127.0.0.1:1", tls).tls?.context;
+    const first = attempt();
+    expect(attempt()).toBe(first);
+    trusted.push(file("client.crt"));
+    expect(attempt()).not.toBe(first);
   });
 
   it("reads its files again at each attempt", async () => {

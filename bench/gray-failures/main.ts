@@ -6,14 +6,16 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { parseArgs } from "node:util";
+import { memberBinary } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { markdownTable } from "../table.mjs";
 import { goals, kinds, medianOf, missesOf, type Result } from "./goals.ts";
 
 const root = join(import.meta.dirname, "../..");
+const bin = dirname(memberBinary());
 const text = { type: "string" } as const;
 const { values } = parseArgs({
   args: process.argv.slice(3),
@@ -26,15 +28,15 @@ const { values } = parseArgs({
     "warm-up": { ...text, default: "10s" },
     fault: { ...text, default: "30s" },
     clients: text,
-    bin: { ...text, default: join(root, "bin") },
+    bin: { ...text, default: bin },
     logs: text,
     json: text,
   },
 });
 const clientFlags = new Map([
   ["library", `-library=${join(import.meta.dirname, "library-clients.ts")}`],
-  ["proxied", `-proxy=${join(root, "bin/etcd")}`],
-  ["gateway", `-gateway=${join(root, "bin/etcd")}`],
+  ["proxied", `-proxy=${join(bin, "etcd")}`],
+  ["gateway", `-gateway=${join(bin, "etcd")}`],
 ]);
 const durations = ["rtt", "warm-up", "fault"] as const;
 const ids = Object.keys(goals);
@@ -45,7 +47,7 @@ const peerVersion = values.peer && versionOf(values.peer);
 const problems = [
   process.getuid?.() !== 0 && "this benchmark needs root, to create network namespaces",
   !/^[1-9]\d*$/.test(values.runs) && "--runs must be a whole number above 0",
-  !/^[3-9]$/.test(values.members) && "--members must be from 3 to 9",
+  !/^([3-9]|1[01])$/.test(values.members) && "--members must be from 3 to 11",
   ![1, Number(values.members)].includes(servers.length) && "--bin takes one folder, or one for each member",
   peerVersion === "" && `--peer: "${values.peer} --version" printed no version`,
   ...durations.map((name) => !/^[\d.]+(ms|s|m)$/.test(values[name]) && `--${name} must be a duration, such as 8s`),
@@ -79,7 +81,7 @@ async function runOnce(name: string, executables: string, scenario: string): Pro
   const isolated = ["-n", "-p", "-f", "--kill-child", "--mount-proc", "timeout", "600"];
   // Other releases do not name faults, and the expected diagnoses are those of three members.
   const diagnosing =
-    values.members === "3" && executables === join(root, "bin/etcd") ? [`-ctl=${join(root, "bin/quoratectl")}`] : [];
+    values.members === "3" && executables === join(bin, "etcd") ? [`-ctl=${join(bin, "quoratectl")}`] : [];
   const child = spawn("unshare", [...isolated, program, ...flags, ...diagnosing, executables, work, scenario], {
     stdio: ["ignore", "pipe", "inherit"],
   });
@@ -88,7 +90,7 @@ async function runOnce(name: string, executables: string, scenario: string): Pro
   const output = (await readText(child.stdout)).trim();
   console.error(`${name} ${output || "did not finish; --logs keeps the members' logs"}`);
   if (output === "") process.exit(1);
-  for (const data of globSync(join(work, "m[0-9]"))) rmSync(data, { recursive: true, maxRetries: 5 });
+  for (const data of globSync(join(work, "m+([0-9])"))) rmSync(data, { recursive: true, maxRetries: 5 });
   return JSON.parse(output);
 }
 

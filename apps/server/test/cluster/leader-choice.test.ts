@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { Links } from "../../src/core/availability/links.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 import { faulty } from "../support/faulty-cluster.js";
 
@@ -6,7 +7,7 @@ const mustStart = clusters();
 const cut = { isCut: true };
 
 describe("the leadership moves", () => {
-  it.each([3, 5])("to a member that reaches all when one link is cut: %i members", async (members) => {
+  it.each([3, 5, 7])("to a member that reaches all when one link is cut: %i members", async (members) => {
     const { harness, leader, followers, between, load, elections } = await faulty(await mustStart({ members }));
     between(leader, followers[0], cut);
     const put = harness.begin(followers[0], "KV/Put", { key: "a" });
@@ -51,6 +52,20 @@ describe("the leadership moves", () => {
     expect([followers.includes(harness.leader ?? leader), elections()]).toEqual([true, 1]);
   });
 
+  it("from a leader of ten members, whose followers then probe each other within a budget", async () => {
+    const { harness, cluster, leader, followers, around, load, elections } = await faulty(
+      await mustStart({ members: 10 }),
+    );
+    around(leader, cut);
+    await load(1500);
+    expect([followers.includes(harness.leader ?? leader), await load(3000), elections()]).toEqual([true, [leader], 1]);
+    using reports = vi.spyOn(Links.prototype, "reported");
+    await cluster.advance(10_000);
+    // In each of 100 ticks: 8 probes of the leader and about 9 between followers, with their replies.
+    expect(reports.mock.calls.length).toBeGreaterThan(100 * 2 * 14);
+    expect(reports.mock.calls.length).toBeLessThan(100 * 2 * 18);
+  });
+
   it("from a leader that is heard but hears nothing", async () => {
     const { harness, cluster, leader, followers, load, elections } = await faulty(await mustStart());
     for (const id of followers) cluster.network.impair(id, leader, cut);
@@ -91,8 +106,14 @@ describe("the leadership stays", () => {
     expect([await load(15_000), elections()]).toEqual([[followers[0]], 0]);
   });
 
-  it.each([{ lossChance: 0.02 }, { lossChance: 0.1 }, { delayMs: 200 }])("when all links have %o", async (fault) => {
-    const { cluster, around, load, elections } = await faulty(await mustStart());
+  it.each([
+    [{ lossChance: 0.02 }, 1],
+    [{ lossChance: 0.02 }, 11],
+    [{ lossChance: 0.02 }, 12],
+    [{ lossChance: 0.1 }, 1],
+    [{ delayMs: 200 }, 1],
+  ])("when all links have %o: seed %i", async (fault, seed) => {
+    const { cluster, around, load, elections } = await faulty(await mustStart({ seed }));
     for (const id of cluster.running) around(id, fault);
     await load(30_000, 8);
     expect(elections()).toBe(0);

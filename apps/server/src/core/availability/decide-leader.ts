@@ -105,7 +105,7 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
     return { to, reason, afterMs: periods * timing.periodMs };
   };
   const reachingMore = (than: number, passes: (grade: LinkGrade) => boolean): MemberId | undefined => {
-    const reach = (link: LinkFacts): number => reachOf(facts, link, passes);
+    const reach = (link: LinkFacts): number => confirmedReach(facts, link, passes);
     const better = links.filter((link) => mayLead(link) && reach(link) > than && isQuorum(facts, reach(link)));
     return bestOf(better, (link) => [-tried.lastIndexOf(link.id), reach(link), reachOf(facts, link, isConnected)])?.id;
   };
@@ -117,7 +117,12 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
     // A transfer holds up all writes for up to two round trips. The others elect a leader faster by themselves.
     const isTooFar = links.some(({ id, roundTripMs = 0 }) => id === better && roundTripMs > 0.3 * timing.electionMs);
     const to = mayStepDown && (isTooFar || tried.length > 0) ? undefined : better;
-    return change(to, usable < connected ? "slow-link" : "cut-link", waits.forAll);
+    // Occasional losses may have spared the successor's links by chance.
+    const isBearable = isQuorum(
+      facts,
+      ownReach(facts, (grade, link) => isUsable(grade) || link.isSlightlySlow),
+    );
+    return change(to, usable < connected ? "slow-link" : "cut-link", isBearable ? waits.slowLink : waits.forAll);
   }
   // Raft does not notice this while heartbeats pass and entries do not.
   if (!isQuorum(facts, connected)) return mayStepDown ? change(undefined, "no-quorum", waits.stepDown) : undefined;
@@ -126,6 +131,16 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
   if (better !== undefined) return change(better, "slow-link", waits.slowLink);
   const unsteady = reachingMore(connected, (grade) => isGood(grade) || grade === "unsteady");
   return unsteady === undefined ? undefined : change(unsteady, "cut-link", waits.unsteadySuccessor);
+}
+
+/** The voters that a peer reaches, unless the other end of a link has recently said otherwise. Each end sees only some losses. */
+function confirmedReach(facts: Facts, peer: LinkFacts, passes: (grade: LinkGrade) => boolean): number {
+  const isDenied = (voter: MemberId): boolean => {
+    const other = facts.links.find(({ id, ageMs }) => id === voter && ageMs <= facts.timing.periodMs);
+    const grade = voter === facts.self ? peer.grade : other?.standing?.links.get(peer.id);
+    return grade !== undefined && !passes(grade);
+  };
+  return reachOf({ ...facts, voters: facts.voters.filter((voter) => !isDenied(voter)) }, peer, passes);
 }
 
 function mayLead({ grade, standing }: LinkFacts): boolean {

@@ -9,6 +9,7 @@ export type LinkFacts = Readonly<{
   id: MemberId;
   grade: LinkGrade;
   isPrompt: boolean;
+  isSlightlySlow: boolean;
   isTooSlow: boolean;
   /** The last round trip, and the usual one. */
   roundTripMs: number | undefined;

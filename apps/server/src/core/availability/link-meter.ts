@@ -69,6 +69,11 @@ export class LinkMeter {
     return !this.isOverdue && !this.#wasLate(1, 1);
   }
 
+  /** It is slow, but its late ticks are spread over more than half of the time that counts. */
+  get isSlightlySlow(): boolean {
+    return this.grade === "slow" && !this.#isTooSlow && !this.#wasLate(slow.ticks, slow.periods / 2);
+  }
+
   /** Messages arrive, but too late to be of use. */
   get isTooSlow(): boolean {
     return this.#isTooSlow;

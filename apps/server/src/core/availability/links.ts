@@ -9,6 +9,8 @@ import type { Timing } from "./timing.js";
 
 /** Periods between two probes of a link between followers while nothing is wrong. */
 const quietPeriods = 2;
+/** About so many probes a tick pass between all followers otherwise. With more, an overloaded cluster would not recover. */
+const probesPerTick = 9;
 /** In periods: a tick that is this late shows a busy thread, which excuses delays for a while. */
 const busy = { after: 0.04, lasts: 0.5 };
 /** Fills a jumbo frame. */
@@ -29,7 +31,7 @@ type Ports = Pick<CorePorts, "clock" | "network" | "cpuLimit">;
 
 /**
  * Exchanges reports with the peers. The leader's travel with its heartbeats and the replies with the responses.
- * Followers probe each other rarely, and with every tick while any link is in doubt.
+ * Followers probe each other rarely, and often while any link is in doubt.
  */
 export class Links implements LinkObserver {
   readonly #self: MemberId;
@@ -75,6 +77,7 @@ export class Links implements LinkObserver {
         id,
         grade: isMeasured ? meter.grade : unmeasured,
         isPrompt: !isMeasured || meter.isPrompt,
+        isSlightlySlow: isMeasured && meter.isSlightlySlow,
         isTooSlow: isMeasured && meter.isTooSlow,
         roundTripMs: meter.roundTripMs,
         baselineMs: meter.baselineMs,
@@ -88,15 +91,17 @@ export class Links implements LinkObserver {
   /** Sends the probes that are due. */
   publish(standing: Standing, leader: MemberId | undefined): void {
     this.#standing = standing;
-    const { periodMs } = this.#timing;
+    const { heartbeatMs, periodMs } = this.#timing;
     const nowMs = this.#ports.clock.monotonicMs();
     const ofLeader = leader === undefined ? undefined : this.#links.get(leader)?.standing;
     const isAlert = leader === this.#self || !standing.isHealthy || hasDoubt(standing) || hasDoubt(ofLeader);
+    const everyTicks = leader === this.#self ? 1 : Math.floor((standing.links.size - 1) ** 2 / probesPerTick);
     for (const [id, grade] of standing.links) {
       const link = this.#linkTo(id);
       const isMeasured = link.standing !== undefined;
       if (isMeasured && link.meter.silentMs >= periodMs) this.#ports.network?.suspect?.(id);
-      const isDue = isMeasured && id === leader ? link.meter.isOverdue : isAlert && grade !== "unknown";
+      const hasPaused = everyTicks <= 1 || nowMs - link.probedAtMs > (everyTicks - 0.5) * heartbeatMs;
+      const isDue = isMeasured && id === leader ? link.meter.isOverdue : isAlert && hasPaused && grade !== "unknown";
       if (!isDue && nowMs - link.probedAtMs < quietPeriods * periodMs) continue;
       link.probedAtMs = nowMs;
       // Small packets may pass where entries do not.

@@ -25,11 +25,8 @@ nameProcess();
 process.on("SIGQUIT", () => endAtOnce(2));
 if (process.env.QUORATE_ENDS_WITH_PARENT === "true") endWithParent();
 
-/**
- * @param loaded is called when the member's code has been loaded, before V8's flags are set.
- * @returns whether a member serves now. Settled as well when it cannot start, and when something else was asked for.
- */
-export async function run(loaded: () => void): Promise<boolean> {
+/** @param loaded is called when the member's code has been loaded, before V8's flags are set. */
+export async function run(loaded: () => void): Promise<void> {
   const world = { ...realProcess(), defersLog: true };
   const program = otherPrograms.find((name) => name === world.argv[0]);
   if (program !== undefined) {
@@ -37,20 +34,12 @@ export async function run(loaded: () => void): Promise<boolean> {
     const { runProgram } = await import("./proxy/run-program.js");
     await runProgram(program, { ...ports, world, hostname: hostname() });
     restoreSignals();
-    return false;
+    return;
   }
-  let isServing = false;
   await runDaemon(world, async (context) => {
     // What only says a version or refuses its settings need not load a database.
     const { memberStarter } = await import("./compose.js");
     loaded();
-    const member = await memberStarter(ports)(context);
-    if (!("kind" in member)) {
-      void member.ready.then(() => {
-        isServing = true;
-      });
-    }
-    return member;
+    return memberStarter(ports)(context);
   });
-  return isServing;
 }

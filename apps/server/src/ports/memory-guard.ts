@@ -31,10 +31,7 @@ const mebibyte = 1024 * 1024;
  * Where each stage begins. The rest of the limit is for the program's code, the page cache and sockets.
  * The runtime takes most of a small limit and cannot give that back, so the stages begin later there.
  */
-function stagesOf(
-  limitBytes: number,
-  roomBytes: number,
-): Readonly<Record<"limit" | "reclaim" | "high" | "critical", number>> {
+function stagesOf(limitBytes: number, roomBytes: number): Record<"limit" | "reclaim" | "high" | "critical", number> {
   const limit = Math.min(limitBytes, Math.max(roomBytes, 128 * mebibyte));
   const missingBytes = Math.max(limit - roomBytes, 0);
   const from = (fraction: number, mebibytesMin: number): number =>
@@ -106,9 +103,7 @@ export class MemoryGuard {
   /** Checks at once after much was allocated: one event loop iteration can serve hundreds of large reads. */
   allocated(bytes: number): void {
     this.#allocatedBytes += bytes;
-    if (this.#timer === undefined || this.#allocatedBytes < this.#limitBytes * checkAfter) return;
-    this.#timer.cancel();
-    this.#check();
+    if (this.#allocatedBytes >= this.#limitBytes * checkAfter) this.#check();
   }
 
   /** Makes room for a thread that is starting. It allocates faster than the stages could react. */
@@ -123,10 +118,7 @@ export class MemoryGuard {
 
   /** To be called after each batch of work. */
   worked(): void {
-    if (this.#dueActiveMs === undefined || this.#timer === undefined) return;
-    if (this.#memory.activeMs() < this.#dueActiveMs) return;
-    this.#timer.cancel();
-    this.#check();
+    if (this.#dueActiveMs !== undefined && this.#memory.activeMs() >= this.#dueActiveMs) this.#check();
   }
 
   #updateStages(usedBytes: number): void {
@@ -137,6 +129,8 @@ export class MemoryGuard {
   }
 
   #check(): void {
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
     this.#allocatedBytes = 0;
     const { clock } = this.#ports;
     const stages = this.#stages;

@@ -1,10 +1,9 @@
 import { getHeapStatistics } from "node:v8";
 import { readMemoryUsage } from "@quorate/telemetry";
 import { readText } from "@quorate/common/internal";
-import { loadSystemCalls, type SystemCall } from "./system-calls.js";
+import { loadSystemCalls } from "./system-calls.js";
 
-let trim: SystemCall | undefined;
-let trimAside: ((keptBytes: number) => unknown) | undefined;
+const trims: Partial<Record<"call" | "callAside", (keptBytes: number) => unknown>> = {};
 
 /** What the runtime, its other threads and SQLite are assumed to take beside the main thread's heap and buffers. */
 const unseenBytes = 48 * 1024 * 1024;
@@ -26,22 +25,12 @@ export function reportedAnonymousBytes(): number | undefined {
   return 1024 * (Number(resident) + Number(/VmSwap:\s+(\d+)/.exec(status)?.[1] ?? 0));
 }
 
-/** Has the C library return its free memory to the system. */
-export function trimAllocator(): void {
+/** Has the C library return its free memory to the system. With `callAside`, another thread does that. */
+export function trimAllocator(how: keyof typeof trims = "call"): void {
   try {
-    trim ??= loadSystemCalls().call("int malloc_trim(size_t kept)");
-    trim(0);
+    trims[how] ??= loadSystemCalls()[how]("int malloc_trim(size_t kept)");
+    trims[how](0);
   } catch {
-    trim = () => 0; // only glibc has the function, and needs it
-  }
-}
-
-/** The same in another thread. */
-export function trimAllocatorAside(): void {
-  try {
-    trimAside ??= loadSystemCalls().callAside("int malloc_trim(size_t kept)");
-    trimAside(0);
-  } catch {
-    trimAside = () => {};
+    trims[how] = () => 0; // only glibc has the function, and needs it
   }
 }

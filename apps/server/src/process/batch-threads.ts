@@ -38,9 +38,9 @@ let calls: ReturnType<typeof declareCalls> | undefined;
 
 function setPolicies(): void {
   try {
+    calls ??= declareCalls(); // Also without such threads: other uses of the addon may come when its files are gone.
     for (const thread of readdirSync("/proc/self/task").map(Number)) {
       if (!backgroundName.test(readText(`/proc/self/task/${thread}/comm`) ?? "")) continue;
-      calls ??= declareCalls();
       // A policy that the operator has chosen stays.
       if (calls.policyOf(thread) === policies.usual) calls.setPolicy(thread, policies.batch, Buffer.alloc(4));
     }

@@ -6,7 +6,7 @@ import { readMemoryUsage } from "@quorate/telemetry";
 import type { Config } from "../config/config.js";
 import { resizeBudget } from "../config/memory-budget.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
-import { anonymousBytes, reportedAnonymousBytes, trimAllocator, trimAllocatorAside } from "../ports/process-memory.js";
+import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/process-memory.js";
 import { loadSystemCalls } from "../ports/system-calls.js";
 import type { FrontThreads } from "../threads/front-threads.js";
 import type { RuntimeHost } from "./runtime.js";
@@ -53,9 +53,9 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, resized
     shrinkInSteps: () => {
       collectGarbage("young");
       trimAllocator();
-      void collectInSteps().then(trimAllocatorAside);
+      void collectInSteps().then(() => trimAllocator("callAside"));
     },
-    release: trimAllocatorAside,
+    release: () => trimAllocator("callAside"),
   };
 }
 

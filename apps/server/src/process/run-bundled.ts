@@ -5,9 +5,6 @@ import { holdEmbeddedFiles, holdInstalledFiles, installedFiles } from "../ports/
 import { openBundle } from "./bundle-loader.js";
 import { sqliteAddon } from "./native-addons.js";
 
-/** Loading this addon any sooner would delay the first responses. */
-const loadKoffiAfterMs = 600;
-
 /**
  * Runs the daemon. The build writes the few lines that call this.
  * @param file the bundle of `main.ts`.
@@ -22,12 +19,14 @@ export function runBundled(file: string, embedded?: ReadonlyMap<string, string>)
     checkPlatform(outside);
     outside("@node-rs/crc32"); // before any thread needs it
   }
-  preload(outside, "@node-rs/bcrypt");
-  const { run } = code.run(file) as { run(loaded: () => void): Promise<boolean> };
+  try {
+    outside("@node-rs/bcrypt"); // Its first use may come when its files are gone.
+  } catch {
+    // A member runs without it, and what needs it reports the failure.
+  }
+  const { run } = code.run(file) as { run(loaded: () => void): Promise<void> };
   // V8 rejects code that was saved under other flags than those under which it is loaded.
-  void run(() => void code.keep()).then((isServing) => {
-    if (isServing) setTimeout(() => preload(outside, "koffi"), loadKoffiAfterMs).unref();
-  });
+  void run(() => void code.keep());
 }
 
 /** Runs a file of the bundle as a thread. `bundle-loader.ts` writes the line that calls this. */
@@ -45,14 +44,5 @@ function checkPlatform(require: (id: string) => unknown): void {
     const reason = explainAddonFailure(error) ?? `cannot load the SQLite library: ${(error as Error).message}`;
     writeSync(2, `${process.env.QUORATE_PROGRAM ?? "quorate"}: ${reason}\n`);
     process.exit(1);
-  }
-}
-
-/** Loads a package whose first use may come when its files are gone. */
-function preload(require: (id: string) => unknown, id: string): void {
-  try {
-    require(id);
-  } catch {
-    // A member runs without it, and what needs it reports the failure.
   }
 }

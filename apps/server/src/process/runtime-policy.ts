@@ -48,7 +48,6 @@ type History = Readonly<{
   heavyUntilMs: number;
   /** Consecutive samples in which the main thread has waited for a CPU. */
   contendedSamples: number;
-  isWorthOptimizing: boolean;
   collectAtMs: number;
   releaseAtMs: number;
   releaseUntilMs: number;
@@ -66,10 +65,10 @@ const lightLoad = {
 };
 const heavyLastsMs = 15_000;
 /**
- * TurboFan needs up to 40 MB in each of two threads, and does not repay its CPU time in a member that is nearly idle.
+ * TurboFan needs up to 40 MB in each of two threads.
  * It would take half of saturated CPUs, so while the main thread waits for one, it runs only after every so many samples.
  */
-const turbofan = { bytes: 96 * mebibyte, activeShareMin: 0.1, waitShareMax: 0.2, contendedEvery: 8 };
+const turbofan = { bytes: 96 * mebibyte, waitShareMax: 0.2, contendedEvery: 8 };
 /** A start leaves as much garbage as a heavy load. By then, clients have reconnected. */
 const collectAfterStartMs = 60_000;
 const garbageBytesMin = 64 * mebibyte;
@@ -85,14 +84,15 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
   const next = withLoad(history ?? firstHistory(sample), sample);
   const isHeavy = sample.atMs < next.heavyUntilMs;
   const hasSpace = limits.memoryBytes >= spareMemoryFromBytes;
+  const fitsTurbofan = hasSpace && sample.usedBytes + turbofan.bytes <= limits.memoryBytes;
+  // V8's defaults are 400 and 3,000 calls. Without a spare core, a compiler takes its CPU time from requests.
+  const maglevCalls = limits.millicores >= 200 ? 400 : 4000;
+  const turbofanCalls = hasSpace && limits.millicores >= 2000 ? 1000 : 20_000;
   const settings = {
-    fixed: { ...thresholdsOf(limits), youngBufferBytes: (hasSpace ? 16 : 4) * mebibyte },
+    fixed: { maglevCalls, turbofanCalls, youngBufferBytes: (hasSpace ? 16 : 4) * mebibyte },
     heapGrowthPercent: heapGrowthOf(limits, phase, sample, isHeavy),
     growsYoungGeneration: hasSpace && (isHeavy || phase !== "running"),
-    runsTurbofan:
-      hasSpace &&
-      sample.usedBytes + turbofan.bytes <= limits.memoryBytes &&
-      (phase === "opening" || next.isWorthOptimizing),
+    runsTurbofan: fitsTurbofan && (phase === "opening" || next.contendedSamples % turbofan.contendedEvery === 0),
     collectsInSteps: limits.millicores < 500,
   };
   const isDue = phase === "running" && !isHeavy && sample.atMs >= next.releaseAtMs;
@@ -105,7 +105,6 @@ function firstHistory(last: LoadSample): History {
     excess: { entries: 0, cpuMs: 0, activeMs: 0 },
     heavyUntilMs: last.atMs,
     contendedSamples: 0,
-    isWorthOptimizing: false,
     collectAtMs: last.atMs + collectAfterStartMs,
     releaseAtMs: last.atMs + release.everyMs,
     releaseUntilMs: last.atMs,
@@ -119,8 +118,6 @@ function withLoad(history: History, sample: LoadSample): History {
   const next = { ...history, last: sample, excess: { ...history.excess } };
   const isContended = sample.cpuWaitMs - last.cpuWaitMs > turbofan.waitShareMax * (sample.atMs - last.atMs);
   next.contendedSamples = isContended ? history.contendedSamples + 1 : 0;
-  const isActive = sample.activeMs - last.activeMs > turbofan.activeShareMin * (sample.atMs - last.atMs);
-  next.isWorthOptimizing = isActive && next.contendedSamples % turbofan.contendedEvery === 0;
   for (const name of ["entries", "cpuMs", "activeMs"] as const) {
     const { perMs, burst } = lightLoad[name];
     const added = sample[name] - last[name] - perMs * (sample.atMs - last.atMs);
@@ -130,12 +127,6 @@ function withLoad(history: History, sample: LoadSample): History {
       next.heavyUntilMs = next.collectAtMs = sample.atMs + heavyLastsMs;
   }
   return next;
-}
-
-/** V8's defaults are 400 and 3,000 calls. Without a spare core, a compiler takes its CPU time from requests. */
-function thresholdsOf({ millicores, memoryBytes }: RuntimeLimits): { maglevCalls: number; turbofanCalls: number } {
-  if (millicores >= 2000 && memoryBytes >= spareMemoryFromBytes) return { maglevCalls: 100, turbofanCalls: 1000 };
-  return { maglevCalls: millicores >= 200 ? 400 : 4000, turbofanCalls: 20_000 };
 }
 
 function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: LoadSample, isHeavy: boolean): number {

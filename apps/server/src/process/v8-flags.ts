@@ -26,6 +26,7 @@ function fixedFlags({ fixed }: RuntimeSettings): string[] {
     ...needing(
       "compilers",
       "--minimum-invocations-after-ic-update=100",
+      "--concurrent-maglev-max-threads=1",
       `--invocation-count-for-maglev=${fixed.maglevCalls}`,
       `--invocation-count-for-turbofan=${fixed.turbofanCalls}`,
     ),
@@ -46,9 +47,8 @@ function variableFlags(settings: RuntimeSettings): string[] {
 export function flagWriter(setFlag: (flag: string) => void = setFlagsFromString): (settings: RuntimeSettings) => void {
   let current: string[] | undefined;
   return (settings) => {
-    const wanted = variableFlags(settings);
-    const flags = current === undefined ? [...fixedFlags(settings), ...wanted] : wanted;
-    for (const flag of flags) if (!current?.includes(flag)) setFlag(flag);
+    const wanted = [...(current === undefined ? fixedFlags(settings) : []), ...variableFlags(settings)];
+    for (const flag of wanted) if (!current?.includes(flag)) setFlag(flag);
     current = wanted;
   };
 }

@@ -104,7 +104,7 @@ describe("the settings", () => {
     expect(await run(11)).toEqual(["collect"]);
   });
 
-  it("give TurboFan a small part of the time while the main thread waits for a CPU, and none while it is idle", async () => {
+  it("give TurboFan a small part of the time while the main thread waits for a CPU, but does not pause it under a light load", async () => {
     const { applied, open, run } = start();
     open();
     const runs = async (cpuWaitMs: number, activeMs = 600) => {
@@ -112,7 +112,7 @@ describe("the settings", () => {
       await run(20, { cpuWaitMs, activeMs });
       return applied.filter(({ runsTurbofan }) => runsTurbofan).length / applied.length;
     };
-    expect([await runs(500), await runs(100), await runs(0, 50)]).toEqual([1 / 8, 1, 0]);
+    expect([await runs(500), await runs(100), await runs(0, 50)]).toEqual([1 / 8, 1, 1]);
   });
 });
 

@@ -1,3 +1,4 @@
+import { AsyncResource } from "node:async_hooks";
 import { Readable } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { invalidArgument } from "@quorate/common";
@@ -20,8 +21,10 @@ export async function sendAll<T>(
   const iterator = iteratorOf(messages);
   let resume: (() => void) | undefined;
   let closing: Promise<unknown> | undefined;
+  // A generator's `finally` must see the user and the span of its own call, whoever aborts it.
+  const scope = new AsyncResource("GrpcMessages");
   const close = (): void => {
-    closing ??= (async () => iterator.return?.())();
+    closing ??= scope.runInAsyncScope(async () => iterator.return?.());
     // It is awaited only after the pending `next` has settled.
     closing.catch(() => {});
     resume?.();

@@ -2,7 +2,7 @@ import { context } from "@opentelemetry/api";
 import { type Logger, withCode } from "@quorate/common";
 import { interruptible } from "@quorate/common/internal";
 import type { StreamCall } from "../grpc/call.js";
-import { isPromise, reportFailure } from "../grpc/handler-failure.js";
+import { reportFailure } from "../grpc/handler-failure.js";
 import { type Metadata, toMetadata } from "../grpc/metadata.js";
 import { Code, type Status } from "../grpc/status.js";
 import type { CallSpan } from "./call-spans.js";
@@ -51,7 +51,9 @@ export class ServedCall<Request, Response> {
    */
   async run(handler: AnyHandler, message: Uint8Array | undefined): Promise<void> {
     const turn = Promise.withResolvers<void>();
-    if (!this.#ports.pacer.mayStart(this, turn.resolve)) await turn.promise;
+    if (this.#ports.pacer.mayStart(this, turn.resolve)) turn.resolve();
+    // Within a microtask, a handler's result arrives before the next tick, on which a failed stream emits its error.
+    await turn.promise;
     try {
       const call = this.#context();
       await context.with(this.#ports.span.context, () =>
@@ -105,9 +107,7 @@ export class ServedCall<Request, Response> {
   async #respond(handler: AnyHandler, message: Uint8Array | undefined, call: GrpcContext): Promise<void> {
     try {
       const input = message === undefined ? this.#requests() : this.#decode(message);
-      const returned = handler(input as never, call);
-      // A stream that has already failed would emit its error during an `await`.
-      const result = isPromise(returned) ? await returned : returned;
+      const result = await handler(input as never, call);
       if (streamsResponses(this.#call.kind)) await this.#stream(result as Messages<Response>);
       else if (!this.#call.isOver) this.#response = this.#encode(result as Response);
     } finally {

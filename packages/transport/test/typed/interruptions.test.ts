@@ -1,4 +1,5 @@
 // Every kind of call, interrupted in every way at each of its steps. Vitest fails on an error outside a call.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { getEventListeners, once } from "node:events";
 import { createReadStream } from "node:fs";
 import { connect } from "node:http2";
@@ -212,10 +213,28 @@ it("closes the source of an upload that was cancelled before it began", async ()
   await until(() => files.every(({ closed }) => closed));
 });
 
-it("fails only the call whose handler returns a failed stream", async () => {
-  const { client, errors } = await serve((server) =>
-    server.serverStream(method, () => new Readable().destroy(new Error("gone"))),
-  );
+it("closes a cancelled generator in the async context of its call", async () => {
+  const [user, seen] = [new AsyncLocalStorage<string>(), Promise.withResolvers<string | undefined>()];
+  async function* download() {
+    try {
+      for (;;) yield large;
+    } finally {
+      seen.resolve(user.getStore());
+    }
+  }
+  const { client } = await serve((server) => server.serverStream(method, download), {
+    interceptors: [(_, next) => user.run("ann", next)],
+  });
+  for await (const _ of client.serverStream(method, "")) break;
+  expect(await seen.promise).toBe("ann");
+});
+
+const failedStream = () => new Readable().destroy(new Error("gone"));
+it.each([
+  ["handler", failedStream],
+  ["async handler", async () => failedStream()],
+])("fails only the call whose %s returns a failed stream", async (_, handler) => {
+  const { client, errors } = await serve((server) => server.serverStream(method, handler));
   await expect(collect(client.serverStream(method, ""))).rejects.toMatchObject({ status: Code.Internal });
   expect(errors).toEqual([expect.stringContaining("gone")]);
 });

@@ -1,4 +1,4 @@
-import { RangeRequest, RangeResponse, ResponseHeader } from "@quorate/proto";
+import { PutRequest, PutResponse, RangeRequest, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import type { Passing } from "../../src/proxy/calls/passing.js";
 import { RangeCalls } from "../../src/proxy/calls/range-calls.js";
@@ -25,6 +25,29 @@ async function read(isOrdered: boolean, ...revisions: bigint[]) {
 }
 
 describe("RangeCalls", () => {
+  it("forgets the cached range that a write has changed, and keeps the others", async () => {
+    let revision = 5n;
+    const respond = async (path: string) =>
+      path.endsWith("Put")
+        ? PutResponse.encode({ header: header(++revision) })
+        : RangeResponse.encode({ header: header(revision) });
+    const passing = { ask: ({ path }: FakeUnary) => respond(path) } as unknown as Passing;
+    const members = {
+      seen: new SeenHeader(),
+      call: respond,
+      client: { endpoints: () => ["one"] },
+    } as unknown as Members;
+    const ranges = new RangeCalls({ isOrdered: false }, { passing, members });
+    const readAt = async (key: string) => {
+      const request = RangeRequest.encode({ key: Buffer.from(key), serializable: true });
+      return RangeResponse.decode(await ranges.range(new FakeUnary("/etcdserverpb.KV/Range"), request)).header
+        ?.revision;
+    };
+    expect([await readAt("a"), await readAt("b")]).toEqual([5n, 5n]);
+    await ranges.write(new FakeUnary("/etcdserverpb.KV/Put"), PutRequest.encode({ key: Buffer.from("a") }));
+    expect([await readAt("b"), await readAt("a")]).toEqual([5n, 6n]);
+  });
+
   it("takes what a member has, unless reads have to be in order", async () => {
     expect(await read(false, 3n, 5n)).toEqual({ asked: 1, answer: 3n });
   });

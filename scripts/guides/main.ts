@@ -6,12 +6,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { report, skip } from "../../tests/harness/dist/index.js";
 import { extract } from "./extract.ts";
+import { guides } from "./guides.ts";
 import { findObstacle, repository, runScript } from "./run.ts";
 
-const guides = [
-  ...["tutorial", "membership", "recovery", "migration", "backup", "upgrade", "deploy"],
-  ...["security", "maintenance", "sizing", "monitoring", "tracing", "troubleshooting", "libraries", "embedding"],
-];
 const guideLimitMs = 600_000;
 const interruption = new AbortController();
 

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { appendFileSync, closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { countResults, namedSkips } from "../ci/count-results.mjs";
-import { condaPrefix, isMet, type Need, type Place } from "./needs.ts";
-import type { Suite } from "./suite.ts";
+import { condaPrefix, isMet, type Place } from "./needs.ts";
+import { needsOf, type Suite } from "./suite.ts";
 
 export type Counts = Readonly<{ passed: number; failed: number; skipped: number }>;
 /** With `isShown`, the log is also printed as it grows. */
@@ -42,23 +42,24 @@ export async function execute(command: string, { cwd, env, logFile, isShown }: R
   return { status: status as number | null, seconds: Math.round((performance.now() - beganMs) / 1000) };
 }
 
-function unexpectedSkips({ needs = [], skips = {} }: Suite, output: string, place: Place): string[] {
+function unexpectedSkips({ needs = [], skips = {} }: Suite, output: string, lacks: readonly string[]): string[] {
   const named = namedSkips(output);
   const unnamed = countResults(output).skipped - named.length;
   const isPermitted = (skip: string): boolean =>
-    Object.entries(skips).some(
-      ([need, tests]) => tests.test(skip) && (need === "always" || !isMet(need as Need, place)),
-    );
-  const left = [...named.filter((skip) => !isPermitted(skip)), ...(unnamed > 0 ? [`${unnamed} without a name`] : [])];
-  return left.length > 0 && needs.every((need) => isMet(need, place)) ? left : [];
+    Object.entries(skips).some(([need, tests]) => tests.test(skip) && (need === "always" || lacks.includes(need)));
+  const left = [...named, ...(unnamed > 0 ? [`${unnamed} without a name`] : [])].filter((skip) => !isPermitted(skip));
+  return needs.some((need) => lacks.includes(need)) ? [] : left;
 }
 
 export async function runSuite(suite: Suite, run: Run): Promise<Counts & { seconds: number }> {
-  const { status, seconds } = await execute(suite.command, run, 600 + 5 * suite.seconds);
+  const lacks = needsOf(suite).filter((need) => !isMet(need, run));
+  // It is part of turbo's hash, so that a skip is not replayed once the missing program is installed.
+  const env = { ...run.env, QUORATE_LACKS: lacks.join() };
+  const { status, seconds } = await execute(suite.command, { ...run, env }, 600 + 5 * suite.seconds);
   const output = readFileSync(run.logFile, "utf8");
   const counts = countResults(output);
   if (counts.failed > 0) return { ...counts, seconds };
-  const problems = unexpectedSkips(suite, output, run).map((skip) => `FAILED: unexpected skip: ${skip}`);
+  const problems = unexpectedSkips(suite, output, lacks).map((skip) => `FAILED: unexpected skip: ${skip}`);
   // Without "FAILED", so that the end of the log is quoted.
   if (status !== 0) problems.push(`${suite.name} ended with ${status}`);
   else if (counts.passed + counts.skipped === 0) problems.push(`${suite.name} reported no test`);

@@ -1,4 +1,5 @@
 // Every suite, declared once. `.ci/run`, the qualification and the table in CONTRIBUTING.md derive from this file.
+import { guides } from "../guides/guides.ts";
 import type { Suite } from "./suite.ts";
 
 const inServer = (folders: string): string => `apps/server/src/${folders}/**`;
@@ -7,15 +8,21 @@ const script = (name: string, words: string): string => `pnpm --filter @quorate/
 const vitest = (name: string, files: string): string => `pnpm --filter @quorate/${name} exec vitest run ${files}`;
 const node = (file: string): string => `node tests/system/${file}`;
 
-const [cli, proxy, webConsole] = [
-  "apps/ctl/{src/**,scripts/**,*.json}",
+const [cli, offline, proxy, webConsole] = [
+  "apps/ctl/{src/*.*,src/!(offline)/**,scripts/**,*.json}",
+  "apps/ctl/src/offline/**",
   inServer("proxy"),
   "apps/console/{src/**,scripts/**,*.json}",
 ];
 /** A member runs without these, so they select only their package's tests and the suites that name them. */
-export const separatePrograms = [cli, proxy, webConsole];
+export const separatePrograms = [cli, offline, proxy, webConsole];
 /** Other packages use these by path, so they select everything, like a path that no suite names. */
-export const sharedFiles = ["bin/**", "packages/*/test/{fixtures,testdata}/**", "tests/compat/go/go.*"];
+export const sharedFiles = [
+  "bin/**",
+  "packages/*/test/{fixtures,testdata}/**",
+  "apps/ctl/test/fixtures/**",
+  "tests/compat/go/go.*",
+];
 
 /** The suites that are most likely to find a defect in an area. A change there selects them, and runs them early. */
 export const areas: Readonly<Record<string, readonly [suites: string, ...paths: string[]]>> = {
@@ -53,10 +60,16 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
   "migration from etcd": ["kubernetes-swap migration etcd-releases", inServer("{etcd-peers,features/migration}")],
   "client library": ["client packs", inPackages("client")],
   CLI: ["etcdctl command-line binary guides", cli],
+  "`quorateutl`": ["offline-tools exchange binary guides", "apps/ctl/src/offline/{*,backup/snapshot-file.ts}"],
+  "`quorateutl backup`": [
+    "offline-tools backup-restore backup-chaos binary guides",
+    "apps/ctl/src/offline/backup/**",
+    "apps/ctl/src/offline/{console-log,etcd-version-flag,file-failure,new-member,offline-flags,program}.ts",
+  ],
   console: ["console binary", webConsole],
   packaging: ["binary installed single-file packs programs", "scripts/release/**", "apps/*/scripts/**"],
   deployment: ["systemd chart programs kubeadm kube-bench kubelet", "contrib/{container,helm,systemd}/**"],
-  manual: ["guides", "docs/*.md"],
+  manual: ["guides", `docs/{${guides}}.md`],
 };
 
 const quickSkips: NonNullable<Suite["skips"]> = {
@@ -97,7 +110,7 @@ const compat = ["@tests-compat", "tests/compat/{clients,go,java,python,rust,test
 const chaos = ["@tests-chaos"];
 const programs = ["@tests-programs", "tests/programs/**"];
 const system = ["@tests-chaos", "tests/system/**", "bench/load/**"];
-const offline = "apps/ctl/src/offline/**";
+const drivers = "{tests/programs,tests/harness/src}/**";
 const sandbox = "tests/system/{sandbox,binary,chart}/**";
 const proxied = "scripts/ci/proxied-member.mjs";
 const realMember = vitest("client", "test/real-member.test.ts");
@@ -133,14 +146,17 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "copies", 1, node("copies.ts"), ["**/testdata/**"], { needs: ["originals"] }],
   ["slow", "long-tests", 2160, "QUORATE_TESTS=long pnpm run test:packages --only --force", [], { skips: packageSkips }],
   ["slow", "sim", 790, `seeds=\${SIM_SEEDS:-200}; nice pnpm sim --from \${SEED:-1} --seeds $seeds $([ $seeds -lt 100 ] || echo --coverage)`, ["@tests-sim"]],
-  ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "packages/*/README.md", "docs/libraries.md"]],
+  ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
   ["slow", "bit-flips", 240, script("chaos", "bit-flips"), chaos],
-  ["slow", "exchange", 200, script("compat", "exchange"), [...compat, offline], { needs: ["etcd"] }],
+  ["slow", "exchange", 200, script("compat", "exchange"), compat, { needs: ["etcd"] }],
   ["slow", "installed", 130, node("installed.mjs"), system],
   ["slow", "single-file", 360, node("single-file.mjs"), ["@client", "@transport", "apps/ctl/src/process/**"], { needs: ["etcd", "python", "shells", "pwsh", "utilities"] }],
   ["slow", "oldest-node", 190, node("oldest-node.mjs"), system, { needs: ["ip", "user-namespaces"] }],
   ["default", "recorded", 300, vitest("tests-compat", "test/replay/api.test.ts test/replay/http.test.ts test/replay/expectations.test.ts"), []],
   ["part", "command-line", 250, `${vitest("tests-compat", "test/replay/ctl.test.ts test/ctl/ etcd-tools stored-data")} && ${vitest("tests-certificates", "command-line")}`, [], { skips: packageSkips }],
+  ["part", "offline-tools", 170, `${vitest("tests-compat", "test/replay/ctl.test.ts -t 'ctl/(utl-|help)'")} && ${vitest("tests-compat", "etcd-tools stored-data restored-members")}`,
+    [], { skips: { etcd: /etcd/, always: /^\d+ without a name$/ } }], // The cases that -t leaves out.
+  ["part", "backup-restore", 60, vitest("tests-chaos", "backup-restore"), [], { skips: { etcd: /etcd/ } }],
   ["part", "proxy-processes", 120, `${vitest("tests-compat", "proxies watch-message-size")} && ${vitest("tests-certificates", "programs")} && ${vitest("tests-chaos", "certificate-expiry")}`, [], { skips: packageSkips }],
   ["part", "documented", 40, `${vitest("server", "embed/host-process")} && ${vitest("tests-compat", "glibc")}`, ["docs/{embedding,install}.md"], { needs: ["linux"] }],
   ["default", "crash", 180, `ROUNDS=\${ROUNDS:-50} ${script("crash", "crash")}`, ["@tests-crash"]],
@@ -159,12 +175,12 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   // The programs mostly wait, so they run side by side while the container's image is built.
   ["slow", "programs", 360, `export QUORATE_DIST=dist; ${node("container.mjs")} & ${script("programs", '--no-bail "/^(kubernetes|coredns|patroni)$/"')}; status=$?; wait $! && exit $status`,
     [...programs, ...system], deployed("etcd", "kubernetes", "coredns", "postgres", "python", "podman", "cgroups")],
-  ["slow", "chart", 230, node("chart.ts"), [...system, "docs/kubernetes.md", "{scripts/guides,contrib/prometheus}/**"], deployed("helm", "kubernetes")],
-  ["slow", "kubeadm", 390, node("kubeadm.ts"), ["tests/programs/**", "docs/kubeadm.md", inServer("{config,start}")], { lock: "etcd", needs: ["ip", "namespaces", "go", "kubernetes", "kubeadm"] }],
-  ["slow", "kube-bench", 160, node("systemd.ts --kube-bench"), [sandbox, "tests/system/systemd/**", "docs/deploy.md"], deployed("systemd", "cgroup-v1", "go")],
-  ["slow", "guides", 170, "node scripts/guides/main.ts", ["@server", "tests/compat/go/go.*", "{scripts/guides,contrib}/**"],
+  ["slow", "chart", 230, node("chart.ts"), [...system, "docs/kubernetes.md", "{scripts/guides,contrib/prometheus}/**", "scripts/release/version-copies.ts"], deployed("helm", "kubernetes")],
+  ["slow", "kubeadm", 390, node("kubeadm.ts"), [drivers, "docs/kubeadm.md", inServer("{config,start}")], { lock: "etcd", needs: ["ip", "namespaces", "go", "kubernetes", "kubeadm"] }],
+  ["slow", "kube-bench", 160, node("systemd.ts --kube-bench"), [sandbox, "tests/system/systemd/**", "docs/{deploy,security}.md"], deployed("systemd", "cgroup-v1", "go")],
+  ["slow", "guides", 170, "node scripts/guides/main.ts", ["@server", "{scripts/guides,contrib}/**"],
     { needs: ["ip", "user-namespaces", "etcd", "old-etcd", "curl", "openssl", "go"], skips: { always: /((tracing|tutorial)\.md:\d|(libraries|embedding)\.md)/ } }],
-  ["slow", "backup-chaos", 120, script("chaos", "backup"), [...chaos, offline], { needs: ["weed"] }],
+  ["slow", "backup-chaos", 120, script("chaos", "backup"), chaos, { needs: ["weed"] }],
   ["slow", "proxied-client", 20, `node scripts/ci/with-member.mjs --binary=${proxied} ${realMember}`, client],
   ["slow", "proxied-clients", 20, `QUORATE_BINARY="$PWD/${proxied}" ${script("compat", "clients etcdctl etcd3")}`, [...compat, proxied], clients],
   ["slow", "proxied-answers", 50, script("compat", "proxied"), [...compat, proxied]],
@@ -189,10 +205,10 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "large-data", 220, node("large-data/main.ts"), system, limited],
   ["slow", "holding", 200, node("holding.ts"), system, limited],
   ["slow", "gray-histories", 480, node("gray-histories/main.ts"), [...system, "bench/gray-failures/go/**"], { ...alone, needs: ["go", "ip", "namespaces", "tun", "etcd", "history"] }],
-  ["slow", "kubernetes-storage", 710, node("kubernetes-storage.ts"), ["tests/programs/**", inPackages("mvcc")], { ...alone, needs: ["go"] }],
-  ["slow", "partitions", 600, script("programs", "partitions"), ["tests/programs/**", inServer("{core/availability,front/failover}")],
+  ["slow", "kubernetes-storage", 710, node("kubernetes-storage.ts"), [drivers, inPackages("mvcc")], { ...alone, needs: ["go"] }],
+  ["slow", "partitions", 600, script("programs", "partitions"), [drivers, "tests/compat/{go,java,python,rust}/**", inServer("{core/availability,front/failover}")],
     { ...alone, needs: [...toolchains, "kubernetes", "postgres", "ip", "namespaces", "iptables", "connection-marks"] }],
-  ["release", "kubelet", 400, node("kubelet.ts"), [sandbox, "tests/system/{kubelet/**,podman.ts}", "docs/{kubeadm,kubernetes}.md"],
+  ["release", "kubelet", 400, node("kubelet.ts"), [sandbox, "tests/system/{kubelet/**,podman.ts}", "scripts/{guides/extract.ts,release/container.sh}", "docs/{kubeadm,kubernetes}.md"],
     { ...alone, ...deployed("kubernetes", "kubeadm", "containerd", "podman", "helm", "coredns", "cgroup-v1"), skips: { "new-etcd": /needs etcd 3\.6/ } }],
   ["release", "etcd-releases", 2080, node("etcd-releases.ts"), ["tests/chaos/src/migration/**", "docs/migration.md"], { ...alone, needs: ["go", "etcd", "ip", "openssl"] }],
 ];

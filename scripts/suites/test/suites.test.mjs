@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
@@ -8,7 +8,7 @@ import { repository } from "../../release/test/repository.mjs";
 import { runSuite } from "../run-suite.ts";
 import { estimateSeconds, runAll } from "../schedule.ts";
 import { changedSince, readTasks, select } from "../select.ts";
-import { areas, everything, suites } from "../table.ts";
+import { areas, everything, sharedFiles, suites } from "../table.ts";
 
 const project = join(import.meta.dirname, "../../..");
 const tasks = readTasks(project);
@@ -50,11 +50,40 @@ it("an unknown or shared path selects everything", () => {
     assert.deepEqual(select(["README.md", path], tasks), { chosen: everything, unknown: path });
 });
 
+it("a file selects the suites that read it from elsewhere", () => {
+  for (const [path, name] of Object.entries({
+    "apps/ctl/scripts/bundle.mjs": "ctl:test",
+    "apps/ctl/src/commands/member/add.ts": "command-line",
+    "apps/ctl/src/offline/backup/backup.ts": "backup-restore",
+    "apps/ctl/src/offline/snapshot.ts": "offline-tools",
+    "apps/ctl/test/fixtures/ca.crt": "binary",
+    "contrib/prometheus/alerts.yml": "tests-chaos:test",
+    "docs/security.md": "kube-bench",
+    "scripts/docs/parse-page.ts": "packs",
+    "tests/compat/differences.md": "tests-differential:test",
+    "tests/compat/python/cluster.py": "partitions",
+    "tests/harness/src/index.ts": "kubeadm",
+  }))
+    assert.ok(namesFor(path).includes(name), path);
+});
+
+it("turbo replays no test after a change to a shared file, the machine's programs, or the CLI that it runs", () => {
+  const { globalDependencies } = JSON.parse(readFileSync(join(project, "turbo.json"), "utf8"));
+  // No task of turbo runs Go.
+  for (const glob of sharedFiles) assert.ok(glob.includes("/go/") || globalDependencies.includes(glob), glob);
+  for (const { task, taskId, dependencies, resolvedTaskDefinition } of tasks) {
+    if (task.startsWith("test")) assert.ok(resolvedTaskDefinition.env.includes("QUORATE_LACKS"), taskId);
+    if (/(chaos#test|server#test:process)$/.test(taskId))
+      assert.ok(dependencies.includes("@quorate/ctl#build"), taskId);
+  }
+});
+
 it("the declared durations fit their budgets", () => {
   // Installing and building take the rest of 30 minutes.
   assert.ok(estimateSeconds(suites.filter(({ tier }) => tier === "default")) <= 27 * 60);
-  for (const path of ["apps/console/src/main.tsx", "apps/ctl/src/main.ts", "docs/deploy.md"])
-    assert.ok(estimateSeconds(select([path], tasks).chosen) <= 600, path);
+  const programs = ["apps/console/src/main.tsx", "apps/ctl/src/main.ts", "apps/ctl/src/offline/snapshot.ts"];
+  for (const path of [...programs, ...globSync("docs/*.md", { cwd: project })])
+    assert.ok(estimateSeconds(select([path], tasks).chosen.filter(({ tier }) => tier !== "release")) <= 600, path);
 });
 
 it("changes include both names of a moved file, and what is not committed", (test) => {
@@ -96,6 +125,8 @@ it("a suite fails by its status, by reporting nothing, or by a skip that is not 
     [1, { command: "echo 1 passed, 0 failed; false" }],
     [2, { command: "echo 1 passed, 2 failed" }],
     [1, { command: "true" }],
+    [0, { command: "echo 1 passed, 0 failed, 2 skipped", skips: { always: /without a name/ } }],
+    [0, { command: '[ "$QUORATE_LACKS" = history ] && node a.cjs', needs: ["history", "raft-scripts"] }],
   ]) {
     const result = await runSuite({ command: "node a.cjs", seconds: 1, ...suite }, run);
     assert.equal(result.failed, failed, JSON.stringify(suite));

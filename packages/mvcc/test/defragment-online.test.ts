@@ -8,13 +8,15 @@ import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { DatabaseFile } from "../src/body/file/database-file.js";
 import { schemaOf } from "../src/body/format/schema.js";
-import { Mirror, type Mvcc, type MvccOptions, type MvccPorts } from "../src/index.js";
+import { type DataFormat, Mirror, type Mvcc, type MvccOptions, type MvccPorts } from "../src/index.js";
 import { contentOf, entriesOf, filesBeside, fragment, putAll, removeAll } from "./support/fragment.js";
 import { buildPorts, bytes, mustOpen, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, compactFully, everything, put } from "./support/write.js";
 
 afterEach(removeScratch);
 
+const isQuick = process.env.QUORATE_TESTS === "quick";
+const formats: DataFormat[] = isQuick ? [2] : [1, 2];
 const small = entriesOf(900, (_, n) => ({ lease: n % 5 === 0 ? ((BigInt(n % 7) + 1n) as LeaseId) : undefined }));
 /** More than one slice of each index and of the history. */
 const many = entriesOf(14_000, (data, n) => ({ value: data.bytes(20), lease: n % 9 ? undefined : (7n as LeaseId) }));
@@ -65,7 +67,7 @@ const strayLeaseEntry = `INSERT INTO latest VALUES (x'01', 1, 1, 1, 1, 3, 0); ${
   DELETE FROM latest WHERE key = x'01'; ${defineLeaseIndex(`${schemaOf(2).leased}`)}`;
 
 describe("a defragmentation", () => {
-  it.each([1, 2] as const)("keeps what is written between any two slices (format %i)", async (format) => {
+  it.each(formats)("keeps what is written between any two slices (format %i)", async (format) => {
     const { path, store, hooks } = await stepped({ format, flushBytes: 1 }, many);
     const { store: twin } = await fragmented({ format }, {}, many);
     let rounds = 0;
@@ -122,7 +124,8 @@ describe("a defragmentation", () => {
     hooks.between = () => {};
     await store.close();
     expect(images.filter(isRewriting).length).toBeGreaterThan(3);
-    for (const image of images) {
+    // The last jobs replace the file. A quick run samples the slices before them.
+    for (const image of images.filter((_, n) => !isQuick || n % 4 === 0 || n >= images.length - 4)) {
       const restarted = mustOpen({ path: image });
       expect([await contentOf(restarted), isRewriting(image)]).toEqual([content, false]);
       await restarted.close();

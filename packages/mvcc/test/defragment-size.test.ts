@@ -26,7 +26,8 @@ function open(format: DataFormat = 2, ports = buildPorts()) {
 }
 
 describe.each([1, 2] as const)("a defragmentation in format %i", (format) => {
-  it.each(Object.keys(shapes))("leaves the size of a fresh load, as predicted: %s", async (shape) => {
+  const chosen = format === 1 && process.env.QUORATE_TESTS === "quick" ? ["realistic values"] : Object.keys(shapes);
+  it.each(chosen)("leaves the size of a fresh load, as predicted: %s", async (shape) => {
     const { path, store } = open(format);
     const { kept } = await fragment(store, (shapes[shape] as () => Entry[])());
     await compactFully(store, store.revision);

@@ -5,13 +5,13 @@ import { afterEach, describe, expect, it } from "vitest";
 import { readMeta } from "../src/body/format/body-state.js";
 import { metaChecksum } from "../src/body/format/row-checksums.js";
 import { checkDatabase, DatabaseReader, isDamage, isInconsistent, type Mvcc, openMvcc } from "../src/index.js";
-import { buildPorts, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
+import { buildPorts, mustOpen, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, oneKey, put, remove } from "./support/write.js";
 
 afterEach(removeScratch);
 
 const pageBytes = 4096;
-const open = (path: string) => openMvcc({ path, storeThread: false, compactionSleepMs: 0 }, buildPorts());
+const open = (path: string) => mustOpen({ path, compactionSleepMs: 0 });
 
 function change(store: Mvcc, data: DataGenerator, count: number): void {
   for (let i = 0; i < count; i++) {
@@ -49,7 +49,7 @@ function failureOf(run: () => unknown): unknown {
 describe("a page that keeps its earlier content", () => {
   it("is found in every table and index", async () => {
     const found = new Set<string>();
-    for (const seed of [1, 2, 3, 4]) {
+    for (const seed of process.env.QUORATE_TESTS === "quick" ? [1, 2] : [1, 2, 3, 4]) {
       const [path, data] = [`${scratchDirectory()}/db`, new DataGenerator(seed)];
       const before = await edit(path, (store) => change(store, data, 1500));
       const after = await edit(path, async (store) => {

@@ -97,8 +97,10 @@ describe("catching up through the indexes", () => {
     const model = new FakeStore();
     const sinks = [new FakeSink(), new FakeSink(), new FakeSink()];
     const watches: { range: KeyRange; next: number }[] = [];
-    const outstanding = ({ range, next }: (typeof watches)[number]) =>
-      model.changes.filter(({ revision, keyLatin1 }) => revision >= next && spanHas(textSpanOf(range), keyLatin1));
+    const outstanding = ({ range, next }: (typeof watches)[number]) => {
+      const span = textSpanOf(range);
+      return model.changes.filter(({ revision, keyLatin1 }) => revision >= next && spanHas(span, keyLatin1));
+    };
     for (const sink of sinks) {
       sink.onDeliver = ({ handle }, batch) => {
         const watch = watches[Number(handle)] as (typeof watches)[number];
@@ -150,23 +152,24 @@ describe("catching up through the indexes", () => {
   }
 
   it("gives exactly the model's events while the store is written, flushed and compacted", async () => {
-    const reached = new Set<string>();
-    for (let i = 0; i < 4; i++) for (const path of await run(Number(process.env.SEED ?? 1) + i)) reached.add(path);
-    expect([...reached]).toEqual(
-      expect.arrayContaining([
-        "abandoned",
-        "compaction during a search",
-        "delete buffered",
-        "delete flushed",
-        "flush during a search",
-        "put buffered",
-        "put flushed",
-        "scan",
-        "scan at the compacted revision",
-        "second read",
-        "too many changes",
-      ]),
-    );
+    const missing = new Set([
+      "abandoned",
+      "compaction during a search",
+      "delete buffered",
+      "delete flushed",
+      "flush during a search",
+      "put buffered",
+      "put flushed",
+      "scan",
+      "scan at the compacted revision",
+      "second read",
+      "too many changes",
+    ]);
+    // A quick run ends with the first seed after which every path has been reached.
+    for (let i = 0; i < 4 && (missing.size > 0 || process.env.QUORATE_TESTS !== "quick"); i++) {
+      for (const path of await run(Number(process.env.SEED ?? 1) + i)) missing.delete(path);
+    }
+    expect([...missing]).toEqual([]);
   });
 });
 

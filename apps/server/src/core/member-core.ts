@@ -17,6 +17,8 @@ import { startChildSpan } from "./tracing/child-span.js";
 
 /** The most heartbeat intervals between two ticks of an idle member without peers. */
 const idleHeartbeatsMax = 5;
+/** Election timeouts for which a start waits to catch up. A member with a faulty link or disk must still be diagnosed. */
+const catchUpElections = 3;
 
 /**
  * The heart of a member: takes requests from its fronts, gets them through the log, applies them,
@@ -47,12 +49,14 @@ export class MemberCore implements CoreLink {
       propose: (request) => this.#admitWrite(request),
     });
     this.#logParts = openLogParts(kernel, this.#served, features, this.#features);
-    this.#ready = features.origins.passedAfter(kernel.publishMember.published).then(() => kernel.gate.caughtUp());
+    this.#ready = features.origins
+      .passedAfter(kernel.publishMember.published)
+      .then(() => kernel.gate.caughtUp(catchUpElections * electionTimeoutMs(kernel.options.raft)));
     this.cluster = this.#served.leaveCluster;
   }
 
   /**
-   * Resolves when the cluster knows this member's name and URLs, and it has caught up with the leader:
+   * Resolves when the cluster knows this member's name and URLs, and it has had time to catch up:
    * clients may be served. Rejects when its data differs from that of the others.
    */
   get ready(): Promise<void> {

@@ -1,9 +1,10 @@
 import type { MemberId, SnapshotSource } from "@quorate/common";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { divideMemory } from "../../src/config/memory-budget.js";
 import type { MemberOptions } from "../../src/start/open-member.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
+import { faulty } from "../support/faulty-cluster.js";
 
 const mustStart = clusters();
 const logBytes = 8000;
@@ -163,4 +164,26 @@ it("is ready only when it has what was committed while it was away", async () =>
   await write(harness, leader, 40);
   await harness.start(away);
   expect(harness.member(away).state.mvcc.revision).toBe(41);
+});
+
+it.each([
+  ["is not heard", {}, { isCut: true }],
+  ["receives no entries", { frameBytesMax: 1400, hasUrgentLane: true }, {}],
+])("is ready after three election timeouts if it hears the leader but %s", async (_, inbound, outbound) => {
+  const { harness, cluster, leader, followers, load, causeAt } = await faulty(await mustStart());
+  const [away, third] = followers;
+  await cluster.finished(cluster.stop(away));
+  await load(1000);
+  for (const other of [leader, third]) {
+    cluster.network.impair(other, away, inbound);
+    cluster.network.impair(away, other, outbound);
+  }
+  await cluster.finished(cluster.start(away));
+  const ready = vi.fn();
+  void harness.member(away).ready.then(ready);
+  await cluster.advance(2500);
+  expect(ready).not.toHaveBeenCalled();
+  await cluster.advance(1500);
+  expect(ready).toHaveBeenCalled();
+  expect(causeAt(away)).not.toBe("none");
 });

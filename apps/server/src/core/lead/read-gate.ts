@@ -110,9 +110,20 @@ export class ReadGate {
     if (this.#gathering.push(read) === 1) this.#turn(() => this.#askForGathered());
   }
 
-  /** Resolves when all that is committed now has been applied, or when this member cannot get there. */
-  caughtUp(): Promise<void> {
-    return new Promise((resolve) => this.wait({ isBackground: true, serve: resolve, refuse: () => resolve() }));
+  /** Resolves when all that is committed now has been applied, when this member cannot get there, or after the timeout. */
+  caughtUp(timeoutMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        resolve();
+      };
+      const read: WaitingRead = { isBackground: true, serve: end, refuse: end };
+      const timer = this.#clock.after(timeoutMs, () => {
+        this.forget(read);
+        resolve();
+      });
+      this.wait(read);
+    });
   }
 
   /** The read of a client's request, if it waits here. */

@@ -119,6 +119,13 @@ describe("the leadership stays", () => {
     expect(elections()).toBe(0);
   });
 
+  it("under equal loss among nine members, whose followers probe less often than the leader", async () => {
+    const { cluster, around, load, elections } = await faulty(await mustStart({ members: 9 }));
+    for (const id of cluster.running) around(id, { lossChance: 0.02 });
+    await load(15_000, 8);
+    expect(elections()).toBe(0);
+  });
+
   it("and all serve, when all round trips exceed the election timeout", async () => {
     const { cluster, around, load, elections } = await faulty(await mustStart());
     for (const id of cluster.running) around(id, { delayMs: 550 });

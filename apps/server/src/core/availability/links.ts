@@ -5,12 +5,10 @@ import type { LinkObserver } from "../peers/link-observer.js";
 import type { LinkFacts } from "./facts.js";
 import { LinkMeter } from "./link-meter.js";
 import { decodeReport, encodeReport, type Standing } from "./link-report.js";
-import type { Timing } from "./timing.js";
+import { probeTicks, type Timing } from "./timing.js";
 
 /** Periods between two probes of a link between followers while nothing is wrong. */
 const quietPeriods = 2;
-/** About so many probes a tick pass between all followers otherwise. With more, an overloaded cluster would not recover. */
-const probesPerTick = 9;
 /** In periods: a tick that is this late shows a busy thread, which excuses delays for a while. */
 const busy = { after: 0.04, lasts: 0.5 };
 /** Fills a jumbo frame. */
@@ -95,7 +93,7 @@ export class Links implements LinkObserver {
     const nowMs = this.#ports.clock.monotonicMs();
     const ofLeader = leader === undefined ? undefined : this.#links.get(leader)?.standing;
     const isAlert = leader === this.#self || !standing.isHealthy || hasDoubt(standing) || hasDoubt(ofLeader);
-    const everyTicks = leader === this.#self ? 1 : Math.floor((standing.links.size - 1) ** 2 / probesPerTick);
+    const everyTicks = leader === this.#self ? 1 : probeTicks(standing.links.size);
     for (const [id, grade] of standing.links) {
       const link = this.#linkTo(id);
       const isMeasured = link.standing !== undefined;

@@ -52,9 +52,10 @@ describe("the leadership moves", () => {
     expect([followers.includes(harness.leader ?? leader), elections()]).toEqual([true, 1]);
   });
 
-  it("from a leader of ten members, whose followers then probe each other within a budget", async () => {
+  it("from a leader of ten busy members, whose followers then probe each other within a budget", async () => {
+    const cpuLimit = { millicores: 500, isThrottled: true, throttledShare: () => 0 };
     const { harness, cluster, leader, followers, around, load, elections } = await faulty(
-      await mustStart({ members: 10 }),
+      await mustStart({ members: 10, ports: () => ({ cpuLimit }) as never }),
     );
     around(leader, cut);
     await load(1500);
@@ -119,9 +120,9 @@ describe("the leadership stays", () => {
     expect(elections()).toBe(0);
   });
 
-  it("under equal loss among nine members, whose followers probe less often than the leader", async () => {
+  it("under equal loss among nine members", async () => {
     const { cluster, around, load, elections } = await faulty(await mustStart({ members: 9 }));
-    for (const id of cluster.running) around(id, { lossChance: 0.02 });
+    for (const id of cluster.running) around(id, { lossChance: 0.1 });
     await load(15_000, 8);
     expect(elections()).toBe(0);
   });

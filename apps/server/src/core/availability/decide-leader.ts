@@ -12,7 +12,6 @@ import {
   reachOf,
 } from "./facts.js";
 import type { LinkGrade } from "./link-report.js";
-import { probeTicks } from "./timing.js";
 
 export type LeaderChangeReason = "stopping" | "disk-stalled" | "slow-disk" | "cut-link" | "slow-link" | "no-quorum";
 
@@ -103,9 +102,7 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
   const connected = ownReach(facts, isConnected);
   const usable = isAppointed ? connected : ownReach(facts, isUsable);
   const change = (to: MemberId | undefined, reason: LeaderChangeReason, periods: number): LeaderChange => {
-    // Followers that probe less often than the leader need that much longer to see the same losses.
-    const factor = reason === "slow-link" ? probeTicks(links.length) : 1;
-    return { to, reason, afterMs: factor * periods * timing.periodMs };
+    return { to, reason, afterMs: periods * timing.periodMs };
   };
   const reachingMore = (than: number, passes: (grade: LinkGrade) => boolean): MemberId | undefined => {
     const reach = (link: LinkFacts): number => confirmedReach(facts, link, passes);

@@ -5,10 +5,12 @@ import type { LinkObserver } from "../peers/link-observer.js";
 import type { LinkFacts } from "./facts.js";
 import { LinkMeter } from "./link-meter.js";
 import { decodeReport, encodeReport, type Standing } from "./link-report.js";
-import { probeTicks, type Timing } from "./timing.js";
+import type { Timing } from "./timing.js";
 
 /** Periods between two probes of a link between followers while nothing is wrong. */
 const quietPeriods = 2;
+/** Followers that have been busy within `periods` share about so many probes a tick. With more, their overload would last. */
+const overload = { probes: 9, periods: 5 };
 /** In periods: a tick that is this late shows a busy thread, which excuses delays for a while. */
 const busy = { after: 0.04, lasts: 0.5 };
 /** Fills a jumbo frame. */
@@ -93,7 +95,8 @@ export class Links implements LinkObserver {
     const nowMs = this.#ports.clock.monotonicMs();
     const ofLeader = leader === undefined ? undefined : this.#links.get(leader)?.standing;
     const isAlert = leader === this.#self || !standing.isHealthy || hasDoubt(standing) || hasDoubt(ofLeader);
-    const everyTicks = leader === this.#self ? 1 : probeTicks(standing.links.size);
+    const isSparing = leader !== this.#self && nowMs < this.#busyUntilMs + overload.periods * periodMs;
+    const everyTicks = isSparing ? Math.floor((standing.links.size - 1) ** 2 / overload.probes) : 1;
     for (const [id, grade] of standing.links) {
       const link = this.#linkTo(id);
       const isMeasured = link.standing !== undefined;

@@ -29,7 +29,7 @@ import type { VoteDelay } from "./peers/vote-delay.js";
 import type { Milestones } from "./milestones.js";
 import type { DeferredProposals } from "./propose/deferred-proposals.js";
 import type { Peers } from "./peers/peers.js";
-import type { ForwardedProposals } from "./propose/forwarded-proposals.js";
+import type { ClientProposal, ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { type HeldInput, isWorthHolding } from "./propose/held-proposals.js";
 import type { Proposals } from "./propose/proposals.js";
 import type { InstallSnapshot } from "./snapshot/install-snapshot.js";
@@ -195,9 +195,13 @@ export class Driver {
     for (; at < inputs.length && bytes < batchBytesMax; at++) {
       const input = inputs[at] as RaftInput;
       if (input.kind !== "propose") break;
-      proposals.push(input);
+      const { checkedInTerm } = input as ClientProposal;
+      if (checkedInTerm === undefined || (this.#raft.isLeader && this.#raft.term === checkedInTerm))
+        proposals.push(input);
+      else this.#parts.proposals.checkAgain(input as ClientProposal);
       bytes += input.data.length;
     }
+    if (proposals.length === 0) return at - 1;
     const fault = this.#raft.step({ kind: "propose-batch", proposals });
     if (isRetryable(fault)) this.#parts.proposals.hold(proposals);
     else if (fault === undefined) for (const one of proposals) this.#parts.forwarded.stepped(one);

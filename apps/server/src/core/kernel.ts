@@ -30,6 +30,7 @@ import { OtherMembers } from "./peers/other-members.js";
 import { PeerQuestions } from "./peers/peer-questions.js";
 import { VoteDelay } from "./peers/vote-delay.js";
 import { ForwardedProposals } from "./propose/forwarded-proposals.js";
+import { LeaderPermissions } from "./propose/leader-permissions.js";
 import { Proposals } from "./propose/proposals.js";
 import { Flows } from "./schedule/flows.js";
 import { QueueWaits } from "./schedule/queue-waits.js";
@@ -161,8 +162,9 @@ export function openKernel(
     ports,
   );
 
+  const permissions = new LeaderPermissions({ raft, log, progress });
   const proposals = new Proposals(
-    { member, ids, gate, inbox, requests, leadership, spans, forwarded },
+    { member, ids, gate, inbox, requests, leadership, spans, forwarded, permissions },
     { ...options.limits, heldBytes: options.memory?.requestBytes },
     ports,
   );

@@ -117,6 +117,100 @@ describe("a request whose permission apply does not check", () => {
   });
 });
 
+describe("a leader", () => {
+  const distant = { dropChance: 0, repeatChance: 0, delayMsMin: 15, delayMsMax: 15 };
+
+  async function prepareLeader() {
+    const { harness, leader, other, outdated, ask, forUsers, forAdmins } = await prepare();
+    const requests = [...forUsers.slice(0, 2), ...forAdmins.slice(0, 2)];
+    const begin = (options?: CallOptions) => requests.map((request) => harness.begin(leader, ...request, options));
+    const askOther: Ask = (...call) => harness.must(other, ...call);
+    const expectNoEffect = async (calls: FakeUnary[], message = anonymous) => {
+      await expectRefused(harness, calls, message);
+      expect(harness.member(other).state.lessor.list()).toEqual([7n]);
+    };
+    /** The others elect a leader and enable authentication, while this one is frozen and cut off. */
+    const replace = async () => {
+      harness.cluster.pause(leader);
+      harness.cluster.network.partition([[leader], [other, outdated]]);
+      await harness.cluster.advance(3000);
+      await guard(askOther);
+    };
+    return { harness, cluster: harness.cluster, leader, other, ask, askOther, begin, expectNoEffect, replace };
+  }
+
+  it.each([false, true])(
+    "grants and revokes in one round trip beside other writes (authentication: %s)",
+    async (hasAuth) => {
+      const { harness, cluster, leader, ask } = await prepareLeader();
+      if (hasAuth) await guard(ask);
+      const caller = hasAuth ? await logIn(ask, "root") : {};
+      cluster.network.setFaults(distant);
+      for (const [method, request] of Object.entries({ LeaseGrant: { ID: 8n, TTL: 60n }, LeaseRevoke: { ID: 8n } })) {
+        // The login's entry follows its read index, so it and the put are unapplied when the request arrives.
+        harness.begin(leader, "Auth/Authenticate", { name: "root", password: "rootroot" });
+        await cluster.advance(35);
+        harness.begin(leader, "KV/Put", { key: "b" }, caller);
+        await cluster.advance(5);
+        const sinceMs = cluster.clock.monotonicMs();
+        await ask(`Lease/${method}`, request, caller);
+        expect(Math.floor((cluster.clock.monotonicMs() - sinceMs) / 30)).toBe(1);
+      }
+    },
+  );
+
+  it("heeds authentication that a follower has reported as enabled first", async () => {
+    const { harness, cluster, leader, askOther, begin, expectNoEffect } = await prepareLeader();
+    cluster.network.setFaults(distant);
+    await guard(askOther);
+    expect(harness.member(leader).state.auth.isEnabled).toBe(false);
+    await expectNoEffect(begin());
+  });
+
+  it("refuses a user whose deletion a follower has acknowledged first", async () => {
+    const { harness, cluster, leader, ask, askOther, begin, expectNoEffect } = await prepareLeader();
+    await guard(ask, [{ name: "ann", rights: [] }]);
+    const [root, ann] = [await logIn(ask, "root"), await logIn(ask, "ann")];
+    cluster.network.setFaults(distant);
+    await askOther("Auth/UserDelete", { name: "ann" }, root);
+    expect(harness.member(leader).state.auth.user("ann")).toBeDefined();
+    await expectNoEffect(begin(ann).slice(0, 2), "etcdserver: invalid auth token");
+  });
+
+  it("checks again what it has appended after it was replaced", async () => {
+    const { cluster, leader, begin, expectNoEffect, replace } = await prepareLeader();
+    await replace();
+    const calls = begin();
+    cluster.wake(leader);
+    await cluster.advance(20);
+    cluster.network.heal();
+    await expectNoEffect(calls);
+  });
+
+  it("does not forward a request that arrives together with the news of its replacement", async () => {
+    const { cluster, leader, begin, expectNoEffect, replace } = await prepareLeader();
+    await replace();
+    cluster.network.heal();
+    await cluster.advance(300);
+    const calls = begin();
+    cluster.wake(leader);
+    await expectNoEffect(calls);
+  });
+
+  it("checks again what it has held during a transfer", async () => {
+    const { harness, cluster, leader, other, begin, expectNoEffect, replace } = await prepareLeader();
+    cluster.network.setFaults(distant);
+    harness.begin(leader, "Maintenance/MoveLeader", { targetID: other });
+    await cluster.advance(10);
+    const calls = begin();
+    await cluster.advance(1);
+    await replace();
+    cluster.network.heal();
+    cluster.wake(leader);
+    await expectNoEffect(calls);
+  });
+});
+
 it("a follower whose disk stalled before authentication was enabled serves maintenance only to root", async () => {
   const { harness, outdated, ask, begin } = await prepare();
   harness.cluster.machine(outdated).disk.isFull = true;

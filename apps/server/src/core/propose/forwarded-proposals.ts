@@ -7,7 +7,10 @@ import { readConfChange } from "../wire/conf-change-id.js";
 /** Further requests are not tracked, and end with their timeout. */
 const trackedMax = 262_144;
 
-export type ClientProposal = Readonly<{ kind: "propose"; data: Uint8Array; proposalId: number }>;
+export type ClientProposal = Readonly<{ kind: "propose"; data: Uint8Array; proposalId: number }> & {
+  /** Set while its permission check holds only if this member appends it as the leader of that term. */
+  checkedInTerm?: Term | undefined;
+};
 
 /** With `onlyInTerm`, only the leader of that term may append the entries, and nobody passes them on. */
 export type ProposeMessage = Extract<RaftMessage, { kind: "propose" }> & { readonly onlyInTerm?: Term };

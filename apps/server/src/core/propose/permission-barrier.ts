@@ -11,7 +11,7 @@ type Parts = Readonly<{
 /**
  * Apply does not check who requested a compaction, an alarm, a lease or a membership change, and this member's
  * users and roles may be outdated. So such a request waits for a read index and is checked again, each time
- * before it is sent to the leader.
+ * before it is sent to the leader. `LeaderPermissions` has the one exception.
  */
 export class PermissionBarrier {
   readonly #parts: Parts;

@@ -11,6 +11,7 @@ import { stampConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import { type ClientProposal, type ForwardedProposals, serialOf } from "./forwarded-proposals.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
+import type { LeaderPermissions } from "./leader-permissions.js";
 import { PermissionBarrier } from "./permission-barrier.js";
 
 /**
@@ -28,6 +29,7 @@ type ProposalParts = Readonly<{
   leadership: Leadership;
   spans: ProposalSpans;
   forwarded: ForwardedProposals;
+  permissions: LeaderPermissions;
 }>;
 
 /**
@@ -66,7 +68,7 @@ export class Proposals {
     this.#parts.spans.proposed(serial, caller);
     const input = { kind: "propose", data: entry, proposalId: serial } as const;
     this.#parts.forwarded.expect(input);
-    if (this.#parts.requests.hasPermissionCheck(serial)) this.#submit(input);
+    if (this.#parts.requests.hasPermissionCheck(serial)) this.#proposeChecked(input);
     else this.#parts.inbox.push(input);
   }
 
@@ -74,6 +76,11 @@ export class Proposals {
   proposeAgain(proposal: ClientProposal): void {
     this.#observe.proposedAgain?.();
     this.#parts.spans.proposedAgain(proposal.proposalId);
+    this.#submit(proposal);
+  }
+
+  /** This member has lost the leadership between checking a request and appending it. */
+  checkAgain(proposal: ClientProposal): void {
     this.#submit(proposal);
   }
 
@@ -204,8 +211,23 @@ export class Proposals {
     for (const serial of [...this.#changes.keys()]) this.cancel(serial);
   }
 
-  #submit(input: HeldInput): void {
-    const { inbox } = this.#parts;
+  /** Only a leader's first attempt can do without the barrier. */
+  #proposeChecked(proposal: ClientProposal): void {
+    const { inbox, permissions, requests } = this.#parts;
+    const term = permissions.currentInTerm();
+    if (term === undefined || requests.recheckPermission(proposal.proposalId) !== undefined)
+      return this.#submit(proposal);
+    proposal.checkedInTerm = term;
+    inbox.push(proposal);
+  }
+
+  #submit(input: HeldInput | ClientProposal): void {
+    const { inbox, requests } = this.#parts;
+    if ("checkedInTerm" in input) {
+      // A request that has ended can no longer be checked.
+      if (!requests.hasPermissionCheck(input.proposalId)) return;
+      input.checkedInTerm = undefined;
+    }
     if (input.kind === "message" || input.proposalId === undefined) inbox.push(input);
     else this.barrier.pass(input.proposalId, () => inbox.push(input));
   }

@@ -28,7 +28,12 @@ export function machineFacts() {
 export const ownVersion = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).version;
 
 /** What a peer's binary says it is. */
-export const versionOf = (binary) => output(binary, "--version").split("\n")[0].replace(" Version:", "");
+export function versionOf(binary) {
+  const printed = output(binary, "--version");
+  // Quorate's first line names the etcd version that it is compatible with.
+  const build = /^Git SHA: quorate-(\S+)/m.exec(printed)?.[1];
+  return build === undefined ? printed.split("\n")[0].replace(" Version:", "") : `Quorate ${build}`;
+}
 
 const blockBytes = 4096;
 const fileBytes = 1 << 20;

@@ -1,5 +1,5 @@
 // pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited] [--backup]
-//                 [--phases quiet,list,snapshot,compact,defrag] [--json FILE]
+//                 [--phases quiet,list,snapshot,compact,defrag,restart,join] [--json FILE]
 //                 [--volume] [--iops 3000] [--mib-per-second 125] [--latency-ms 0.5]
 //
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
@@ -59,6 +59,13 @@ const shape: Shape = {
 // Fewer pods would reach a new member from the log, and not as a snapshot.
 if (!(shape.pods >= 10_000 && shape.podBytes >= 500 && shape.members >= 1)) {
   console.error("--pods must be at least 10000, --pod-bytes 500 and --members 1");
+  process.exit(2);
+}
+const unknown = shape.phases.find(
+  (phase) => !/^(fill|history|quiet|list|snapshot|compact|defrag|restart|join|seconds=\d+)$/.test(phase),
+);
+if (unknown !== undefined) {
+  console.error(`--phases: there is no phase "${unknown}"`);
   process.exit(2);
 }
 

@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ControlGroup } from "@quorate/tests-harness";
+import { versionOf } from "../machine.mjs";
 import { quorateBinary, Server } from "../server.mjs";
 import type { VolumeLimits } from "../volume/ration.ts";
 import { Volume } from "../volume/volume.ts";
@@ -15,7 +16,7 @@ export type Shape = Readonly<{
   podBytes: number;
   isRandom: boolean;
   members: number;
-  /** What runs after the load, in order: phases of the Go program. */
+  /** What runs after the load, in order: phases of the Go program, `restart` and `join`. Those two come last unless named. */
   phases: readonly string[];
   /** Each member runs in a cgroup of 1 GiB, which counts the page cache. */
   isLimited: boolean;
@@ -46,7 +47,7 @@ export class PodsRun {
   #client: ChildProcess | undefined;
 
   constructor(side: string, binary: string, shape: Shape, program: string) {
-    const environment = side === "quorate" ? { ETCD_MEMORY_LIMIT: String(memoryLimit) } : {};
+    const environment = versionOf(binary).startsWith("Quorate") ? { ETCD_MEMORY_LIMIT: String(memoryLimit) } : {};
     // One more is prepared, and joins at the end.
     this.#server = new Server(side, binary, { members: shape.members + 1, environment });
     this.#shape = shape;
@@ -66,13 +67,11 @@ export class PodsRun {
     for (const one of founders) this.#spawn(one, founders);
     await Promise.all(founders.map((one) => one.answered()));
     const sampling = setInterval(() => this.#sampleMemory(founders), 100);
-    await this.#runAllPhases(founders).finally(() => clearInterval(sampling));
+    await this.#runAllPhases(founders, joiner).finally(() => clearInterval(sampling));
     const first = founders[0] as Member;
-    await first.stop("SIGKILL");
-    this.#spawn(first, founders);
-    this.figures.restartSeconds = await first.answered();
+    if (!this.#shape.phases.includes("restart")) await this.#restart(founders);
     if (this.#shape.hasBackup && this.#server.side === "quorate") await this.#backUp(first, founders);
-    this.figures.joinSeconds = await this.#join(first, joiner, all);
+    if (!this.#shape.phases.includes("join")) await this.#join(founders, joiner);
     this.figures.killed = this.#groups.reduce((sum, group) => sum + group.kills, 0);
     return this.figures;
   }
@@ -97,18 +96,35 @@ export class PodsRun {
     this.figures.peakMB = Math.max(this.figures.peakMB ?? 0, ...running.map((one) => one.memory("RssAnon")));
   }
 
-  async #runAllPhases(members: readonly Member[]): Promise<void> {
-    const phases = ["fill", "history", ...this.#shape.phases];
-    const listAt = phases.indexOf("list");
-    if (this.#shape.volume === undefined || listAt === -1) return this.#runPhases(members, phases);
-    await this.#runPhases(members, phases.slice(0, listAt));
+  /** Consecutive phases of the Go program share one process, so that its load continues between them. */
+  async #runAllPhases(members: readonly Member[], joiner: Member): Promise<void> {
+    const pending = ["fill", "history"];
+    for (const phase of this.#shape.phases) {
+      const needsReboot = phase === "list" && this.#shape.volume !== undefined;
+      if (needsReboot || phase === "restart" || phase === "join") await this.#runPhases(members, pending.splice(0));
+      if (needsReboot) await this.#reboot(members);
+      if (phase === "restart") await this.#restart(members);
+      else if (phase === "join") await this.#join(members, joiner);
+      else pending.push(phase);
+    }
+    await this.#runPhases(members, pending);
+    const { rebootSeconds, listSeconds = Number.NaN } = this.figures;
+    if (rebootSeconds !== undefined) this.figures.rebootListSeconds = rebootSeconds + listSeconds;
+  }
+
+  async #restart(members: readonly Member[]): Promise<void> {
+    const first = members[0] as Member;
+    await first.stop("SIGKILL");
+    this.#spawn(first, members);
+    this.figures.restartSeconds = await first.answered();
+  }
+
+  async #reboot(members: readonly Member[]): Promise<void> {
     await Promise.all(members.map((one) => one.stop()));
     for (const volume of this.#volumes.values()) volume.remount();
     for (const one of members) this.#spawn(one, members);
     this.figures.rebootSeconds = Math.max(...(await Promise.all(members.map((one) => one.answered()))));
     this.figures.rebootReadMB = ioBytes(members[0] as Member, "read") / 1e6;
-    await this.#runPhases(members, phases.slice(listAt));
-    this.figures.rebootListSeconds = this.figures.rebootSeconds + (this.figures.listSeconds ?? Number.NaN);
   }
 
   /** Reads of data that was in the page cache before show that the machine has evicted it. */
@@ -121,6 +137,7 @@ export class PodsRun {
   }
 
   async #runPhases(members: readonly Member[], phases: readonly string[]): Promise<void> {
+    if (phases.length === 0) return;
     const { pods, podBytes, isRandom } = this.#shape;
     const endpoints = members.map(({ client }) => client).join();
     const env = { ...process.env, POD_BYTES: String(podBytes), POD_RANDOM: isRandom ? "1" : "" };
@@ -183,15 +200,23 @@ export class PodsRun {
     await member.answered();
   }
 
-  /** From its start until a new learner has installed the leader's snapshot, which both programs log alike. */
-  async #join(first: Member, joiner: Member, all: readonly Member[]): Promise<number> {
-    const body = JSON.stringify({ peerURLs: [joiner.peer], isLearner: true });
+  /** From its start until a new learner has installed the leader's snapshot, which both programs log alike. It then leaves. */
+  async #join(members: readonly Member[], joiner: Member): Promise<void> {
+    const change = (verb: string, request: object): Promise<Response> =>
+      fetch(`${members[0]?.client}/v3/cluster/member/${verb}`, { method: "POST", body: JSON.stringify(request) });
+    let ID: string | undefined;
     await until("the member is added", async () => {
-      return (await fetch(`${first.client}/v3/cluster/member/add`, { method: "POST", body })).ok;
+      const response = await change("add", { peerURLs: [joiner.peer], isLearner: true });
+      if (response.ok) ({ ID } = ((await response.json()) as { member: { ID: string } }).member);
+      return response.ok;
     });
-    this.#spawn(joiner, all, ["--initial-cluster-state=existing", "--log-level=info"]);
+    this.#spawn(joiner, [...members, joiner], ["--initial-cluster-state=existing", "--log-level=info"]);
     await until("the snapshot is installed", async () => logs(joiner, "applied snapshot"));
-    return (performance.now() - joiner.startedAt) / 1000;
+    this.figures.joinSeconds = (performance.now() - joiner.startedAt) / 1000;
+    await joiner.stop("SIGKILL");
+    rmSync(`${joiner.directory}/data/member`, { recursive: true });
+    // After a removal that has timed out but was applied, the member is not found.
+    await until("the member is removed", async () => [200, 404].includes((await change("remove", { ID })).status));
   }
 }
 

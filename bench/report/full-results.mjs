@@ -2,7 +2,7 @@
 import { cellsOf, figure, headings, markdownTable, median, shown } from "../table.mjs";
 import { explanations } from "./explanations.mjs";
 import { kubernetesText } from "./kubernetes.mjs";
-import { podsReadsText, podsVariantsText } from "./pods.ts";
+import { podsEarlierText, podsReadsText, podsVariantsText } from "./pods.ts";
 import { releaseText } from "./release.ts";
 import { rulesText } from "./rules.ts";
 import { mark, provenance, titleOf } from "./runs.ts";
@@ -109,6 +109,7 @@ export function makeFullResults(data) {
     resultsText(bench),
     podsVariantsText(podsVariants),
     podsReadsText(pods),
+    ...(data.podsEarlier.every(Boolean) ? [podsEarlierText(data.podsEarlier)] : []),
     releaseText(release),
     kubernetesText(kubernetes),
     scaleText(scale),

@@ -1,6 +1,7 @@
 // docs/performance.md: the main results, their method and the known weak points.
 import { type ChurnRun, churnText, type ConnectionsRun, connectionsText } from "../connections/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
+import { type LatencyRun, latencyText } from "../latency/report.ts";
 import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
 import { type FailoverRun, failoverText } from "./failover.ts";
@@ -8,7 +9,7 @@ import { type GrayClientsRun, grayClientsText } from "./gray-clients.ts";
 import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
 import { goFiguresOf, pairCells } from "./go-figures.ts";
 import { weakPoints } from "./notes.ts";
-import { type PodsPair, podsText } from "./pods.ts";
+import { podsLargeText, type PodsPair, type PodsResult, podsText } from "./pods.ts";
 import { conditionsOf, type Run } from "./runs.ts";
 
 function goText(run: Run): string {
@@ -44,14 +45,13 @@ const method = `## Method
 - Quorate and etcd run on one machine and share its CPUs with the client. Except for the large data set, their loads alternate in short bursts, because the machine's speed drifts.
 - Single-client figures vary by a fifth between runs. Figures from different sections are not comparable.
 - Anonymous memory is \`RssAnon\`. It excludes file-backed pages, such as etcd's memory-mapped database. Peaks depend on the load: plan with the [memory budget](sizing.md#memory) instead.
-- Benchmarks use etcd's newest patch release where possible. The compatibility tests stay with the responses recorded from 3.7.1.
 
-[The benchmarks](../bench/README.md) explain how to repeat the runs. [Further results](../bench/RESULTS.md) adds the rows of this project's own load generator, start time and memory, a real \`kube-apiserver\`,
-other shapes of pods, and up to a million watchers and leases.`;
+[The benchmarks](../bench/README.md) explain how to repeat the runs. [Further results](../bench/RESULTS.md) covers start time, scale and other workloads.`;
 
 export function makeManual(data: {
   planes: readonly PlaneRun[];
   goClient: Run;
+  latency?: LatencyRun;
   connections: ConnectionsRun;
   churn: ChurnRun;
   failover: FailoverRun;
@@ -59,6 +59,7 @@ export function makeManual(data: {
   grayClients: GrayClientsRun;
   pods: PodsPair;
   podsOnVolume: PodsPair;
+  podsLarge?: PodsResult;
   neighbors?: NeighborsResult;
 }): string {
   return `${[
@@ -67,7 +68,9 @@ export function makeManual(data: {
     "With many clients and small values, Quorate has more throughput than etcd. It also fails over sooner, and restarts sooner with a large store. It is usually slower for a single client or a light load,\nand at lists and compactions of gigabytes of incompressible values.",
     planeText(data.planes),
     goText(data.goClient),
+    ...(data.latency ? [latencyText(data.latency)] : []),
     podsText(data.pods, data.podsOnVolume),
+    ...(data.podsLarge ? [podsLargeText(data.podsLarge)] : []),
     ...(data.neighbors ? [neighborsText(data.neighbors)] : []),
     connectionsText(data.connections),
     churnText(data.churn),

@@ -1,7 +1,7 @@
 // The comparisons of `pnpm bench pods` with etcd, for docs/performance.md and bench/RESULTS.md.
 import type { Figures, Shape } from "../pods/workload.ts";
 import { markdownTable } from "../table.mjs";
-import { conditionsOf, type Run } from "./runs.ts";
+import { conditionsOf, provenance, type Run } from "./runs.ts";
 
 export type PodsResult = Run & Readonly<{ shape: Shape; figures: Readonly<{ quorate: Figures; peer: Figures }> }>;
 
@@ -49,8 +49,13 @@ const kindsOfValues = ["compressible values", "incompressible values"];
 const shown = (value: number | undefined, unit: string): string =>
   `${Number((value ?? Number.NaN).toPrecision(3)).toLocaleString("en")} ${unit}`.trim();
 
-/** A cell is "Quorate / etcd". */
-function tableOf(results: readonly PodsResult[], titles: readonly string[], shownSteps: readonly Step[]): string {
+/** A cell is "Quorate / peer". */
+function tableOf(
+  results: readonly PodsResult[],
+  titles: readonly string[],
+  shownSteps: readonly Step[],
+  peer = "etcd",
+): string {
   const lines = shownSteps.map((step) => {
     const [title, unit] = steps[step];
     const cells = results.map(
@@ -58,7 +63,7 @@ function tableOf(results: readonly PodsResult[], titles: readonly string[], show
     );
     return [title, ...cells];
   });
-  return markdownTable(["Quorate / etcd", ...titles], lines);
+  return markdownTable([`Quorate / ${peer}`, ...titles], lines);
 }
 
 const dataOf = ({ shape }: PodsResult): string =>
@@ -99,6 +104,24 @@ ${tableOf(local, kindsOfValues, localSteps)}
 This machine evicts idle pages, which slows the reads of a large file: compare the times together with [the disk reads](../bench/RESULTS.md#disk-reads-of-the-pods-workload).
 
 ${volumeText(onVolume)}`;
+}
+
+/** A run with `--limited` and without a peer. */
+export function podsLargeText(result: PodsResult): string {
+  const of = (step: Step): string => shown(result.figures.quorate[step], steps[step][1]);
+  return `### A database larger than memory
+
+With [a file of ${of("fileGB")} in a cgroup of 1 GiB](../bench/README.md#runs-outside-the-qualification), a restart took ${of("restartSeconds")}, a list ${of("listSeconds")}, a new member ${of("joinSeconds")} and a compaction ${of("compactSeconds")}.
+${of("failed")} requests failed (${provenance(result)}, ${result.machine.processors} × ${result.machine.processor}).`;
+}
+
+/** Runs whose peer is an earlier release. */
+export function podsEarlierText(results: PodsPair): string {
+  return `## Pods against an earlier release
+
+[One run of each](README.md#runs-outside-the-qualification), with ${titleOf(results[0])}: ${conditionsOf(results[0])}.
+
+${tableOf(results, kindsOfValues, ["listSeconds", "snapshotSeconds", "compactSeconds", "joinSeconds"], "earlier")}`;
 }
 
 export function podsReadsText(results: PodsPair): string {

@@ -54,7 +54,8 @@ export function scaleText({ kinds }) {
     "garbage collection, above an empty member. Measured with `node bench/scale.mjs`",
     `on ${[...runs].join(" and ")}, ${machine.processors} × ${machine.processor} shared with the load generator.`,
     "",
-    stepsTable(kinds),
+    // The raw results have the steps in between.
+    stepsTable(kinds.map((kind) => ({ ...kind, steps: kind.steps.toSpliced(1, kind.steps.length - 2) }))),
     "",
     "The knee is the first step at which median put latency is twice that of an empty member, or throughput is less than half that of a smaller step.",
     "",

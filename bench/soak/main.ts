@@ -1,7 +1,7 @@
 // node bench/soak/main.ts --previous PATH [--minutes 45] [--nodes 30] [--json FILE]
 //
-// A cluster of the previous release, under a real control plane, is upgraded, rolled back and upgraded again, and loses leaders
-// and a member. It then runs undisturbed for two thirds of the time, because a restart would hide a leak.
+// A cluster of the previous release grows from one member. Under a real control plane it is upgraded, rolled back and upgraded again,
+// and loses leaders, links and a member. It then runs undisturbed for two thirds of the time, because a restart would hide a leak.
 // Needs root, openssl and Kubernetes' three servers on the PATH.
 import assert from "node:assert/strict";
 import { mkdtempDisposableSync, writeFileSync } from "node:fs";
@@ -15,10 +15,13 @@ import { Kubelets } from "../control-plane/kubelets.ts";
 import { startKubernetes } from "../control-plane/plane.ts";
 import { Ledger } from "./ledger.ts";
 import { levelOf } from "./levels.ts";
+import { networkFaults } from "./network-faults.ts";
 import { limits, SoakCluster } from "./soak-cluster.ts";
 
 const mebibyte = 2 ** 20;
 const minutesPerKill = 5;
+/** Even in a short run, a network fault outlasts an election. */
+const faultMsMin = 5000;
 const checkEverySeconds = 30;
 /** Twice the default of --backup-max-lag. */
 const backupLagMs = 10_000;
@@ -67,9 +70,10 @@ async function awaitNewPod(api: Api): Promise<void> {
 
 async function disturb(cluster: SoakCluster, ledger: Ledger, api: Api, seconds: number): Promise<void> {
   const rolls = { upgraded: memberBinary(), "rolled back": previous, "upgraded again": memberBinary() };
-  const pauses = 2 * cluster.members.length * Object.keys(rolls).length + 1;
+  const pauses = 2 * cluster.members.length * Object.keys(rolls).length + Object.keys(networkFaults).length + 1;
+  const pauseMs = (1000 * seconds) / pauses;
   const pause = async (): Promise<void> => {
-    await sleep((1000 * seconds) / pauses);
+    await sleep(pauseMs);
     await check(cluster, ledger);
   };
   let kills = 0;
@@ -83,6 +87,13 @@ async function disturb(cluster: SoakCluster, ledger: Ledger, api: Api, seconds: 
     });
     await awaitNewPod(api);
     report(`${name}; leaders killed so far: ${kills}`);
+  }
+  for (const [name, fault] of Object.entries(networkFaults)) {
+    const { failed } = ledger;
+    await cluster.cutLinks(fault, () => sleep(Math.max(pauseMs, faultMsMin)));
+    await check(cluster, ledger);
+    await awaitNewPod(api);
+    report(`recovered from ${name}; failed writes: ${ledger.failed - failed}`);
   }
   await cluster.replaceLeader();
   await pause();

@@ -6,8 +6,17 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { type Client, createClient } from "@quorate/client";
-import { Cluster, ControlGroup, eventually, memberBinary, MemberProcess, until } from "@quorate/tests-harness";
+import {
+  Cluster,
+  ControlGroup,
+  eventually,
+  memberBinary,
+  MemberProcess,
+  PeerProxy,
+  until,
+} from "@quorate/tests-harness";
 import { kubeadmFlags } from "../control-plane/plane.ts";
+import type { NetworkFault } from "./network-faults.ts";
 
 export const limits = { millicores: 500, memoryBytes: 256 * 2 ** 20 };
 const patiently = { withinMs: 120_000, everyMs: 500 };
@@ -17,6 +26,7 @@ export class SoakCluster {
   readonly #directory: string;
   readonly #cluster: Cluster;
   readonly #groups = new Map<string, ControlGroup>();
+  readonly #proxies = new Map<MemberProcess, PeerProxy>();
   #binary: string;
   /** A replacement takes over this client port, because the API server's endpoints are fixed. */
   #freedPort: number | undefined;
@@ -48,7 +58,12 @@ export class SoakCluster {
       );
       return { binary: this.#launcher(name), clientPort: this.#freedPort };
     };
-    this.#cluster = cleanup.use(new Cluster({ size: 3, scheme: "https", peerScheme: "https", flags, optionsOf }));
+    cleanup.defer(async () => {
+      for (const proxy of this.#proxies.values()) await proxy.close();
+    });
+    this.#cluster = cleanup.use(
+      new Cluster({ size: 1, hasPeerProxies: true, scheme: "https", peerScheme: "https", flags, optionsOf }),
+    );
   }
 
   get members(): readonly MemberProcess[] {
@@ -65,8 +80,19 @@ export class SoakCluster {
     return createClient({ endpoints: members.map(({ clientUrl }) => clientUrl), tls, timeoutMs: 15_000 });
   }
 
+  /** Grows the cluster as kubeadm does, so the first member keeps the flags of a cluster of one. */
   async start(): Promise<void> {
-    await this.#cluster.launch();
+    await this.#cluster.prepare();
+    await this.#start(this.members[0] as MemberProcess);
+    await using client = this.connect();
+    while (this.members.length < 3) {
+      const learner = await this.#cluster.prepareNewcomer();
+      const { member } = await eventually(
+        () => client.cluster.add([learner.advertisedPeerUrl], { isLearner: true }),
+        patiently,
+      );
+      await this.#start(learner, () => eventually(() => client.cluster.promote(member.id), patiently));
+    }
   }
 
   /** Restarts one member after the other with this program. */
@@ -88,6 +114,28 @@ export class SoakCluster {
     await member.stop("SIGKILL");
     await this.#leader();
     await this.#start(member);
+  }
+
+  /** The quorum must accept a write during the fault, and all members must serve after it. */
+  async cutLinks({ victim, from, how }: NetworkFault, meanwhile: () => Promise<void>): Promise<void> {
+    const { member: leader } = await this.#leader();
+    const [follower, other] = this.members.filter((member) => member !== leader) as [MemberProcess, MemberProcess];
+    const roles = { leader, follower, other };
+    for (const role of from) {
+      this.#proxies.get(roles[victim])?.cut(roles[role].name, how);
+      this.#proxies.get(roles[role])?.cut(roles[victim].name, how);
+    }
+    await using healthy = this.connect([other]);
+    await Promise.all([meanwhile(), eventually(() => healthy.text.put("during-fault", how), patiently)]);
+    if (from.length === 2) {
+      await using isolated = this.connect([roles[victim]]);
+      await assert.rejects(
+        isolated.text.get("during-fault", { timeoutMs: 1000 }),
+        "an isolated member has served a read",
+      );
+    }
+    for (const proxy of this.#proxies.values()) proxy.heal();
+    for (const member of this.members) await this.#awaitServing(member);
   }
 
   /** The leader loses its disk, and a new member takes its place. */
@@ -144,10 +192,20 @@ export class SoakCluster {
     return (this.#groups.get(name) as ControlGroup).launcher(this.#binary, join(this.#directory, name));
   }
 
-  async #start(member: MemberProcess): Promise<void> {
+  async #start(member: MemberProcess, promote?: () => Promise<unknown>): Promise<void> {
+    if (!this.#proxies.has(member)) {
+      const ports = { own: member.advertisedPeerPort, target: member.peerPort };
+      const pids = () => new Map(this.members.flatMap(({ name, pid }) => (pid === undefined ? [] : [[name, pid]])));
+      this.#proxies.set(member, await PeerProxy.start(ports, pids));
+    }
     member.replaceBinary(this.#launcher(member.name));
     member.start();
     await member.waitForPort(member.clientPort);
+    await promote?.();
+    await this.#awaitServing(member);
+  }
+
+  async #awaitServing(member: MemberProcess): Promise<void> {
     await using client = this.connect([member]);
     await eventually(() => client.text.get("any"), patiently);
   }

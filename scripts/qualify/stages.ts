@@ -27,6 +27,8 @@ const benchmarks: Readonly<Record<string, string>> = {
   connections: `connections/main.ts ${peer}`,
   "connection-churn": "connections/churn.ts",
   failover: `failover.ts ${peer}`,
+  latency: `latency/main.ts ${peer}`,
+  "gray-clients": `main.mjs gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,
   neighbors: `main.mjs neighbors ${peer}`,
   kubernetes: `kubernetes.mjs ${peer} --seconds 10`,
   pods,
@@ -39,9 +41,6 @@ const benchmarks: Readonly<Record<string, string>> = {
   scale: "scale.mjs --minutes 60",
   micro: "micro.mjs",
   profile: "profile.mjs",
-  // It starts the members of the checkout too.
-  "gray-failures": `main.mjs gray-failures ${peer} --runs 3 --warm-up 5s`,
-  "gray-clients": `main.mjs gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,
   scheduling: "cpu-profile/scheduling.ts",
 };
 
@@ -54,6 +53,8 @@ export const stages: readonly Stage[] = [
   measurement("previous/footprint", 'footprint.ts --peer "$PREVIOUS"', { short: "--seconds 10" }),
   measurement("previous/requests", 'release.ts --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
   measurement("soak", 'soak/main.ts --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
+  // Outside bench/, because a patch release must meet its goals too. Its 72 runs take about 70 minutes.
+  measurement("gray-failures", `main.mjs gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
   // `copies` checks test data against files outside the repository.
   ...everything
     .filter(({ name }) => name !== "copies")

@@ -111,7 +111,16 @@ it("a patch release omits the benchmarks and the slow suites that it cannot brea
   const findAffected = () => [stages.find(({ name }) => name === "ci/sim").suite];
   assert.deepEqual(omittedStages("0.10.0", "0.1.0", findAffected), []);
   const omitted = omittedStages("0.9.1", "0.9.0", findAffected);
-  const names = ["soak", "previous/requests", "ci/chaos", "ci/long-tests", "ci/sim", "ci/kubelet", "bench/pods"];
+  const names = [
+    "soak",
+    "gray-failures",
+    "previous/requests",
+    "ci/chaos",
+    "ci/long-tests",
+    "ci/sim",
+    "ci/kubelet",
+    "bench/pods",
+  ];
   assert.deepEqual(
     names.filter((name) => omitted.includes(name)),
     ["ci/kubelet", "bench/pods"],
@@ -153,8 +162,8 @@ it("a process in another group ends with its stage", {
 });
 
 it("the stages renew the published results and include the slow sections, and defects can be planted", () => {
-  // A full run supersedes the partial ones.
-  const exempt = /^(go-client|headline|qualification)/;
+  // A full run supersedes the partial ones. The large database and the earlier release are measured on demand.
+  const exempt = /^(go-client|headline|qualification|pods-large|pods-earlier)/;
   const files = readdirSync(join(project, "bench/results")).filter((file) => !exempt.test(file));
   assert.deepEqual(
     files.filter((file) => !stages.some(({ results }) => `${results}.json` === file)),

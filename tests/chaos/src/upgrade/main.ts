@@ -1,12 +1,16 @@
 // Upgrades a cluster of a release to this checkout, member by member and under load.
-// The argument is the commit of the release; the default is the current one.
+// The argument is the commit of the release. The default is the current one: its cluster grows from one member,
+// and is also rolled back and upgraded again.
+import { createClient } from "@quorate/client";
 import { memberBinary } from "@quorate/tests-harness";
-import { ChaosCluster } from "../chaos-cluster.js";
+import { ChaosCluster, type ChaosMember } from "../chaos-cluster.js";
 import { alternateFrontThreads, ChaosLoop, type ChaosReport } from "../chaos-loop.js";
 import { finish } from "../finish.js";
+import { patiently } from "../replace-member.js";
 import { releasedBinaryOrSkip } from "./build-release.js";
 
-const release = process.argv[2] ?? "9179f576";
+const baseline = "9179f576";
+const release = process.argv[2] ?? baseline;
 const seed = Number(process.env.SEED ?? 1);
 
 finish("upgrade", seed, await upgrade(releasedBinaryOrSkip(release, "the rolling upgrade")));
@@ -14,17 +18,25 @@ finish("upgrade", seed, await upgrade(releasedBinaryOrSkip(release, "the rolling
 async function upgrade(binary: string): Promise<ChaosReport> {
   // With so short a log, a member that was down catches up from a snapshot of the other version.
   const flags = ["--snapshot-count=50", "--snapshot-catchup-entries=20"];
-  await using cluster = await ChaosCluster.start({ size: 3, binary, flags, flagsOf: alternateFrontThreads });
+  await using cluster = await ChaosCluster.start({
+    size: release === baseline ? 1 : 3,
+    binary,
+    flags,
+    flagsOf: alternateFrontThreads,
+  });
+  while (cluster.members.length < 3) await grow(cluster);
   // A member of 0.2.0 can stop when it reads a leased value of 2 KiB or more.
   const leasedBytesMax = release.startsWith("a478c78") ? 1900 : undefined;
   const loop = new ChaosLoop(cluster, { seed, print: console.log, leasedBytesMax });
-  for (const member of cluster.members) {
-    await loop.inject(`upgrade ${member.name}`, async () => {
+  const restart = (step: string, member: ChaosMember, program: string): Promise<void> =>
+    loop.inject(`${step} ${member.name}`, async () => {
       const exit = await member.process.stop("SIGTERM");
       if (exit.code !== 0 && exit.signal !== "SIGTERM") throw new Error(`${member.name}: ${JSON.stringify(exit)}`);
-      member.process.replaceBinary(memberBinary());
+      member.process.replaceBinary(program);
       return { victims: [member], needsElection: false };
     });
+  for (const member of cluster.members) {
+    await restart("upgrade", member, memberBinary());
     // In each mix of versions, every member leads once while another one is killed and catches up.
     for (const [index, leader] of cluster.members.entries()) {
       if (loop.report.problems.length > 0) return loop.report;
@@ -37,5 +49,24 @@ async function upgrade(binary: string): Promise<ChaosReport> {
       if (member === cluster.members.at(-1)) break;
     }
   }
+  // Older releases may be unable to read the current data format.
+  if (release !== baseline) return loop.report;
+  for (const [step, program] of Object.entries({ "roll back": binary, "upgrade again": memberBinary() })) {
+    for (const member of cluster.members) if (loop.report.problems.length === 0) await restart(step, member, program);
+  }
   return loop.report;
+}
+
+/** Adds a voter as kubeadm does. The first member keeps the flags of a cluster of one. */
+async function grow(cluster: ChaosCluster): Promise<void> {
+  const { leader } = await cluster.waitForLeader();
+  await using client = createClient({ endpoints: leader.process.clientUrl });
+  const { member } = await cluster.prepareNewcomer();
+  const added = await patiently(() => client.cluster.add([member.peerUrl], { isLearner: true }));
+  // A new member asks any other for the member list.
+  for (const other of cluster.running) await cluster.waitUntilServing(other);
+  member.process.start();
+  await member.process.waitForPort(member.process.clientPort);
+  await patiently(() => client.cluster.promote(added.member.id));
+  await cluster.waitUntilServing(member);
 }

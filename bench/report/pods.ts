@@ -18,7 +18,6 @@ const steps = {
   rebootListSeconds: ["reboot until a full list is complete", "s"],
   listP99Ms: ["write p99 during the list", "ms"],
   snapshotSeconds: ["`snapshot save`", "s"],
-  snapshotP99Ms: ["write p99 during the snapshot", "ms"],
   compactSeconds: ["compact half of the file", "s"],
   compactP99Ms: ["write p99 during the compaction", "ms"],
   defragSeconds: ["defragment", "s"],
@@ -31,13 +30,7 @@ const steps = {
 
 type Step = keyof typeof steps;
 
-const maintenance: readonly Step[] = [
-  "listP99Ms",
-  "snapshotSeconds",
-  "snapshotP99Ms",
-  "compactSeconds",
-  "compactP99Ms",
-];
+const maintenance: readonly Step[] = ["listP99Ms", "snapshotSeconds", "compactSeconds", "compactP99Ms"];
 const localSteps: readonly Step[] = [
   ...(["loadSeconds", "writtenGB", "fileGB", "listSeconds"] as const),
   ...maintenance,
@@ -112,7 +105,7 @@ export function podsLargeText(result: PodsResult): string {
   return `### A database larger than memory
 
 With [a file of ${of("fileGB")} in a cgroup of 1 GiB](../bench/README.md#runs-outside-the-qualification), a restart took ${of("restartSeconds")}, a list ${of("listSeconds")}, a new member ${of("joinSeconds")} and a compaction ${of("compactSeconds")}.
-${of("failed")} requests failed (${provenance(result)}, ${result.machine.processors} × ${result.machine.processor}).`;
+Failed requests: ${of("failed")} (${provenance(result)}, ${result.machine.processors} × ${result.machine.processor}).`;
 }
 
 /** Runs whose peer is an earlier release. */

@@ -59,10 +59,7 @@ export function scaleText({ kinds }) {
     "",
     "The knee is the first step at which median put latency is twice that of an empty member, or throughput is less than half that of a smaller step.",
     "",
-    markdownTable(
-      ["load", "knee"],
-      kinds.map((kind) => [kind.name, kneeText(kind)]),
-    ),
+    ...kinds.map((kind) => `- ${kind.name}: ${kneeText(kind)}`),
     "",
     "Each watcher has its own key. Leases have a 60 s TTL and are renewed every 20 s. Both use 10 streams. Each connection reads a key every 10 s. Keys have 64-byte",
     "values and are written in random order, so at ten million nearly every put changes a different database page.",

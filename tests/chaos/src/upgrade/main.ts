@@ -1,6 +1,7 @@
 // Upgrades a cluster of a release to this checkout, member by member and under load.
-// The argument is the commit of the release. The default is the current one: its cluster grows from one member,
-// and is also rolled back and upgraded again.
+// The argument is the commit of the release; the default is the current one.
+// With --rollback, the cluster grows from one member, and is also rolled back and upgraded again.
+import { parseArgs } from "node:util";
 import { createClient } from "@quorate/client";
 import { memberBinary } from "@quorate/tests-harness";
 import { ChaosCluster, type ChaosMember } from "../chaos-cluster.js";
@@ -9,8 +10,8 @@ import { finish } from "../finish.js";
 import { patiently } from "../replace-member.js";
 import { releasedBinaryOrSkip } from "./build-release.js";
 
-const baseline = "9179f576";
-const release = process.argv[2] ?? baseline;
+const { values, positionals } = parseArgs({ options: { rollback: { type: "boolean" } }, allowPositionals: true });
+const release = positionals[0] ?? "9179f576";
 const seed = Number(process.env.SEED ?? 1);
 
 finish("upgrade", seed, await upgrade(releasedBinaryOrSkip(release, "the rolling upgrade")));
@@ -19,7 +20,7 @@ async function upgrade(binary: string): Promise<ChaosReport> {
   // With so short a log, a member that was down catches up from a snapshot of the other version.
   const flags = ["--snapshot-count=50", "--snapshot-catchup-entries=20"];
   await using cluster = await ChaosCluster.start({
-    size: release === baseline ? 1 : 3,
+    size: values.rollback ? 1 : 3,
     binary,
     flags,
     flagsOf: alternateFrontThreads,
@@ -49,8 +50,7 @@ async function upgrade(binary: string): Promise<ChaosReport> {
       if (member === cluster.members.at(-1)) break;
     }
   }
-  // Older releases may be unable to read the current data format.
-  if (release !== baseline) return loop.report;
+  if (!values.rollback) return loop.report;
   for (const [step, program] of Object.entries({ "roll back": binary, "upgrade again": memberBinary() })) {
     for (const member of cluster.members) if (loop.report.problems.length === 0) await restart(step, member, program);
   }

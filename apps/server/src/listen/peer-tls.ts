@@ -15,7 +15,11 @@ export function peerTlsOf({ peerTls }: Pick<Config, "peerTls">, ports: { logger:
     checkServer: (certificate) => {
       const commonName = commonNameOf(certificate);
       const isFor = (name: string): boolean => matchesHostname(certificate.subjectaltname, name);
-      return isAllowed(peerTls, { commonName, isFor }) ? undefined : new Error(notAllowed);
+      if (isAllowed(peerTls, { commonName, isFor })) return undefined;
+      const flag = `--peer-cert-allowed-${peerTls.allowedCommonNames.length > 0 ? "cn" : "hostname"}`;
+      return new Error(
+        `${notAllowed}: ${flag} does not allow the peer's certificate (common name "${commonName ?? ""}")`,
+      );
     },
   };
 }

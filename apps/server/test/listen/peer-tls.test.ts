@@ -140,6 +140,12 @@ describe("TLS between members", () => {
     expect(bad.isConnected()).toBe(false);
   });
 
+  it("names the flag that refuses a peer's common name", async () => {
+    const peerTls = await settingsFor("member", here, { allowedCommonNames: ["member"] });
+    const refusal = peerTlsOf({ peerTls }, { logger: silentLogger }).checkServer?.({ subject: { CN: "m2" } } as never);
+    expect(refusal?.message).toMatch(/--peer-cert-allowed-cn does not allow .*"m2"/);
+  });
+
   it("lets in who has an allowed host name", async () => {
     const allowed = { allowedHostnames: ["members.example.com"] };
     const names = [...here, "members.example.com"];

@@ -37,6 +37,7 @@ export function makeReport() {
     podsLarge: optional("pods-large"),
     podsEarlier: ["pods-earlier", "pods-earlier-random"].map(optional),
     neighbors: optional("neighbors"),
+    flood: results("flood"),
     scheduling: results("scheduling"),
     micro: results("micro"),
     scale: results("scale"),

@@ -2,6 +2,7 @@
 //                      [--via-follower] [--same-identity] [--json FILE]
 //
 // A well-behaved client, the victim, beside one noisy client at a time, both through the official Go client.
+// A scenario runs as often as it is named.
 // Exits with 1 if Quorate's victim suffers more than latency, or if a scenario could not be measured on Quorate.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -74,7 +75,7 @@ async function measure(side: "quorate" | "peer", binary: string, scenario: Scena
 }
 
 const comparisons: Comparison[] = [];
-for (const scenario of scenarios.filter(({ id }) => wanted.includes(id))) {
+for (const scenario of wanted.flatMap((name) => scenarios.filter(({ id }) => id === name))) {
   const quorate = await measure("quorate", quorateBinary, scenario);
   const peer = values.peer === undefined ? undefined : await measure("peer", values.peer, scenario);
   comparisons.push({ id: scenario.id, title: scenario.title, quorate, peer });

@@ -2,7 +2,7 @@
 import { type ChurnRun, churnText, type ConnectionsRun, connectionsText } from "../connections/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import { type LatencyRun, latencyText } from "../latency/report.ts";
-import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
+import { floodText, type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
 import { type FailoverRun, failoverText } from "./failover.ts";
 import { type GrayClientsRun, grayClientsText } from "./gray-clients.ts";
@@ -61,6 +61,7 @@ export function makeManual(data: {
   podsOnVolume: PodsPair;
   podsLarge?: PodsResult;
   neighbors?: NeighborsResult;
+  flood: NeighborsResult;
 }): string {
   return `${[
     "# Performance",
@@ -72,6 +73,7 @@ export function makeManual(data: {
     podsText(data.pods, data.podsOnVolume),
     ...(data.podsLarge ? [podsLargeText(data.podsLarge)] : []),
     ...(data.neighbors ? [neighborsText(data.neighbors)] : []),
+    floodText(data.flood),
     connectionsText(data.connections),
     churnText(data.churn),
     failoverText(data.failover),

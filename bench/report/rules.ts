@@ -14,7 +14,6 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | the window grows while writes are overdue | in the model of \`write-queue.test.ts\`, with syncs of 100 ms, a burst of 2,000 writes takes 11.3 s, which exceeds the request timeout |
 | a wider window while all writers are equally heavy | \`many\`: throughput 0.84, and 0.91 with three members. Shorter bursts showed no clear difference |
 | \`--no-allocation-site-pretenuring\` | \`many\`: throughput 0.90 and CPU time 1.16, and about the same with three members |
-| early optimization with spare cores | \`single\`, on a new member: throughput 0.91 and 0.95 in two runs, p99 1.2 and 1.3. A control plane with 120 nodes: CPU time 1.18 with churn, but 0.87 at the start |
 | late optimization under limits | replay of the cluster's set-up: CPU time 1.17 |
 | young generations do not grow, and heaps less, under a light load | replay of churn: 118 MiB instead of 102, for CPU time 0.95 |
 | probes and scrapes bypass Fetch | replay, two runs: 1 and 8 MiB more |
@@ -31,8 +30,9 @@ These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writ
 | stays | without it |
 | --- | --- |
 | \`SCHED_BATCH\` for background threads | write p99 is 46 ms instead of 36, with the policy alternating every 250 ms in one member. A lower priority gives 31 ms |
+| early optimization with spare cores | \`single\` and \`many\`, on a new member: throughput 0.85 and 0.78 |
 | TurboFan yields saturated CPUs | three new members with 2,000 puts in flight for 8 s: V8's helpers take 7.3 CPU seconds instead of 4.3, and throughput is 0.66 (one run of 0.4.0 between three with the rule) |
-| no TurboFan in a nearly idle member | \`control-plane --scenario three --nodes 30 --seconds 40\`: idle CPU time is 1.22 times that of 0.4.0 instead of 1.11, in one run of each |
+| Maglev has one thread, and waits for 400 calls | that flood's first 3 s, without TurboFan: with two threads and 100 calls, another client's p99 is 430 ms instead of 191 (medians of five) |
 | Maglev, V8's faster compiler, starts ten times later below 200m | three new members under 100m, with 2,000 writes in 20 s: 258 writes time out instead of none |
 | collections run in steps below 500m | \`tests/system/cpu-limit.ts 100m\`: a snapshot caused an election in one of two runs, instead of none of three |
 | no TurboFan below 192 MiB | \`control-plane --scenario tiny\`: the memory guard stops the member for 3 to 5 s during the set-up, in three runs of three |

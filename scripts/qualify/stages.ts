@@ -30,6 +30,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   latency: `latency/main.ts ${peer}`,
   "gray-clients": `main.mjs gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,
   neighbors: `main.mjs neighbors ${peer}`,
+  flood: `main.mjs neighbors ${peer} --members 3 --seconds 8 --scenarios puts,puts,puts,puts,puts`,
   kubernetes: `kubernetes.mjs ${peer} --seconds 10`,
   pods,
   "pods-random": `${pods} --random`,
@@ -53,7 +54,7 @@ export const stages: readonly Stage[] = [
   measurement("previous/footprint", 'footprint.ts --peer "$PREVIOUS"', { short: "--seconds 10" }),
   measurement("previous/requests", 'release.ts --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
   measurement("soak", 'soak/main.ts --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
-  // Outside bench/, because a patch release must meet its goals too. Its 72 runs take about 70 minutes.
+  // Unlike a benchmark, it fails when a goal is missed. Its 72 runs take about 70 minutes.
   measurement("gray-failures", `main.mjs gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
   // `copies` checks test data against files outside the repository.
   ...everything
@@ -73,6 +74,6 @@ export function omittedStages(
   const isNeeded = (suite: Suite) =>
     suite.tier === "default" || suite.name === "long-tests" || affected.includes(suite);
   return stages
-    .filter(({ name, suite }) => (suite ? !isNeeded(suite) : name.startsWith("bench/")))
+    .filter(({ name, suite }) => (suite ? !isNeeded(suite) : name.startsWith("bench/") || name === "gray-failures"))
     .map(({ name }) => name);
 }

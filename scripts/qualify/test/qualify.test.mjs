@@ -123,7 +123,7 @@ it("a patch release omits the benchmarks and the slow suites that it cannot brea
   ];
   assert.deepEqual(
     names.filter((name) => omitted.includes(name)),
-    ["ci/kubelet", "bench/pods"],
+    ["gray-failures", "ci/kubelet", "bench/pods"],
   );
   const { report, release } = qualified(test);
   report.omitted = omitted;

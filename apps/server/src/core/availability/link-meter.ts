@@ -8,6 +8,8 @@ const cutAfter = 0.25;
 const throttledCutAfter = 2;
 /** A link is slow from this many late ticks within `periods`, until it has had none for `recovery` periods. */
 const slow = { ticks: 5, periods: 5, recovery: 4 };
+/** A slow link is severely so if it has had those ticks within `periods`, or has been overdue for this share of about that time. */
+const severe = { periods: 2.5, overdueShare: 0.2 };
 /** A good link has had no late tick within `slow.periods`, or within `recovery` if it was late repeatedly. */
 const repeated = { ticks: 3, periods: 30, recovery: 8 };
 /** A delay that has lasted for this many periods, or twice as many, is the link's distance. */
@@ -41,6 +43,7 @@ export class LinkMeter {
   #received = { number: 0, atMs: 0 };
   #tickedMs = 0;
   #silentMs = 0;
+  #overdueShare = 0;
   #baseline = { current: Number.POSITIVE_INFINITY, previous: Number.POSITIVE_INFINITY, sinceMs: 0 };
   /** The last late ticks, newest first. */
   #lateAtMs: number[] = [];
@@ -69,9 +72,10 @@ export class LinkMeter {
     return !this.isOverdue && !this.#wasLate(1, 1);
   }
 
-  /** It is slow, but its late ticks are spread over more than half of the time that counts. */
+  /** It is slow, but neither late in quick succession nor stalled for long. */
   get isSlightlySlow(): boolean {
-    return this.grade === "slow" && !this.#isTooSlow && !this.#wasLate(slow.ticks, slow.periods / 2);
+    const isSevere = this.#wasLate(slow.ticks, severe.periods) || this.#overdueShare > severe.overdueShare;
+    return this.grade === "slow" && !this.#isTooSlow && !isSevere;
   }
 
   /** Messages arrive, but too late to be of use. */
@@ -94,6 +98,7 @@ export class LinkMeter {
     const { heartbeatMs, periodMs } = this.#timing;
     this.#tickedMs += heartbeatMs;
     if (isLeader || this.#lastProbe > this.#acknowledged.number) this.#silentMs += heartbeatMs;
+    this.#overdueShare += ((Number(this.isOverdue) - this.#overdueShare) * heartbeatMs) / (severe.periods * periodMs);
     if (!this.#wasLate(1, slow.recovery)) this.#isSlow = false;
     const { current, sinceMs } = this.#baseline;
     if (this.#tickedMs - sinceMs >= baselinePeriods * periodMs)

@@ -56,7 +56,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
   });
 
   const screens = [
-    ["Cluster", "marks the slowest links"],
+    ["Cluster", "Links between members"],
     ["Keys", "locks/"],
     ["Watch", "Waiting for the first change."],
     ["Leases", "locks/one"],

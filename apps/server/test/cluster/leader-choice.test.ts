@@ -33,6 +33,17 @@ describe("the leadership moves", () => {
     expect([await load(10_000), elections()]).toEqual([[leader], 1]);
   });
 
+  it("an election timeout after a leader turns deaf, although TCP delivers its messages for a while", async () => {
+    const { harness, cluster, leader, followers, around, load, elections } = await faulty(await mustStart());
+    for (const id of followers) cluster.network.impair(id, leader, cut);
+    await load(400);
+    around(leader, cut);
+    await load(600);
+    expect(elections()).toBe(0);
+    await load(300);
+    expect([followers.includes(harness.leader ?? leader), elections()]).toEqual([true, 1]);
+  });
+
   it("from a silent leader under a CPU limit only after two election timeouts", async () => {
     const cpuLimit = { millicores: 100, isThrottled: false, throttledShare: () => 0.5 };
     const { leader, around, load, elections } = await faulty(await mustStart({ ports: () => ({ cpuLimit }) as never }));

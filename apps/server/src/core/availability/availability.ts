@@ -28,7 +28,7 @@ type Parts = Readonly<{
   progress: Progress;
   stall: DiskStall;
   leadership: Pick<Leadership, "move">;
-  failover: Pick<Failover, "giveUp" | "abstains" | "isLeaderThrottled" | "areVotersDistant">;
+  failover: Pick<Failover, "giveUp" | "abstains" | "isLeaderThrottled" | "isLeaderDeaf" | "areVotersDistant">;
   conditions: Pick<MemberConditions, "all" | "links" | "leaders">;
 }>;
 
@@ -89,6 +89,7 @@ export class Availability {
     this.#serve(service);
     failover.abstains = abstains;
     failover.isLeaderThrottled = this.peers.some(({ id, standing }) => id === leader && standing?.isThrottled === true);
+    failover.isLeaderDeaf = leader !== undefined && this.links.isDeaf(leader);
     failover.areVotersDistant = facts.links.every(
       (link) => link.id === leader || (link.roundTripMs ?? 0) > 2 * heartbeatMs,
     );

@@ -88,6 +88,12 @@ export class Links implements LinkObserver {
     });
   }
 
+  /** The peer has acknowledged no report for over a period, and neither entries nor a CPU limit explain that. */
+  isDeaf(peer: MemberId): boolean {
+    const link = this.#links.get(peer);
+    return link?.standing !== undefined && link.meter.silentMs > this.#timing.periodMs && link.meter.grade === "cut";
+  }
+
   /** Sends the probes that are due. */
   publish(standing: Standing, leader: MemberId | undefined): void {
     this.#standing = standing;

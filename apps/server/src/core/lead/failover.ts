@@ -7,6 +7,8 @@ import type { Inbox } from "../contract/inbox.js";
 const slotHeartbeats = 0.2;
 /** The time that a vote gets before the next campaign, in heartbeat intervals. It includes disk syncs. */
 const voteHeartbeats = 3;
+/** TCP delivers a deaf leader's messages until it misses their acknowledgements. This part of the timeout follows that. */
+const deafSilenceShare = 0.6;
 
 type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks" | "isPreVoteOn" | "masksFaults">;
 type Parts = Readonly<{
@@ -46,6 +48,8 @@ export class Failover {
   isLeaderThrottled = false;
   /** Votes would not return before the next early campaign, so a silent leader is left to Raft. */
   areVotersDistant = false;
+  /** It has acknowledged nothing for the election timeout, so its last messages do not postpone the election. */
+  isLeaderDeaf = false;
   readonly #parts: Parts;
   readonly #options: Options;
   readonly #clock: Clock;
@@ -93,8 +97,10 @@ export class Failover {
   ticked({ isStalled }: { isStalled: boolean }): void {
     const { raft, inbox } = this.#parts;
     const heard = this.#heard;
-    if (++heard.ticks !== this.#options.electionTicks + 1 || isStalled || this.areVotersDistant || !this.#isMasking)
-      return;
+    const { electionTicks } = this.#options;
+    const silentTicks = heard.ticks++;
+    const isDue = silentTicks >= (this.isLeaderDeaf ? deafSilenceShare : 1) * electionTicks;
+    if (!isDue || silentTicks > electionTicks || isStalled || this.areVotersDistant || !this.#isMasking) return;
     inbox.stepNow();
     if (heard.ticks === 0 || heard.leader === undefined || heard.term !== raft.term) return;
     if (raft.confState.voters.includes(raft.id)) this.#replace(heard.leader);

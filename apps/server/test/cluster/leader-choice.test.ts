@@ -1,3 +1,4 @@
+import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { Links } from "../../src/core/availability/links.js";
 import { asEtcd, clusters } from "../support/clusters.js";
@@ -167,6 +168,22 @@ describe("the leadership stays", () => {
     between(followers[0], followers[1], cut);
     await load(2000);
     expect(harness.leader).not.toBe(followers[0]);
+  });
+
+  it.each([
+    [2, 100_000, 125_000],
+    [1, 1_300_000, 500_000],
+  ])("while %i values of %i bytes cross links of %i bytes a second", async (count, bytes, bytesPerSecond) => {
+    const { harness, cluster, leader, around, elections } = await faulty(await mustStart());
+    for (const id of cluster.running) around(id, { bytesPerSecond });
+    const puts: ReturnType<typeof harness.begin>[] = [];
+    while (puts.length < count) {
+      const value = Buffer.from(new SimulatedRandom(puts.length).bytes(bytes / 2)).toString("hex");
+      puts.push(harness.begin(leader, "KV/Put", { key: "large", value }));
+      await cluster.advance(5);
+    }
+    await cluster.until(() => puts.every(({ status }) => status !== undefined));
+    expect([puts.map(({ status }) => status?.code), elections()]).toEqual([puts.map(() => 0), 0]);
   });
 
   it("while large values fill the links", async () => {

@@ -24,7 +24,7 @@ export type LeaderChange = Readonly<{
 }>;
 
 /** In periods. The less a change gains, and the weaker the evidence is, the longer it waits. */
-const waits = { forAll: 0.3, cutLink: 1, slowLink: 3, unsteadySuccessor: 5, stepDown: 0.9, abstention: 4 };
+const waits = { forAll: 0.3, cutLink: 1, slowLink: 3, unsteadySuccessor: 5, stepDown: 1, abstention: 4 };
 /**
  * A stall has to be `factor` times as long as the successor's longest recent wait, so that the leadership stays
  * where it is when all disks are slow. After `elections` election timeouts, earlier waits no longer count.

@@ -83,6 +83,12 @@ export class LinkMeter {
     return this.#isTooSlow;
   }
 
+  /** The peer has acknowledged nothing for over a period, and neither entries nor a CPU limit explain that. */
+  get isDeaf(): boolean {
+    const arrivingMs = (this.receivedBytes - this.#acknowledged.receivedBytes) / trickleBytesPerMs;
+    return this.#isSilent && this.#silentMs - arrivingMs > this.#timing.periodMs;
+  }
+
   get silentMs(): number {
     return this.#silentMs;
   }

@@ -88,10 +88,9 @@ export class Links implements LinkObserver {
     });
   }
 
-  /** The peer has acknowledged no report for over a period, and neither entries nor a CPU limit explain that. */
   isDeaf(peer: MemberId): boolean {
     const link = this.#links.get(peer);
-    return link?.standing !== undefined && link.meter.silentMs > this.#timing.periodMs && link.meter.grade === "cut";
+    return link?.standing !== undefined && link.meter.isDeaf;
   }
 
   /** Sends the probes that are due. */

@@ -1,6 +1,7 @@
 import type { LogIndex } from "@quorate/common";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, fieldOf, type MemberState } from "@quorate/state-machine";
+import type { Service } from "../core/contract/service-level.js";
 import type { OriginRecord } from "../features/maintenance/origin-check.js";
 
 type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
@@ -10,9 +11,10 @@ type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; orig
  * lost its quorum while running. A member that is still joining or replaying its log may not: its
  * snapshot would be incomplete, and it might not know yet that authentication is enabled.
  */
-export function canServeLocally(parts: Parts): boolean {
+export function canServeLocally(parts: Parts, { cause }: Service): boolean {
   const { state, raft } = parts;
-  if (raft.leader !== undefined) return false;
+  // Over a faulty link, a member can hear a leader with which it cannot catch up.
+  if (raft.leader !== undefined && cause !== "no-quorum" && cause !== "no-leader") return false;
   // Imported data is not served before it has been compared with that of a quorum.
   if (parts.origin.found !== undefined && parts.origin.found.unverified === undefined) return false;
   const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";

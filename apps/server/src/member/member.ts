@@ -46,7 +46,7 @@ export type Member = Readonly<{
   hub: WatchHub<Watch>;
   /** Resolves when clients may be served. */
   ready: Promise<void>;
-  /** Whether clients may be answered from this member's own data while it has no leader. */
+  /** Whether clients may be answered from this member's own data while it reaches no leader. */
   canServeLocally(): boolean;
   /** Sets what the health service of gRPC reports. */
   reportReadiness(readiness: Readiness): void;
@@ -146,7 +146,7 @@ export async function startMember(
     joinFront: (place, receive) => router.join(place, receive),
     hub,
     ready: core.ready,
-    canServeLocally: () => canServeLocally({ ...recovered, state }),
+    canServeLocally: () => canServeLocally({ ...recovered, state }, front.state.service),
     reportReadiness: (readiness) => clients.reportReadiness(readiness),
     register: (services) => clients.register(services),
     endStreams: () => clients.endStreams(),

@@ -187,3 +187,14 @@ it.each([
   expect(ready).toHaveBeenCalled();
   expect(causeAt(away)).not.toBe("none");
 });
+
+it("may serve its own data if it hears a new leader but is not heard", async () => {
+  const { harness, cluster, leader, followers } = await faulty(await mustStart());
+  const [away, third] = followers;
+  await cluster.finished(cluster.stop(away));
+  await harness.must(leader, "Maintenance/MoveLeader", { targetID: third });
+  for (const other of [leader, third]) cluster.network.impair(away, other, { isCut: true });
+  await cluster.finished(cluster.start(away));
+  await cluster.advance(3000);
+  expect([harness.member(away).core.facts().leader, harness.member(away).canServeLocally()]).toEqual([third, true]);
+});

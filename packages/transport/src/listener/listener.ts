@@ -43,6 +43,7 @@ import { busy, OpenConnections } from "./open-connections.js";
 import { Refusals } from "./refusals.js";
 import { type ListenerScheduler, ScheduledInput } from "./scheduled-input.js";
 import { sniff } from "./sniff.js";
+import { tlsProbe } from "./tls-probe.js";
 import { peerOf, SocketWire } from "./socket-wire.js";
 import { addressOf, commonNameOf, TlsAcceptor, type TlsOptions } from "./tls.js";
 import { TurnEnd } from "../turn-end.js";
@@ -341,7 +342,8 @@ class PortListener implements Listener {
     this.awaitClient(socket);
     sniff(socket, this.handshakeTimer(socket), (protocol, bytes) => {
       this.beginners.delete(socket);
-      if (protocol === "tls" && tls !== undefined) {
+      if (tls !== undefined && bytes.equals(tlsProbe.request)) socket.end(tlsProbe.response, () => socket.destroy());
+      else if (protocol === "tls" && tls !== undefined) {
         this.connections.track(socket, busy);
         this.handshakes.add(socket, bytes);
       } else if (tls !== undefined && tls.options.allowsPlain !== true) socket.destroy();

@@ -17,6 +17,7 @@ import type { DialTarget } from "../calls/http-get.js";
 import { describeLoss, isRejected } from "../calls/lost-connection.js";
 import { type ClientTls, openSocket } from "../calls/open-socket.js";
 import type { PeerLimits } from "./peer-limits.js";
+import { tlsProbe } from "../listener/tls-probe.js";
 
 /** How connections to `https` peers are made. */
 export type PeerTls = Readonly<{
@@ -65,7 +66,7 @@ export async function dialPeer(url: string, signal: AbortSignal): Promise<void> 
 }
 
 /** Any server responds in a few bytes: to an empty ClientHello with an alert, and to HTTP/2's preface with its settings. */
-const greetings = { tls: Uint8Array.of(22, 3, 1, 0, 4, 1, 0, 0, 0), plain: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" };
+const greetings = { tls: tlsProbe.request, plain: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" };
 
 /**
  * Whether the peer responds on a new connection that carries only small packets, as a TLS handshake does not.

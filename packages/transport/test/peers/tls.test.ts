@@ -122,6 +122,7 @@ describe("small packets", () => {
       a.network.setPeers([{ member: two, urls: [relay.url.replace("http", scheme)] }]);
       await untilLinked(a, b);
       expect(await a.network.passesSmallPackets?.(two, 60_000)).toBe(true);
+      expect(JSON.stringify(b.lines)).not.toContain("rejected connection");
       relay.stall();
       expect(await a.network.passesSmallPackets?.(two, 100)).toBe(false);
     },

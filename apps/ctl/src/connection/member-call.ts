@@ -31,7 +31,7 @@ export class MemberCall implements DuplexStream {
     this.#requestBytesMax = requestBytesMax;
     this.#forget = forget;
     this.#signal = signal;
-    const late = () => this.#fail(StatusCode.DeadlineExceeded, "the deadline passed");
+    const late = () => this.#fail(StatusCode.DeadlineExceeded, "no response in time");
     const isLate = timeoutMs !== undefined && timeoutMs <= 0;
     if (signal?.aborted === true || isLate) {
       queueMicrotask(isLate ? late : this.#abort);

@@ -77,7 +77,7 @@ export class Session {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       if (options.timeoutMs === undefined && isUnanswered(error)) throw this.explained(error);
-      if (!isQuiet) this.#logFailure(error);
+      if (!isQuiet) this.#logFailure(error, options.endpoint);
       throw error;
     }
   }
@@ -125,8 +125,7 @@ export class Session {
     return { metadata: { "quorate-trace": "1", traceparent: `00-${id}-${randomBytes(8).toString("hex")}-01` } };
   }
 
-  #logFailure(error: ClientError): void {
-    const target = this.#endpoints[0] ?? "";
+  #logFailure(error: ClientError, target = this.#endpoints[0] ?? ""): void {
     const why =
       errorText(error) === deadlineText
         ? `rpc error: code = DeadlineExceeded desc = ${error.message}`

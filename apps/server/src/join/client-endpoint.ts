@@ -21,7 +21,7 @@ const needsQuorum =
 
 const delays: Partial<Record<ErrorCode, string>> = {
   "client/unreachable":
-    "Check that --join lists client URLs of running members, and that --join-cacert, --join-cert and --join-key fit their TLS settings.",
+    "Check that --join lists client URLs of running members, with https:// if they use TLS, and that --join-cacert, --join-cert and --join-key fit their TLS settings.",
   "etcd/unimplemented": "--join takes client URLs, not peer URLs.",
   "etcd/learner": "That member is a learner. --join needs the URL of a voting member.",
   "etcd/too-many-learners":

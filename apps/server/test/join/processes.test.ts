@@ -228,6 +228,7 @@ describe("--join", () => {
     const member = await joinerOf([absent]);
     member.start();
     await until("the reason", () => member.log.includes("Check that --join lists client URLs of running members"));
+    expect(member.log).not.toContain("Resolution note");
     expect(readdirSync(dataOf(member, "member/wal"))).toEqual([]);
   });
 });

@@ -250,7 +250,9 @@ function toDeadline(settings: CallSettings): { deadline?: number } {
 function toFailure(error: ServiceError | null, peer: string, target: string): CallFailure {
   const wasSent = peer !== target;
   if (error === null) return { status: grpcStatus.INTERNAL, message: "the response has no message", wasSent };
-  return { status: error.code ?? grpcStatus.UNKNOWN, message: error.details ?? error.message, wasSent };
+  // grpc-js appends the time to a failed connection's cause, so that no two would be equal.
+  const message = (error.details ?? error.message).replace(/( \([\dT:.-]+Z\))?\. Resolution note: $/, "");
+  return { status: error.code ?? grpcStatus.UNKNOWN, message, wasSent };
 }
 
 /** What a closed channel answers; grpc-js would throw. */

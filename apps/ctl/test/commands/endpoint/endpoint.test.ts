@@ -26,6 +26,7 @@ describe("endpoint health", () => {
     const run = await runFake(["--endpoints=a:1,b:2", "endpoint", "health"], settings);
     expect(run.exitCode).toBe(1);
     expect(run.stdout).toMatch(/^a:1 is healthy: .*\n$/);
+    expect(run.log).toMatchObject([{ target: "b:2" }]);
     expect(run.stderr).toBe(
       "b:2 is unhealthy: failed to commit proposal: etcdserver: user name is empty\nError: unhealthy cluster\n",
     );

@@ -23,7 +23,8 @@ function judge({ backup, memberId, memberName: member, leader, learner }: Member
     return found(leader ? Severity.CRITICAL : Severity.WARNING, "backup-not-configured", sentence, sameSettings);
   }
   const { error, lagUs, maxLagUs, gapAfterRevision, gapBeforeRevision } = backup;
-  const advice = "Check the backup target and its credentials. Writes are not affected. See: backup status.";
+  const advice =
+    "Check the backup target: its credentials, its key file, and that no other cluster has used this --backup-url. Writes are not affected. See: backup status.";
   if (!backup.uploader) {
     if (error === "") return [];
     return found(

@@ -7,7 +7,6 @@ import net from "node:net";
 import v8 from "node:v8";
 import { isMainThread } from "node:worker_threads";
 
-// biome-ignore lint/suspicious/noUndeclaredEnvVars: no task of turbo runs this
 const path = process.env.QUORATE_BENCH_PROBE;
 /** Microseconds between two looks of the profiler. */
 const samplingIntervalUs = 200;

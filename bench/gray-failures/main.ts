@@ -2,19 +2,18 @@
 //                          [--clients library,proxied,gateway] [--bin FOLDER[,FOLDER...]] [--logs FOLDER] [--json FILE]
 //
 // What clients experience while one member or link is faulty. Each run has its own network and process namespaces.
-// Exits with 1 if Quorate misses a goal or a run does not finish.
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+// The peer runs each scenario once. Exits with 1 if Quorate misses a goal or a run does not finish.
+import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { parseArgs } from "node:util";
-import { memberBinary } from "@quorate/tests-harness";
+import { buildGoProgram, isolated, memberBinary } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { markdownTable } from "../table.mjs";
 import { goals, kinds, medianOf, missesOf, type Result } from "./goals.ts";
 
-const root = join(import.meta.dirname, "../..");
 const bin = dirname(memberBinary());
 const text = { type: "string" } as const;
 const { values } = parseArgs({
@@ -67,24 +66,18 @@ process.once("exit", () => {
   running?.kill("SIGKILL");
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 });
-const program = join(directory, "gray-failures");
-// That module pins the Go client for all tests and benchmarks.
-execFileSync("go", ["build", "-o", program, ...globSync(join(import.meta.dirname, "go/*.go"))], {
-  cwd: join(root, "tests/compat/go"),
-});
+const program = buildGoProgram(directory, "bench/gray-failures/go/*.go");
 const shape = (["members", ...durations] as const).map((name) => `-${name}=${values[name]}`);
 const flags = [...shape, ...clients.flatMap((kind) => clientFlags.get(kind) ?? [])];
 
 async function runOnce(name: string, executables: string, scenario: string): Promise<Result> {
   const work = resolve(values.logs ?? directory, name);
   rmSync(work, { recursive: true, force: true });
-  const isolated = ["-n", "-p", "-f", "--kill-child", "--mount-proc", "timeout", "600"];
   // Other releases do not name faults, and the expected diagnoses are those of three members.
   const diagnosing =
     values.members === "3" && executables === join(bin, "etcd") ? [`-ctl=${join(bin, "quoratectl")}`] : [];
-  const child = spawn("unshare", [...isolated, program, ...flags, ...diagnosing, executables, work, scenario], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
+  const words = ["timeout", "600", program, ...flags, ...diagnosing, executables, work, scenario];
+  const child = spawn("unshare", [...isolated, ...words], { stdio: ["ignore", "pipe", "inherit"] });
   running = child;
   child.on("error", ({ message }) => console.error(message));
   const output = (await readText(child.stdout)).trim();
@@ -99,7 +92,7 @@ const rows: { scenario: string; side: string; median: Result; runs: Result[] }[]
 for (const scenario of scenarios) {
   for (const [side, executables] of Object.entries(sides)) {
     const runs: Result[] = [];
-    while (runs.length < Number(values.runs))
+    while (runs.length < (side === "peer" ? 1 : Number(values.runs)))
       runs.push(await runOnce(`${scenario}-${side}-${runs.length + 1}`, executables, scenario));
     rows.push({ scenario, side, median: medianOf(runs), runs });
   }

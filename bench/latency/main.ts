@@ -1,13 +1,13 @@
 // node bench/latency/main.ts --peer PATH [--members 3] [--seconds 40] [--json FILE]
 //
 // One client's latency at three distances, beside the peer's. The warm-up and each distance take --seconds.
-import { execFileSync, spawn } from "node:child_process";
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { parseArgs } from "node:util";
-import { isolated, memberBinary } from "@quorate/tests-harness";
+import { buildGoProgram, isolated, memberBinary } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { type LatencyRun, latencyTable } from "./report.ts";
 
@@ -34,14 +34,7 @@ if (problems.length > 0) {
 const directory = mkdtempSync(join(tmpdir(), "quorate-latency-"));
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
 process.once("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
-// Go builds the files of one directory only.
-const sources = ["main.go", "../gray-failures/go/network.go"].map((file) => {
-  const copy = join(directory, basename(file));
-  copyFileSync(join(import.meta.dirname, file), copy);
-  return copy;
-});
-const program = join(directory, "latency");
-execFileSync("go", ["build", "-o", program, ...sources], { cwd: join(import.meta.dirname, "../../tests/compat/go") });
+const program = buildGoProgram(directory, "bench/latency/main.go", "bench/gray-failures/go/network.go");
 
 const words = [program, `-members=${members}`, `-each=${seconds}s`, directory, memberBinary(), peer];
 const child = spawn("unshare", [...isolated, ...words], { stdio: ["ignore", "pipe", "inherit"] });

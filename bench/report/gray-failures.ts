@@ -5,19 +5,25 @@ import type { Conditions } from "./runs.ts";
 
 /** What `pnpm bench gray-failures --json` writes. */
 export interface GrayRun extends Omit<Conditions, "peer"> {
+  peer?: string;
   rows: { scenario: string; side: string; median: Result; runs: Result[] }[];
 }
 
-export function grayFailuresText({ rows, version, machine, date }: GrayRun): string {
+function figuresOf({ balanced, others }: Result): (number | undefined)[] {
+  return [balanced?.down_s, balanced?.failed, balanced?.watch_lag_s, others?.down_s, others?.failed];
+}
+
+export function grayFailuresText({ rows, version, machine, date, peer }: GrayRun): string {
   const own = rows.filter(({ side }) => side === "quorate");
-  const lines = own.map(({ scenario, median: { balanced, others } }) => [
-    scenario,
-    balanced?.down_s,
-    balanced?.failed,
-    balanced?.watch_lag_s,
-    others?.down_s,
-    others?.failed,
-  ]);
+  const ofPeer = (scenario: string) => rows.find((row) => row.side === "peer" && row.scenario === scenario)?.median;
+  const lines = own.map(({ scenario, median }) => {
+    const other = ofPeer(scenario);
+    const peerFigures = other && figuresOf(other);
+    return [
+      scenario,
+      ...figuresOf(median).map((figure, at) => (peerFigures ? `${figure}/${peerFigures[at]}` : figure)),
+    ];
+  });
   const headings = [
     "all endpoints: downtime, s",
     "failed",
@@ -30,6 +36,7 @@ export function grayFailuresText({ rows, version, machine, date }: GrayRun): str
     "",
     "Go clients during a [fault](availability.md) of 30 s, after 5 s of load, with three members 2 ms apart. Downtime is the share of requests that fail or take over 500 ms, times the duration.",
     `Medians of ${own[0]?.runs.length} runs of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures): Quorate ${version}+${machine.commit} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}.`,
+    ...(peer ? [`The second figures are from one run of ${peer}.`] : []),
     "",
     markdownTable(["fault", ...headings], lines),
   ].join("\n");

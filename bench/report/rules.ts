@@ -16,7 +16,6 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | \`--no-allocation-site-pretenuring\` | \`many\`: throughput 0.90 and CPU time 1.16, and about the same with three members |
 | late optimization under limits | replay of the cluster's set-up: CPU time 1.17 |
 | young generations do not grow, and heaps less, under a light load | replay of churn: 118 MiB instead of 102, for CPU time 0.95 |
-| probes and scrapes bypass Fetch | replay, two runs: 1 and 8 MiB more |
 | a limit on the threads of copies and scrubs | with 128 MiB and 4,000 records of 14 kB, a snapshot beside a scrub or another snapshot gets the member killed, in five runs of five |
 | a minor collection and a trim before a collection in steps | three members with 128 MiB under 100m: a snapshot of 2,000 records of 14 kB caused an election in four runs of five, instead of none of three |
 | \`--heap-growing-percent\` | \`sustained\`: peak memory 1.48 |
@@ -30,6 +29,7 @@ These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writ
 | stays | without it |
 | --- | --- |
 | \`SCHED_BATCH\` for background threads | write p99 is 46 ms instead of 36, with the policy alternating every 250 ms in one member. A lower priority gives 31 ms |
+| probes and scrapes bypass Fetch | with \`--memory-limit=128MiB\`, three idle members probed at \`/livez/serializable_read\`, which uses Fetch, hold 67.9 to 68.6 MiB after 80 s; three probed at \`/livez\` hold 63.4 to 63.9 |
 | early optimization with spare cores | \`single\` and \`many\`, on a new member: throughput 0.85 and 0.78 |
 | TurboFan yields saturated CPUs | three new members with 2,000 puts in flight for 8 s: V8's helpers take 7.3 CPU seconds instead of 4.3, and throughput is 0.66 (one run of 0.4.0 between three with the rule) |
 | Maglev has one thread, and waits for 400 calls | that flood's first 3 s, without TurboFan: with two threads and 100 calls, another client's p99 is 430 ms instead of 191 (medians of five) |

@@ -54,7 +54,7 @@ export const stages: readonly Stage[] = [
   measurement("previous/footprint", 'footprint.ts --peer "$PREVIOUS"', { short: "--seconds 10" }),
   measurement("previous/requests", 'release.ts --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
   measurement("soak", 'soak/main.ts --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
-  // Unlike a benchmark, it fails when a goal is missed. Its 72 runs take about 70 minutes.
+  // Unlike a benchmark, it fails when a goal is missed. Its 48 runs take about 40 minutes.
   measurement("gray-failures", `main.mjs gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
   // `copies` checks test data against files outside the repository.
   ...everything

@@ -154,8 +154,8 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "oldest-node", 190, node("oldest-node.mjs"), system, { needs: ["ip", "user-namespaces"] }],
   ["default", "recorded", 300, vitest("tests-compat", "test/replay/api.test.ts test/replay/http.test.ts test/replay/expectations.test.ts"), []],
   ["part", "command-line", 250, `${vitest("tests-compat", "test/replay/ctl.test.ts test/ctl/ etcd-tools stored-data")} && ${vitest("tests-certificates", "command-line")}`, [], { skips: packageSkips }],
-  ["part", "offline-tools", 170, `${vitest("tests-compat", "test/replay/ctl.test.ts -t 'ctl/(utl-|help)'")} && ${vitest("tests-compat", "etcd-tools stored-data restored-members")}`,
-    [], { skips: { etcd: /etcd/, always: /^\d+ without a name$/ } }], // The cases that -t leaves out.
+  ["part", "offline-tools", 170, `CTL_CASES='ctl/(utl-|help)' ${vitest("tests-compat", "test/replay/ctl.test.ts etcd-tools stored-data restored-members")}`,
+    [], { skips: { etcd: /etcd/ } }],
   ["part", "backup-restore", 60, vitest("tests-chaos", "backup-restore"), [], { skips: { etcd: /etcd/ } }],
   ["part", "proxy-processes", 120, `${vitest("tests-compat", "proxies watch-message-size")} && ${vitest("tests-certificates", "programs")} && ${vitest("tests-chaos", "certificate-expiry")}`, [], { skips: packageSkips }],
   ["part", "documented", 40, `${vitest("server", "embed/host-process")} && ${vitest("tests-compat", "glibc")}`, ["docs/{embedding,install}.md"], { needs: ["linux"] }],

@@ -11,6 +11,7 @@ export { check, finishChecks, isInstalled, report, reportRounds, skip, skipSuite
 export { Cluster, type ClusterOptions } from "./cluster.js";
 export { ControlGroup, type Limits } from "./control-group.js";
 export { findFreePort } from "./free-port.js";
+export { buildGoProgram } from "./go-program.js";
 export { type Explanation, Incidents } from "./incidents.js";
 export { type Identity, makeIdentity, makeKubeconfig, type Store, startApiServer } from "./kubernetes.js";
 export {

@@ -2,35 +2,24 @@
 // SEED selects the faults; RELEASED_BINARY and PEER_ETCD select the other members of the mixed clusters.
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { copyFileSync, globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { releasedBinary } from "@quorate/tests-chaos";
-import { isolated, memberBinary } from "@quorate/tests-harness";
+import { buildGoProgram, isolated, memberBinary } from "@quorate/tests-harness";
 import { temporaryDirectory } from "../binary/processes.ts";
 import { checkRecording, type Recording } from "./check-recording.ts";
 
-const root = join(import.meta.dirname, "../../..");
 const { SEED: seed = "1", RELEASED_BINARY: givenRelease, PEER_ETCD: etcd = "etcd" } = process.env;
 const current = memberBinary();
 const works = (program: string, ...words: string[]): boolean => spawnSync(program, words).status === 0;
 const canRun = works("go", "version") && works("unshare", ...isolated, "ip", "tuntap", "add", "mode", "tun");
 const skip = !canRun && "it needs Go, iproute2, /dev/net/tun and root";
 
-/** Go builds the files of one directory only. */
-function build(directory: string): string {
-  for (const file of [...globSync(join(import.meta.dirname, "*.go")), join(root, "bench/gray-failures/go/network.go")])
-    copyFileSync(file, join(directory, basename(file)));
-  const program = join(directory, "gray-histories");
-  execFileSync("go", ["build", "-o", program, ...globSync(join(directory, "*.go"))], {
-    cwd: join(root, "tests/compat/go"),
-  });
-  return program;
-}
-
 function check(t: TestContext, third: string, ...flags: string[]): Recording {
   using work = temporaryDirectory();
-  const words = [build(work.path), `-seed=${seed}`, ...flags, work.path, current, current, third];
+  const program = buildGoProgram(work.path, "tests/system/gray-histories/*.go", "bench/gray-failures/go/network.go");
+  const words = [program, `-seed=${seed}`, ...flags, work.path, current, current, third];
   try {
     const output = execFileSync("unshare", [...isolated, "timeout", "600", ...words], { maxBuffer: 2 ** 28 });
     const recording: Recording = JSON.parse(output.toString());

@@ -10,7 +10,6 @@ export const pauseImage = "localhost/pause:local";
 /** The path of an etcd that accepts the flags and probes of kubeadm's manifest, if there is one. */
 export function findEtcd(): string | undefined {
   const script = 'command -v "$0" && "$0" --version';
-  // biome-ignore lint/suspicious/noUndeclaredEnvVars: turbo does not run this script.
   const { stdout } = spawnSync("sh", ["-c", script, process.env.PEER_ETCD ?? "etcd"], { encoding: "utf8" });
   return /^(.+)\netcd Version: 3\.[67]\./.exec(stdout)?.[1];
 }

@@ -5,7 +5,9 @@ import { expectations, Tally, testdata } from "./expectations.js";
 
 /** Cases of the daemon and of etcdutl say nothing new about another quoratectl. */
 const isSaid = (name: string) => !process.env.QUORATECTL_BINARY || !/^ctl\/(etcd|utl)-/.test(name);
-const names = listCases(testdata, "ctl").filter(isSaid);
+/** Unlike with `-t`, the other cases are not reported as skipped. */
+const chosen = new RegExp(process.env.CTL_CASES ?? "");
+const names = listCases(testdata, "ctl").filter((name) => isSaid(name) && chosen.test(name));
 const fixtures = join(testdata, "http", "fixtures");
 const tally = new Tally();
 afterAll(() => tally.print("ctl", names.length));

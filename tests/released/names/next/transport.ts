@@ -6,7 +6,7 @@ export {
   type ServiceMethod,
   withKind,
 } from "@quorate/transport";
-export {
-  type ConnectionGate,
-  type ConnectionPermit,
+export type {
+  ConnectionGate,
+  ConnectionPermit,
 } from "@quorate/transport";

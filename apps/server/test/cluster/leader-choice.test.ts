@@ -132,6 +132,13 @@ describe("the leadership stays", () => {
     expect(elections()).toBe(0);
   });
 
+  it.each([5, 10])("when equal loss makes the leader seem deaf: seed %i", async (seed) => {
+    const { cluster, around, load, elections } = await faulty(await mustStart({ seed }));
+    for (const id of cluster.running) around(id, { lossChance: 0.15 });
+    await load(20_000, 8);
+    expect(elections()).toBe(0);
+  });
+
   it("under equal loss among nine members", async () => {
     const { cluster, around, load, elections } = await faulty(await mustStart({ members: 9 }));
     for (const id of cluster.running) around(id, { lossChance: 0.1 });

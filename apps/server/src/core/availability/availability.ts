@@ -85,11 +85,11 @@ export class Availability {
 
     const disk = this.#disk();
     const facts = this.#facts(disk, status && this.#office?.ticked(this.#nowMs, status, disk, this.peers));
-    const { service, leaderChange, givesUpLeader, abstains, isHealthy, isFit } = decide(facts);
+    const { service, leaderChange, givesUpLeader, isLeaderDeaf, abstains, isHealthy, isFit } = decide(facts);
     this.#serve(service);
     failover.abstains = abstains;
     failover.isLeaderThrottled = this.peers.some(({ id, standing }) => id === leader && standing?.isThrottled === true);
-    failover.isLeaderDeaf = leader !== undefined && this.links.isDeaf(leader);
+    failover.isLeaderDeaf = isLeaderDeaf;
     failover.areVotersDistant = facts.links.every(
       (link) => link.id === leader || (link.roundTripMs ?? 0) > 2 * heartbeatMs,
     );

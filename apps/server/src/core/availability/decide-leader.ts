@@ -33,6 +33,8 @@ const stall = { factor: 2, elections: 5 };
 /** Sync latency is a median over a minute. */
 const slowDiskAfterMs = 45_000;
 
+const isGood = (grade: LinkGrade): boolean => grade === "good";
+
 /** Who should lead instead of this member. Undefined unless somebody is clearly better. */
 export function decideLeader(facts: Facts, office: Office): LeaderChange | undefined {
   if (office.isStopping) return forShutdown(facts, office);
@@ -50,6 +52,12 @@ export function givesUpLeader(facts: Facts): boolean {
     facts,
     ownReach(facts, (grade, { standing }) => isUsable(grade) && !isUsable(standing?.links.get(leader) ?? "unknown")),
   );
+}
+
+/** Whether the leader alone acknowledges nothing. With losses on all links, an earlier election would gain nothing. */
+export function isLeaderDeaf(facts: Facts): boolean {
+  const { links, leader } = facts;
+  return links.some(({ id, isDeaf }) => id === leader && isDeaf) && isQuorum(facts, ownReach(facts, isGood));
 }
 
 /** A leader that has lost its term to its links lets the others go first. With the longest log, it would win again. */
@@ -109,7 +117,6 @@ function forLinks(facts: Facts, { tried, isAppointed }: Office): LeaderChange | 
     const better = links.filter((link) => mayLead(link) && reach(link) > than && isQuorum(facts, reach(link)));
     return bestOf(better, (link) => [-tried.lastIndexOf(link.id), reach(link), reachOf(facts, link, isConnected)])?.id;
   };
-  const isGood = (grade: LinkGrade): boolean => grade === "good";
   const mayStepDown = !isResting && isQuorum(facts, links.filter(({ isRefusing }) => !isRefusing).length);
 
   const better = reachingMore(usable, isGood);

@@ -1,5 +1,5 @@
 import type { Service } from "../contract/service-level.js";
-import { abstains, decideLeader, givesUpLeader, type LeaderChange } from "./decide-leader.js";
+import { abstains, decideLeader, givesUpLeader, isLeaderDeaf, type LeaderChange } from "./decide-leader.js";
 import { decideService, isFit, isHealthy } from "./decide-service.js";
 import type { Facts } from "./facts.js";
 
@@ -10,6 +10,7 @@ export type Decision = Readonly<{
   leaderChange: LeaderChange | undefined;
   /** This member follows a leader that a quorum cannot use. */
   givesUpLeader: boolean;
+  isLeaderDeaf: boolean;
   /** This member should not win an election now. */
   abstains: boolean;
   /** What the peers are told, for their own decisions. */
@@ -26,6 +27,7 @@ export function decide(facts: Facts): Decision {
     service: decideService(facts),
     leaderChange: facts.office && decideLeader(facts, facts.office),
     givesUpLeader: givesUpLeader(facts),
+    isLeaderDeaf: isLeaderDeaf(facts),
     abstains: abstains(facts),
     isHealthy: isHealthy(facts),
     isFit: isFit(facts),

@@ -11,6 +11,7 @@ export type LinkFacts = Readonly<{
   isPrompt: boolean;
   isSlightlySlow: boolean;
   isTooSlow: boolean;
+  isDeaf: boolean;
   /** The last round trip, and the usual one. */
   roundTripMs: number | undefined;
   baselineMs: number;

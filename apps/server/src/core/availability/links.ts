@@ -79,6 +79,7 @@ export class Links implements LinkObserver {
         isPrompt: !isMeasured || meter.isPrompt,
         isSlightlySlow: isMeasured && meter.isSlightlySlow,
         isTooSlow: isMeasured && meter.isTooSlow,
+        isDeaf: isMeasured && meter.isDeaf,
         roundTripMs: meter.roundTripMs,
         baselineMs: meter.baselineMs,
         isRefusing,
@@ -86,11 +87,6 @@ export class Links implements LinkObserver {
         ageMs: nowMs - reportedAtMs,
       };
     });
-  }
-
-  isDeaf(peer: MemberId): boolean {
-    const link = this.#links.get(peer);
-    return link?.standing !== undefined && link.meter.isDeaf;
   }
 
   /** Sends the probes that are due. */

@@ -62,7 +62,10 @@ export function packageSuites(tasks: readonly Task[]): Suite[] {
   });
 }
 
-/** @returns the suites, most relevant and then shortest first, and the first path that has selected everything. */
+/** Suites that run in pairs start with the longest, so that none is left to run alone. The others start with the shortest. */
+const orderOf = ({ lock, seconds }: Suite): number => (lock === "machine" ? seconds : -seconds);
+
+/** @returns the suites, most relevant first, and the first path that has selected everything. */
 export function select(paths: readonly string[], tasks: readonly Task[]): { chosen: Suite[]; unknown?: string } {
   const ranks = new Map<string, number>(paths.length > 0 ? [["checks", 1.5]] : []);
   const rankOf = (name: string): number => ranks.get(name) ?? Infinity;
@@ -73,5 +76,5 @@ export function select(paths: readonly string[], tasks: readonly Task[]): { chos
       for (const name of names) ranks.set(name, Math.min(rank, rankOf(name)));
   }
   const chosen = [...packageSuites(tasks), ...suites].filter(({ name }) => ranks.has(name));
-  return { chosen: chosen.sort((a, b) => rankOf(a.name) - rankOf(b.name) || a.seconds - b.seconds) };
+  return { chosen: chosen.sort((a, b) => rankOf(a.name) - rankOf(b.name) || orderOf(a) - orderOf(b)) };
 }

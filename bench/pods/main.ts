@@ -1,9 +1,10 @@
 // pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited] [--backup]
-//                 [--phases quiet,list,snapshot,compact,defrag,restart,join] [--json FILE]
+//                 [--phases quiet,list,snapshot,compact,defrag,restart,join] [--alternate] [--json FILE]
 //                 [--volume] [--iops 3000] [--mib-per-second 125] [--latency-ms 0.5]
 //
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
 // maintenance beside 300 pod updates and 300 small puts a second. Quorate runs first, then the peer, if there is one.
+// With --alternate, they take turns at each phase instead, so that a drift of the machine's speed affects both.
 // With --volume, or one of its limits, each member has a modelled cloud volume, and is rebooted before the list.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -14,7 +15,7 @@ import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { quorateBinary } from "../server.mjs";
 import { markdownTable } from "../table.mjs";
 import { defaultLimits } from "../volume/ration.ts";
-import { type Figures, PodsRun, type Shape } from "./workload.ts";
+import { PodsRun, type Shape } from "./workload.ts";
 
 const text = { type: "string" } as const;
 const flag = { type: "boolean", default: false } as const;
@@ -28,6 +29,7 @@ const { values } = parseArgs({
     random: flag,
     limited: flag,
     backup: flag,
+    alternate: flag,
     phases: text,
     json: text,
     volume: flag,
@@ -54,6 +56,7 @@ const shape: Shape = {
   isRandom: values.random,
   isLimited: values.limited,
   hasBackup: values.backup,
+  isAlternating: values.alternate,
   phases: (values.phases ?? "quiet,list,snapshot,compact,defrag").split(",").filter((phase) => phase !== ""),
 };
 // Fewer pods would reach a new member from the log, and not as a snapshot.
@@ -69,15 +72,20 @@ if (unknown !== undefined) {
   process.exit(2);
 }
 
-async function measure(side: string, binary: string, program: string): Promise<Figures> {
-  const run = new PodsRun(side, binary, shape, program);
-  const interrupted = (): void => void run.destroy().finally(() => process.exit(130));
+/** The runs take turns in the order A B, B A, A B. */
+async function measure(runs: readonly PodsRun[]): Promise<void> {
+  const destroy = () => Promise.all(runs.map((run) => run.destroy()));
+  const interrupted = (): void => void destroy().finally(() => process.exit(130));
   process.once("SIGINT", interrupted).once("SIGTERM", interrupted);
+  const turns = runs.map((run) => run.steps());
   try {
-    return await run.run();
+    for (let isDone = false; !isDone; turns.reverse()) {
+      for (const steps of turns) isDone = (await steps.next()).done === true;
+    }
   } finally {
     process.off("SIGINT", interrupted).off("SIGTERM", interrupted);
-    await run.destroy();
+    await Promise.all(turns.map((steps) => steps.return(undefined)));
+    await destroy();
     execFileSync("sync");
   }
 }
@@ -86,8 +94,11 @@ const directory = mkdtempSync(join(tmpdir(), "quorate-pods-"));
 process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
 const program = join(directory, "pods");
 execFileSync("go", ["build", "-o", program, "./pods"], { cwd: join(import.meta.dirname, "../../tests/compat/go") });
-const quorate = await measure("quorate", quorateBinary, program);
-const peer = values.peer === undefined ? undefined : await measure("peer", values.peer, program);
+const ownRun = new PodsRun("quorate", quorateBinary, shape, program);
+const peerRun = values.peer === undefined ? undefined : new PodsRun("peer", values.peer, shape, program);
+const runs = peerRun === undefined ? [ownRun] : [ownRun, peerRun];
+for (const group of shape.isAlternating ? [runs] : runs.map((run) => [run])) await measure(group);
+const [quorate, peer] = [ownRun.figures, peerRun?.figures];
 
 const shown = (value: number | undefined): string =>
   Number.isFinite(value) ? String(Number(value?.toPrecision(3))) : "";

@@ -22,6 +22,8 @@ export type Shape = Readonly<{
   isLimited: boolean;
   /** Quorate also writes a base of a continuous backup, and restores it. Needs one member. */
   hasBackup: boolean;
+  /** Both stores run at the same time, and take turns at each phase. */
+  isAlternating: boolean;
   /** Each member has a modelled volume, and the list follows a reboot. */
   volume?: VolumeLimits | undefined;
 }>;
@@ -54,7 +56,8 @@ export class PodsRun {
     this.#program = program;
   }
 
-  async run(): Promise<Figures> {
+  /** Runs the workload and fills `figures`. It yields where another store may take its turn. */
+  async *steps(): AsyncGenerator<void> {
     const all: Member[] = await this.#server.prepare();
     const [founders, joiner] = [all.slice(0, -1), all.at(-1) as Member];
     for (const one of this.#shape.isLimited ? all : []) {
@@ -67,13 +70,16 @@ export class PodsRun {
     for (const one of founders) this.#spawn(one, founders);
     await Promise.all(founders.map((one) => one.answered()));
     const sampling = setInterval(() => this.#sampleMemory(founders), 100);
-    await this.#runAllPhases(founders, joiner).finally(() => clearInterval(sampling));
+    try {
+      yield* this.#runAllPhases(founders, joiner);
+    } finally {
+      clearInterval(sampling);
+    }
     const first = founders[0] as Member;
     if (!this.#shape.phases.includes("restart")) await this.#restart(founders);
     if (this.#shape.hasBackup && this.#server.side === "quorate") await this.#backUp(first, founders);
     if (!this.#shape.phases.includes("join")) await this.#join(founders, joiner);
     this.figures.killed = this.#groups.reduce((sum, group) => sum + group.kills, 0);
-    return this.figures;
   }
 
   async destroy(): Promise<void> {
@@ -96,18 +102,22 @@ export class PodsRun {
     this.figures.peakMB = Math.max(this.figures.peakMB ?? 0, ...running.map((one) => one.memory("RssAnon")));
   }
 
-  /** Consecutive phases of the Go program share one process, so that its load continues between them. */
-  async #runAllPhases(members: readonly Member[], joiner: Member): Promise<void> {
+  /** Unless stores alternate, consecutive phases of the Go program share one process, so that its load continues between them. */
+  async *#runAllPhases(members: readonly Member[], joiner: Member): AsyncGenerator<void> {
     const pending = ["fill", "history"];
     for (const phase of this.#shape.phases) {
       const needsReboot = phase === "list" && this.#shape.volume !== undefined;
-      if (needsReboot || phase === "restart" || phase === "join") await this.#runPhases(members, pending.splice(0));
+      if (this.#shape.isAlternating || needsReboot || phase === "restart" || phase === "join") {
+        await this.#runPhases(members, pending.splice(0));
+        yield;
+      }
       if (needsReboot) await this.#reboot(members);
       if (phase === "restart") await this.#restart(members);
       else if (phase === "join") await this.#join(members, joiner);
       else pending.push(phase);
     }
     await this.#runPhases(members, pending);
+    yield;
     const { rebootSeconds, listSeconds = Number.NaN } = this.figures;
     if (rebootSeconds !== undefined) this.figures.rebootListSeconds = rebootSeconds + listSeconds;
   }

@@ -29,8 +29,9 @@ import type { VoteDelay } from "./peers/vote-delay.js";
 import type { Milestones } from "./milestones.js";
 import type { DeferredProposals } from "./propose/deferred-proposals.js";
 import type { Peers } from "./peers/peers.js";
-import type { ClientProposal, ForwardedProposals } from "./propose/forwarded-proposals.js";
+import type { ClientProposal, ForwardedProposals, ProposeMessage } from "./propose/forwarded-proposals.js";
 import { type HeldInput, isWorthHolding } from "./propose/held-proposals.js";
+import type { LeaderPermissions } from "./propose/leader-permissions.js";
 import type { Proposals } from "./propose/proposals.js";
 import type { InstallSnapshot } from "./snapshot/install-snapshot.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
@@ -77,6 +78,7 @@ type DriverParts = Readonly<{
   failover: Failover;
   availability: Pick<Availability, "noted">;
   forwarded: ForwardedProposals;
+  permissions: LeaderPermissions;
   deferred: DeferredProposals;
   stall: DiskStall;
   proposals: Proposals;
@@ -151,13 +153,22 @@ export class Driver {
 
   /** @param sinceMs when a deferred proposal arrived. */
   #step(input: RaftInput, sinceMs?: number): void {
-    if (this.#parts.forwarded.isOutdated(input)) return;
+    if (this.#parts.forwarded.isOutdated(input) || this.#returns(input)) return;
     const fault = this.#raft.step(input);
     this.#parts.failover.stepped(input);
     if (fault === undefined) this.#parts.forwarded.stepped(input);
     else if (isRetryable(fault)) this.#parts.proposals.hold([input as HeldInput]);
     else if (fault.code === "raft/proposal-dropped" && fault.reason === "uncommitted-limit")
       this.#defer(input, sinceMs);
+  }
+
+  /** Returns a forwarded proposal to its sender if that may have checked it against outdated permissions. */
+  #returns(input: RaftInput): boolean {
+    if (input.kind !== "message" || input.message.kind !== "propose") return false;
+    const { checkedAt } = input.message as ProposeMessage;
+    if (checkedAt === undefined || this.#parts.permissions.isUnchangedSince(checkedAt)) return false;
+    this.#parts.peers.returnProposal(input.from, input.message);
+    return true;
   }
 
   /** Keeps the proposal of another member, which has no other way to learn that it was refused. */
@@ -195,10 +206,7 @@ export class Driver {
     for (; at < inputs.length && bytes < batchBytesMax; at++) {
       const input = inputs[at] as RaftInput;
       if (input.kind !== "propose") break;
-      const { checkedInTerm } = input as ClientProposal;
-      if (checkedInTerm === undefined || (this.#raft.isLeader && this.#raft.term === checkedInTerm))
-        proposals.push(input);
-      else this.#parts.proposals.checkAgain(input as ClientProposal);
+      if (!this.#diverts(input as ClientProposal)) proposals.push(input);
       bytes += input.data.length;
     }
     if (proposals.length === 0) return at - 1;
@@ -206,6 +214,23 @@ export class Driver {
     if (isRetryable(fault)) this.#parts.proposals.hold(proposals);
     else if (fault === undefined) for (const one of proposals) this.#parts.forwarded.stepped(one);
     return at - 1;
+  }
+
+  /**
+   * A request that was checked without a read index enters Raft only at a leader that accepts the check.
+   * @returns true if it has been sent to the leader instead, or is checked again.
+   */
+  #diverts(proposal: ClientProposal): boolean {
+    const { checkedAt } = proposal;
+    if (checkedAt === undefined) return false;
+    const { permissions, peers, proposals } = this.#parts;
+    const { isLeader, leader, term } = this.#raft;
+    if (checkedAt.term === term && leader !== undefined) {
+      if (isLeader && permissions.isUnchangedSince(checkedAt.index)) return false;
+      if (!isLeader && peers.forwardChecked(leader, proposal, checkedAt)) return true;
+    }
+    proposals.checkAgain(proposal);
+    return true;
   }
 
   #hasPeers(): boolean {

@@ -30,7 +30,6 @@ import { OtherMembers } from "./peers/other-members.js";
 import { PeerQuestions } from "./peers/peer-questions.js";
 import { VoteDelay } from "./peers/vote-delay.js";
 import { ForwardedProposals } from "./propose/forwarded-proposals.js";
-import { LeaderPermissions } from "./propose/leader-permissions.js";
 import { Proposals } from "./propose/proposals.js";
 import { Flows } from "./schedule/flows.js";
 import { QueueWaits } from "./schedule/queue-waits.js";
@@ -149,6 +148,7 @@ export function openKernel(
       policy: state.compatibility,
       lost: (serial) => proposals.lost(serial),
       proposeAgain: (proposal) => proposals.proposeAgain(proposal),
+      checkAgain: (proposal) => proposals.checkAgain(proposal),
     },
     options,
     ports,
@@ -162,9 +162,8 @@ export function openKernel(
     ports,
   );
 
-  const permissions = new LeaderPermissions({ raft, log, progress });
   const proposals = new Proposals(
-    { member, ids, gate, inbox, requests, leadership, spans, forwarded, permissions },
+    { member, ids, gate, inbox, requests, leadership, spans, forwarded, progress },
     { ...options.limits, heldBytes: options.memory?.requestBytes },
     ports,
   );

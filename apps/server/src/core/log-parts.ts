@@ -6,6 +6,7 @@ import type { Kernel } from "./kernel.js";
 import { Milestones } from "./milestones.js";
 import { Peers } from "./peers/peers.js";
 import { DeferredProposals } from "./propose/deferred-proposals.js";
+import { LeaderPermissions } from "./propose/leader-permissions.js";
 import type { RequestParts } from "./request-parts.js";
 import { CatchUp } from "./snapshot/catch-up.js";
 import { CompactedLog } from "./snapshot/compacted-log.js";
@@ -146,6 +147,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       failover,
       forwarded,
       availability,
+      permissions: new LeaderPermissions({ raft, log }),
       deferred: new DeferredProposals(options.memory?.deferredBytes),
       stall,
       proposals,

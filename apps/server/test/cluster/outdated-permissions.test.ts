@@ -1,6 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { ForwardedProposals } from "../../src/core/propose/forwarded-proposals.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import type { CallOptions, FakeUnary } from "../support/fake-call.js";
@@ -10,10 +11,11 @@ import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = clusters();
 const anonymous = "etcdserver: user name is empty";
+const distant = { dropChance: 0, repeatChance: 0, delayMsMin: 15, delayMsMax: 15 };
 
 /** A cluster with history and a lease. `outdated` is the follower that will miss a change of permissions. */
-async function prepare() {
-  const harness = await mustStart({ options: { auth: { takesCertificateNames: true } } });
+async function prepare(options = {}) {
+  const harness = await mustStart({ options: { auth: { takesCertificateNames: true }, ...options } });
   const leader = await harness.led();
   const [other, outdated] = harness.founders.filter((id) => id !== leader) as [MemberId, MemberId];
   const ask: Ask = (method, request, options) => harness.must(leader, method, request, options);
@@ -87,24 +89,28 @@ describe("a request whose permission apply does not check", () => {
     expect(effects()).toEqual(before);
   });
 
-  it("is checked again if it could not be sent after its check", async () => {
-    const { harness, outdated, ask, forAdmins, begin, effects, isolate, before } = await prepare();
-    const network = harness.networks.get(outdated) as NonNullable<ReturnType<typeof harness.networks.get>>;
-    const send = network.send.bind(network);
-    let wasUnsent = false;
-    network.send = (...call) => {
-      if (wasUnsent || !Buffer.concat([call[1]].flat()).includes("127.0.0.1:1")) return send(...call);
-      wasUnsent = true;
-      isolate();
-      return false;
-    };
-    const calls = begin(forAdmins.slice(0, 3));
-    await harness.cluster.until(() => wasUnsent);
-    await guard(ask);
-    harness.cluster.network.heal();
-    await expectRefused(harness, calls, anonymous);
-    expect(effects()).toEqual(before);
-  });
+  it.each([false, true])(
+    "is checked again if it could not be sent after its check (masking: %s)",
+    async (masksFaults) => {
+      const { harness, outdated, ask, forAdmins, begin, effects, isolate, before } = await prepare({ masksFaults });
+      const network = harness.networks.get(outdated) as NonNullable<ReturnType<typeof harness.networks.get>>;
+      const send = network.send.bind(network);
+      let wasUnsent = false;
+      network.send = (...call) => {
+        if (wasUnsent || !Buffer.concat([call[1]].flat()).includes("127.0.0.1:1")) return send(...call);
+        wasUnsent = true;
+        isolate();
+        return false;
+      };
+      // With masking, only the membership change waits for a read index.
+      const calls = begin(forAdmins.slice(masksFaults ? 2 : 0, 3));
+      await harness.cluster.until(() => wasUnsent);
+      await guard(ask);
+      harness.cluster.network.heal();
+      await expectRefused(harness, calls, anonymous);
+      expect(effects()).toEqual(before);
+    },
+  );
 
   it("is served if its certificate has the permission", async () => {
     const { harness, leader, outdated, ask, isolate } = await prepare();
@@ -117,9 +123,100 @@ describe("a request whose permission apply does not check", () => {
   });
 });
 
-describe("a leader", () => {
-  const distant = { dropChance: 0, repeatChance: 0, delayMsMin: 15, delayMsMax: 15 };
+describe("a follower", () => {
+  function countReturns() {
+    const spy = vi.spyOn(ForwardedProposals.prototype, "returned");
+    onTestFinished(() => spy.mockRestore());
+    return () => spy.mock.calls.length;
+  }
 
+  it.each([
+    { hasAuth: false, masksFaults: true, roundTrips: 1 },
+    { hasAuth: true, masksFaults: true, roundTrips: 1 },
+    { hasAuth: true, masksFaults: false, roundTrips: 2 },
+  ])("grants and revokes in $roundTrips round trips: %j", async ({ hasAuth, masksFaults, roundTrips }) => {
+    const { harness, leader, other, ask } = await prepare({ masksFaults });
+    const { clock, network } = harness.cluster;
+    if (hasAuth) await guard(ask);
+    const caller = hasAuth ? await logIn(ask, "root") : {};
+    await harness.level();
+    network.setFaults(distant);
+    for (const [method, request] of Object.entries({ LeaseGrant: { ID: 8n, TTL: 60n }, LeaseRevoke: { ID: 8n } })) {
+      harness.begin(leader, "KV/Put", { key: "b" }, caller);
+      await harness.cluster.advance(5);
+      const sinceMs = clock.monotonicMs();
+      await harness.must(other, `Lease/${method}`, request, caller);
+      expect(Math.floor((clock.monotonicMs() - sinceMs) / 30)).toBe(roundTrips);
+    }
+  });
+
+  it("refuses a user whose deletion it has not heard of", async () => {
+    const { harness, ask, forUsers, begin, effects, isolate, before } = await prepare();
+    await guard(ask, [{ name: "ann", rights: [] }]);
+    const [root, ann] = [await logIn(ask, "root"), await logIn(ask, "ann")];
+    await harness.level();
+    const returns = countReturns();
+    isolate();
+    await ask("Auth/UserDelete", { name: "ann" }, root);
+    harness.cluster.network.heal();
+    await expectRefused(harness, begin(forUsers.slice(0, 2), ann), "etcdserver: invalid auth token");
+    expect(returns()).toBe(2);
+    expect(effects()).toEqual(before);
+  });
+
+  it("checks again what it has sent to a leader that was then replaced", async () => {
+    const { harness, leader, other, outdated, forUsers, begin } = await prepare();
+    const { cluster } = harness;
+    cluster.pause(leader);
+    const calls = begin(forUsers.slice(0, 2));
+    await cluster.advance(20);
+    cluster.network.partition([[outdated], [leader, other]]);
+    await cluster.advance(20);
+    cluster.crash(leader);
+    await harness.start(leader);
+    await guard((...call) => harness.must(other, ...call));
+    cluster.network.heal();
+    await expectRefused(harness, calls, anonymous);
+    expect(harness.member(other).state.lessor.list()).toEqual([7n]);
+  });
+
+  it("checks again what it could not send", async () => {
+    const { harness, outdated, ask, forUsers, begin, effects, isolate, before } = await prepare();
+    isolate();
+    const send = vi.spyOn(harness.networks.get(outdated), "send").mockReturnValue(false);
+    await guard(ask);
+    const calls = begin(forUsers.slice(0, 2));
+    await harness.cluster.advance(20);
+    send.mockRestore();
+    harness.cluster.network.heal();
+    await expectRefused(harness, calls, anonymous);
+    expect(effects()).toEqual(before);
+  });
+
+  it("has each request appended once while permissions and leaders change and frames are repeated", async () => {
+    const { harness, ask } = await prepare();
+    const { cluster, founders } = harness;
+    const returns = countReturns();
+    const appended = vi.spyOn(harness.member(founders[0]).state.lessor, "grant");
+    cluster.network.setFaults({ dropChance: 0, repeatChance: 0.3, delayMsMin: 1, delayMsMax: 20 });
+    const calls = [];
+    for (let round = 0; round < 150; round++) {
+      const member = founders[round % 3];
+      if (round % 4 === 0) harness.begin(member, "Auth/RoleAdd", { name: `role-${round}` });
+      if (round % 25 === 10) harness.begin(await harness.led(), "Maintenance/MoveLeader", { targetID: member });
+      calls.push(harness.begin(member, "Lease/LeaseGrant", { ID: BigInt(100 + round), TTL: 600n }));
+      await cluster.advance(15);
+    }
+    await cluster.until(() => calls.every((call) => call.isOver));
+    await cluster.advance(2000);
+    expect(calls.filter((call) => call.status?.code !== 0).map((call) => call.status)).toEqual([]);
+    expect((await ask("Lease/LeaseLeases", {})).leases).toHaveLength(151);
+    expect(appended).toHaveBeenCalledTimes(150);
+    expect(returns()).toBeGreaterThan(10);
+  });
+});
+
+describe("a leader", () => {
   async function prepareLeader() {
     const { harness, leader, other, outdated, ask, forUsers, forAdmins } = await prepare();
     const requests = [...forUsers.slice(0, 2), ...forAdmins.slice(0, 2)];

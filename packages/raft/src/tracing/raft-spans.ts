@@ -107,8 +107,8 @@ export class RaftSpans<Key = string> {
     if (this.isQuiet) return;
     for (const event of ready.events) if (event.kind === "entries-replaced") this.#noteEvent(event);
     for (const entry of ready.persist?.entries ?? []) this.#find(entry)?.appended(entry);
-    for (const envelope of ready.sendNow) this.#noteMessage(envelope);
-    for (const envelope of ready.sendAfterPersist) this.#noteMessage(envelope);
+    for (const envelope of ready.sendNow) this.sending(envelope);
+    for (const envelope of ready.sendAfterPersist) this.sending(envelope);
     for (const event of ready.events) if (event.kind !== "entries-replaced") this.#noteEvent(event);
     const last: Entry | undefined = ready.committed.at(-1);
     if (last !== undefined) this.#each((spans) => spans.committed(last.index, undefined));
@@ -116,6 +116,14 @@ export class RaftSpans<Key = string> {
     for (const fault of ready.refused) {
       if (fault.code === "raft/read-dropped") this.#reads.end(fault.context, { "error.type": fault.code });
     }
+  }
+
+  /** A message is about to be sent. `ready` calls this for those of a `Ready`, and a driver for those that it makes itself. */
+  sending({ to, message }: Envelope): void {
+    if (message.kind === "append") for (const entry of message.entries) this.#find(entry)?.sent(entry, to);
+    else if (message.kind === "propose")
+      for (const entry of message.entries) this.#find(entry)?.forwarded(to, this.#options);
+    else if (message.kind === "read-index-response") this.#reads.end(message.context, { "raft.index": message.index });
   }
 
   /** Ends all open spans, so that they are exported. */
@@ -129,13 +137,6 @@ export class RaftSpans<Key = string> {
     if (event.kind === "commit-advanced") this.#each((spans) => spans.committed(event.commit, event.by));
     else if (event.kind === "entries-replaced") this.#each((spans) => spans.replaced(event.from));
     else if (event.kind === "leader-changed") this.#reads.abandon("raft/leader-changed");
-  }
-
-  #noteMessage({ to, message }: Envelope): void {
-    if (message.kind === "append") for (const entry of message.entries) this.#find(entry)?.sent(entry, to);
-    else if (message.kind === "propose")
-      for (const entry of message.entries) this.#find(entry)?.forwarded(to, this.#options);
-    else if (message.kind === "read-index-response") this.#reads.end(message.context, { "raft.index": message.index });
   }
 
   #find(entry: ProposedEntry): EntrySpans | undefined {

@@ -1,7 +1,7 @@
 import { type SpanContext, TraceFlags } from "@opentelemetry/api";
 import { type LogIndex, type MemberId, type Term, varintLength, writeVarint } from "@quorate/common";
 import { decodeMessage, RaftError, type RaftMessage } from "@quorate/raft";
-import type { ProposeMessage } from "../propose/forwarded-proposals.js";
+import type { Binding, ProposeMessage } from "../propose/forwarded-proposals.js";
 import { readFixed, writeFixed } from "../wire/fixed-number.js";
 import { withoutAskedIn } from "../wire/read-question.js";
 
@@ -12,9 +12,9 @@ import { withoutAskedIn } from "../wire/read-question.js";
  * length and its bytes; a message that is passed on also names the member that it comes from.
  */
 const formatVersion = 1;
-const section = { own: 0, passedOn: 1, traces: 2, inTerm: 3 } as const;
+const section = { own: 0, passedOn: 1, traces: 2, inTerm: 3, checked: 4, returned: 5 } as const;
 const lifeBytes = 6;
-/** Releases up to 0.4 choose a life below this. They send no link reports, and cannot read the section `inTerm`. */
+/** Releases up to 0.4 choose a life below this. They send no link reports, and cannot read the sections from `inTerm` on. */
 export const currentLifeMin = 3 * 2 ** 46;
 const lifeAt = 1;
 const toAt = lifeAt + lifeBytes;
@@ -66,13 +66,14 @@ export function encodeMessageHead(byteLength: number, from: MemberId | undefined
   return out;
 }
 
-/** Goes before a proposal that only the leader of `term` may append. */
-export function encodeTermHead(byteLength: number, term: Term): Uint8Array {
-  const at = 1 + varintLength(term);
-  const out = new Uint8Array(at + varintLength(byteLength));
-  out[0] = section.inTerm;
-  writeVarint(out, 1, term);
-  writeVarint(out, at, byteLength);
+/** Goes before a proposal that only the leader of one term may append. */
+export function encodeBoundHead(byteLength: number, { onlyInTerm, checkedAt, isReturned }: Binding): Uint8Array {
+  const numbers = checkedAt === undefined ? [onlyInTerm, byteLength] : [onlyInTerm, checkedAt, byteLength];
+  const out = new Uint8Array(numbers.reduce((length, number) => length + varintLength(number), 1));
+  if (checkedAt !== undefined) out[0] = section.checked;
+  else out[0] = isReturned ? section.returned : section.inTerm;
+  let at = 1;
+  for (const number of numbers) at = writeVarint(out, at, number);
   return out;
 }
 
@@ -130,7 +131,8 @@ export function decodeFrameBody(bytes: Uint8Array, start: number, sender: Member
   while (reader.at < bytes.length) {
     const kind = reader.byte();
     const from = kind === section.passedOn ? (reader.id() as MemberId) : sender;
-    const onlyInTerm = kind === section.inTerm ? (reader.varint() as Term) : undefined;
+    if (kind > section.returned) throw new FrameError(`unknown section ${kind}`);
+    const binding = kind >= section.inTerm ? readBinding(kind, reader) : undefined;
     const content = reader.bytes();
     if (kind === section.traces) {
       const last = delivered.pop();
@@ -138,11 +140,10 @@ export function decodeFrameBody(bytes: Uint8Array, start: number, sender: Member
       delivered.push({ ...last, traces: decodeTraces(content) });
       continue;
     }
-    if (kind > section.inTerm) throw new FrameError(`unknown section ${kind}`);
     const message = decodeMessage(content);
-    if (onlyInTerm !== undefined) {
+    if (binding !== undefined) {
       if (message.kind !== "propose") throw new FrameError("a term for a message that is no proposal");
-      const bound: ProposeMessage = { kind: "propose", entries: message.entries, onlyInTerm };
+      const bound: ProposeMessage = { kind: "propose", entries: message.entries, ...binding };
       delivered.push({ from, message: bound, traces: undefined });
       continue;
     }
@@ -159,6 +160,12 @@ export function decodeFrameBody(bytes: Uint8Array, start: number, sender: Member
 /** True for what decoding throws because of the bytes, not because of a mistake of ours. */
 export function isFrameFault(error: unknown): error is Error {
   return error instanceof FrameError || (error instanceof RaftError && error.fault.code === "raft/malformed");
+}
+
+function readBinding(kind: number, reader: SectionReader): Binding {
+  const onlyInTerm = reader.varint() as Term;
+  if (kind === section.checked) return { onlyInTerm, checkedAt: reader.varint() as LogIndex };
+  return kind === section.returned ? { onlyInTerm, isReturned: true } : { onlyInTerm };
 }
 
 function decodeTraces(content: Uint8Array): ReadonlyMap<number, SpanContext> {

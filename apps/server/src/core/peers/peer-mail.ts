@@ -8,13 +8,19 @@ import {
   type PeerReceiver,
   type Random,
   type SnapshotSink,
-  type Term,
 } from "@quorate/common";
-import { type Envelope, MessageEncoder, type RaftInput, type RaftMessage, type RaftNode } from "@quorate/raft";
+import {
+  type EntryId,
+  type Envelope,
+  MessageEncoder,
+  type RaftInput,
+  type RaftMessage,
+  type RaftNode,
+} from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Failover } from "../lead/failover.js";
-import type { ForwardedProposals, ProposeMessage } from "../propose/forwarded-proposals.js";
+import type { Binding, ClientProposal, ForwardedProposals, ProposeMessage } from "../propose/forwarded-proposals.js";
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
@@ -26,9 +32,9 @@ import {
   decodeFrameBody,
   decodeFrameHead,
   type Delivered,
+  encodeBoundHead,
   encodeFrameHead,
   encodeMessageHead,
-  encodeTermHead,
   encodeTraces,
   isFrameFault,
   unwrapReport,
@@ -52,14 +58,14 @@ export type MailParts = Readonly<{
   member: MemberId;
   network: RoutedNetwork;
   raft: Pick<RaftNode, "confState" | "term">;
-  forwarded?: Pick<ForwardedProposals, "bind" | "framesTo">;
+  forwarded?: Pick<ForwardedProposals, "bind" | "bindChecked" | "returned" | "framesTo">;
   links?: LinkObserver;
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
   failover?: Pick<Failover, "connectionRefused">;
   origins?: OriginJudge;
-  spans: Pick<ProposalSpans, "isQuiet" | "leaving" | "arrived">;
+  spans: Pick<ProposalSpans, "raft" | "isQuiet" | "leaving" | "arrived">;
   snapshotSender: {
     /** The consensus core wants a member to have a snapshot. It is told how that went. */
     send(envelope: Envelope): void;
@@ -156,6 +162,24 @@ export class PeerMail implements PeerReceiver {
     for (let i = 0; i < envelopes.length; i++) this.#put(envelopes[i] as Envelope);
   }
 
+  /** @returns false if the request cannot be bound, or if the leader is etcd or an earlier release. */
+  forwardChecked(to: MemberId, proposal: ClientProposal, { term, index }: EntryId): boolean {
+    const { forwarded, spans, member } = this.#parts;
+    const box = this.#box(to);
+    if (this.#direct?.carries(to) === true || box.window.life < currentLifeMin) return false;
+    if (forwarded?.bindChecked(proposal, { to, parts: box.parts.ordered }) !== true) return false;
+    const message = { kind: "propose", entries: [{ kind: "normal", data: proposal.data }] } as const;
+    spans.raft?.sending({ from: member, to, message });
+    this.#encode(box, message, undefined, { onlyInTerm: term, checkedAt: index });
+    // If the frame is not sent, the request is held with its `checkedAt`, so that it is checked again.
+    box.proposals.push(proposal);
+    return true;
+  }
+
+  returnProposal(to: MemberId, message: ProposeMessage): void {
+    this.#encode(this.#box(to), message, undefined, { onlyInTerm: this.#parts.raft.term, isReturned: true });
+  }
+
   /**
    * Sends what is in the boxes, as one frame for each box, or two: urgent messages have a frame of
    * their own. What nobody waits for may stay until the end of the turn.
@@ -201,6 +225,10 @@ export class PeerMail implements PeerReceiver {
     for (const { from: origin, message, traces } of delivered) {
       if (message.kind === "append-response" && message.rejection === undefined)
         this.#parts.links?.entriesAcknowledged(from, message.index);
+      if (message.kind === "propose" && "isReturned" in message) {
+        this.#parts.forwarded?.returned(message as ProposeMessage);
+        continue;
+      }
       if (message.kind === "propose") this.#proposedBy(from);
       if (traces !== undefined) this.#parts.spans.arrived(origin, message, traces);
       inputs.push({ kind: "message", from: origin, message });
@@ -280,7 +308,8 @@ export class PeerMail implements PeerReceiver {
       forwarded?.bind(entry, frame) ? "bound" : "free",
     );
     if (free !== undefined) this.#write(box, { kind: "propose", entries: free });
-    if (bound !== undefined) this.#write(box, { kind: "propose", entries: bound }, undefined, raft.term);
+    if (bound !== undefined)
+      this.#write(box, { kind: "propose", entries: bound }, undefined, { onlyInTerm: raft.term });
   }
 
   /** A report waits behind entries, since it measures their way. It leaves with the other messages of this turn. */
@@ -330,20 +359,21 @@ export class PeerMail implements PeerReceiver {
   }
 
   /** @param from who has given it to this member to pass on. */
-  #write(box: Box, message: RaftMessage, from?: MemberId, onlyInTerm?: Term): void {
-    const { spans, member } = this.#parts;
+  #write(box: Box, message: RaftMessage, from?: MemberId, binding?: Binding): void {
+    this.#encode(box, message, from, binding);
+    if (message.kind === "propose") box.proposals.push({ kind: "message", from: from ?? this.#parts.member, message });
+  }
+
+  #encode(box: Box, message: RaftMessage, from: MemberId | undefined, binding: Binding | undefined): void {
+    const { spans } = this.#parts;
     if (box.parts.ordered.length + box.parts.urgent.length === 0) this.#nonEmpty.push(box);
     const parts = box.parts[unwrapReport(message) === undefined ? urgencyOf[message.kind] : "ordered"];
     if (parts.length === 0) parts.push(new Uint8Array(0)); // the head takes this place
     const bytes = this.#encoder.encodeParts(message.kind === "read-index" ? withAskedIn(message) : message);
     let length = 0;
     for (const part of bytes) length += part.length;
-    parts.push(
-      onlyInTerm === undefined ? encodeMessageHead(length, from) : encodeTermHead(length, onlyInTerm),
-      ...bytes,
-    );
+    parts.push(binding === undefined ? encodeMessageHead(length, from) : encodeBoundHead(length, binding), ...bytes);
     if (hasEntries(message)) this.#parts.links?.entriesSent(box.to, length);
-    if (message.kind === "propose") box.proposals.push({ kind: "message", from: from ?? member, message });
     if (spans.isQuiet) return;
     const leaving = spans.leaving(message, box.to);
     if (leaving !== undefined) parts.push(encodeTraces(leaving));

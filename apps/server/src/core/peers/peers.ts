@@ -1,8 +1,9 @@
-import { assert, type Clock, type PeerAddress, type PeerNetwork, type Timer } from "@quorate/common";
-import type { Envelope } from "@quorate/raft";
+import { assert, type Clock, type MemberId, type PeerAddress, type PeerNetwork, type Timer } from "@quorate/common";
+import type { EntryId, Envelope } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
 import type { CorePorts } from "../contract/core-options.js";
 import type { HeartbeatWatch } from "../lead/heartbeat-watch.js";
+import type { ClientProposal, ProposeMessage } from "../propose/forwarded-proposals.js";
 import type { DirectReceiver, RoutedNetwork } from "./direct-route.js";
 import { type MailParts, PeerMail } from "./peer-mail.js";
 
@@ -42,6 +43,15 @@ export class Peers {
     assert(this.#mail !== undefined, "a member without peers sends no messages");
     this.#heartbeats.sending(envelopes);
     this.#mail.put(envelopes);
+  }
+
+  /** Forwards a request with the entry at which it was checked. @returns false if the leader cannot take it that way. */
+  forwardChecked(leader: MemberId, proposal: ClientProposal, checkedAt: EntryId): boolean {
+    return this.#mail?.forwardChecked(leader, proposal, checkedAt) === true;
+  }
+
+  returnProposal(sender: MemberId, message: ProposeMessage): void {
+    this.#mail?.returnProposal(sender, message);
   }
 
   /** Sends what was put since the last time. */

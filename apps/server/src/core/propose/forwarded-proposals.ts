@@ -1,5 +1,12 @@
-import { type Clock, IdMap, type MemberId, type Term, type Timer } from "@quorate/common";
-import { decodeConfChange, type ProposedEntry, type RaftInput, type RaftMessage, type RaftNode } from "@quorate/raft";
+import { type Clock, IdMap, type LogIndex, type MemberId, type Term, type Timer } from "@quorate/common";
+import {
+  decodeConfChange,
+  type EntryId,
+  type ProposedEntry,
+  type RaftInput,
+  type RaftMessage,
+  type RaftNode,
+} from "@quorate/raft";
 import { type Compatibility, viewEntry } from "@quorate/state-machine";
 import { type CoreOptions, electionTimeoutMs } from "../contract/core-options.js";
 import { readConfChange } from "../wire/conf-change-id.js";
@@ -8,12 +15,21 @@ import { readConfChange } from "../wire/conf-change-id.js";
 const trackedMax = 262_144;
 
 export type ClientProposal = Readonly<{ kind: "propose"; data: Uint8Array; proposalId: number }> & {
-  /** Set while its permission check holds only if this member appends it as the leader of that term. */
-  checkedInTerm?: Term | undefined;
+  /** Set while its permission check has had no read index: the last entry that was applied at that check. */
+  checkedAt?: EntryId | undefined;
 };
 
-/** With `onlyInTerm`, only the leader of that term may append the entries, and nobody passes them on. */
-export type ProposeMessage = Extract<RaftMessage, { kind: "propose" }> & { readonly onlyInTerm?: Term };
+/** The conditions under which a forwarded proposal may enter the log. */
+export type Binding = Readonly<{
+  /** Only the leader of this term may append the entries, and nobody passes them on. */
+  onlyInTerm: Term;
+  /** The leader returns the entries to their sender if permissions have changed after this index. */
+  checkedAt?: LogIndex;
+  /** The leader has not appended the entries, and keeps no copy. */
+  isReturned?: true;
+}>;
+
+export type ProposeMessage = Extract<RaftMessage, { kind: "propose" }> & Partial<Binding>;
 
 /** A frame as it was sent. Its receiver takes it at most once. */
 type SentFrame = Readonly<{ to: MemberId; parts: readonly Uint8Array[] }>;
@@ -36,6 +52,8 @@ type Parts = Readonly<{
   lost(serial: number): void;
   /** It is certainly not in the log, and never will be. */
   proposeAgain(proposal: ClientProposal): void;
+  /** The same, because its permission check may be outdated. */
+  checkAgain(proposal: ClientProposal): void;
 }>;
 
 /**
@@ -99,6 +117,23 @@ export class ForwardedProposals {
     return true;
   }
 
+  /** Like `bind`, for a request that leaves without passing through Raft. @returns false if it must not be sent. */
+  bindChecked(proposal: ClientProposal, frame: SentFrame): boolean {
+    if (this.#tracked.get(proposal.proposalId)?.proposal !== proposal) return false;
+    this.add(proposal.proposalId);
+    return this.bind({ kind: "normal", data: proposal.data }, frame);
+  }
+
+  /** The leader has returned requests. One that has been proposed again meanwhile has no `checkedAt`, and is left alone. */
+  returned({ entries }: ProposeMessage): void {
+    for (const entry of entries) {
+      const proposal = this.#tracked.get(serialOf(entry) ?? -1)?.proposal;
+      if (proposal?.checkedAt === undefined) continue;
+      this.held(proposal);
+      this.#parts.checkAgain(proposal);
+    }
+  }
+
   /** The frames to a member whose requests are still awaited. */
   framesTo(member: MemberId): Set<SentFrame["parts"]> {
     const frames = new Set<SentFrame["parts"]>();
@@ -107,8 +142,8 @@ export class ForwardedProposals {
   }
 
   /** A proposal could not be sent and waits here, so it is safe to send to the next leader. */
-  held(input: RaftInput): void {
-    for (const serial of this.#ownSerials(input)) {
+  held(input: RaftInput | ClientProposal): void {
+    for (const serial of "checkedAt" in input ? [input.proposalId] : this.#ownSerials(input)) {
       const proposal = this.#tracked.get(serial)?.proposal;
       this.#tracked.delete(serial);
       if (proposal !== undefined) this.#track(serial, proposal);

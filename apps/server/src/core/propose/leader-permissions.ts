@@ -1,49 +1,42 @@
-import type { LogIndex, Term } from "@quorate/common";
-import type { Entry, MemoryLog, RaftNode } from "@quorate/raft";
+import type { LogIndex } from "@quorate/common";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, isAuthField, viewEntry } from "@quorate/state-machine";
-import type { Progress } from "../contract/progress.js";
 
-type Parts = Readonly<{
-  raft: Pick<RaftNode, "isLeader" | "term">;
-  log: Pick<MemoryLog, "at" | "lastIndex">;
-  progress: Pick<Progress, "applied">;
-}>;
+type Parts = Readonly<{ raft: Pick<RaftNode, "term">; log: Pick<MemoryLog, "at" | "lastIndex"> }>;
 
 /**
- * Tells when a leader needs no read index to check a request that it appends itself. Its log has every committed
+ * Tells a leader whether a permission check that was made without a read index still holds. Its log has every committed
  * change of permissions, unless it has been replaced, and then the new entry can never be committed.
- * Entries are examined on demand, each once, so other writes pay nothing for it.
+ * Entries are examined on demand, so other writes pay nothing for it.
  * @see docs/decisions/0024-rights-are-asked-for-in-one-place.md
  */
 export class LeaderPermissions {
   readonly #parts: Parts;
   #term = 0;
-  /** No unapplied entry up to this index changes permissions. */
-  #examined = 0;
+  /** No entry after `#from` and up to `#to` changes permissions. */
+  #from = 0;
+  #to = 0;
 
   constructor(parts: Parts) {
     this.#parts = parts;
   }
 
-  /** The term in which this member leads, if it has applied every change of permissions in its log. */
-  currentInTerm(): Term | undefined {
-    const { raft, log, progress } = this.#parts;
-    if (!raft.isLeader || progress.applied.term !== raft.term) return undefined;
+  /** Only for a leader. @returns false if a later entry of its log changes permissions, or is no longer in memory. */
+  isUnchangedSince(index: LogIndex): boolean {
+    const { raft, log } = this.#parts;
     // Entries that were examined in an earlier term may have been replaced.
-    if (this.#term !== raft.term) this.#examined = 0;
-    this.#term = raft.term;
-    this.#examined = Math.max(this.#examined, progress.applied.index);
+    if (this.#term !== raft.term || index > this.#to) [this.#term, this.#from, this.#to] = [raft.term, index, index];
+    for (; this.#from > index; this.#from--) if (this.#mayChangePermissions(this.#from)) return false;
     // The commit index is no bound, because a follower can acknowledge a change before the leader knows of its commit.
-    for (; this.#examined < log.lastIndex; this.#examined++) {
-      const entry = log.at((this.#examined + 1) as LogIndex);
-      if (entry === undefined || mayChangePermissions(entry)) return undefined;
-    }
-    return raft.term;
+    for (; this.#to < log.lastIndex; this.#to++) if (this.#mayChangePermissions(this.#to + 1)) return false;
+    return true;
   }
-}
 
-function mayChangePermissions({ kind, data }: Entry): boolean {
-  if (kind !== "normal") return false;
-  const { field } = viewEntry(data);
-  return isAuthField(field) && field !== EntryField.authenticate;
+  #mayChangePermissions(index: number): boolean {
+    const entry = this.#parts.log.at(index as LogIndex);
+    if (entry === undefined) return true;
+    if (entry.kind !== "normal") return false;
+    const { field } = viewEntry(entry.data);
+    return isAuthField(field) && field !== EntryField.authenticate;
+  }
 }

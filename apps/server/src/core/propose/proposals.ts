@@ -3,6 +3,7 @@ import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
 import { encodeEntry, type Fault, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
+import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ReadGate } from "../lead/read-gate.js";
@@ -11,7 +12,6 @@ import { stampConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import { type ClientProposal, type ForwardedProposals, serialOf } from "./forwarded-proposals.js";
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
-import type { LeaderPermissions } from "./leader-permissions.js";
 import { PermissionBarrier } from "./permission-barrier.js";
 
 /**
@@ -29,7 +29,7 @@ type ProposalParts = Readonly<{
   leadership: Leadership;
   spans: ProposalSpans;
   forwarded: ForwardedProposals;
-  permissions: LeaderPermissions;
+  progress: Pick<Progress, "applied">;
 }>;
 
 /**
@@ -79,7 +79,7 @@ export class Proposals {
     this.#submit(proposal);
   }
 
-  /** This member has lost the leadership between checking a request and appending it. */
+  /** No leader has accepted the permission check that this request had without a read index. */
   checkAgain(proposal: ClientProposal): void {
     this.#submit(proposal);
   }
@@ -211,22 +211,20 @@ export class Proposals {
     for (const serial of [...this.#changes.keys()]) this.cancel(serial);
   }
 
-  /** Only a leader's first attempt can do without the barrier. */
+  /** Only the first attempt can do without the barrier. The leader decides whether it may. */
   #proposeChecked(proposal: ClientProposal): void {
-    const { inbox, permissions, requests } = this.#parts;
-    const term = permissions.currentInTerm();
-    if (term === undefined || requests.recheckPermission(proposal.proposalId) !== undefined)
-      return this.#submit(proposal);
-    proposal.checkedInTerm = term;
+    const { inbox, progress, requests } = this.#parts;
+    if (requests.recheckPermission(proposal.proposalId) !== undefined) return this.#submit(proposal);
+    proposal.checkedAt = progress.applied;
     inbox.push(proposal);
   }
 
   #submit(input: HeldInput | ClientProposal): void {
     const { inbox, requests } = this.#parts;
-    if ("checkedInTerm" in input) {
+    if ("checkedAt" in input) {
       // A request that has ended can no longer be checked.
       if (!requests.hasPermissionCheck(input.proposalId)) return;
-      input.checkedInTerm = undefined;
+      input.checkedAt = undefined;
     }
     if (input.kind === "message" || input.proposalId === undefined) inbox.push(input);
     else this.barrier.pass(input.proposalId, () => inbox.push(input));

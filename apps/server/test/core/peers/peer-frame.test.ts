@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import {
   decodeFrameBody,
   decodeFrameHead,
+  encodeBoundHead,
   encodeFrameHead,
   encodeMessageHead,
   encodeTraces,
@@ -54,6 +55,15 @@ describe("a frame", () => {
       ],
     });
   });
+
+  it.each([{}, { checkedAt: (2 ** 40) as LogIndex }, { isReturned: true as const }])(
+    "carries the binding of a proposal: %j",
+    (more) => {
+      const [bytes, binding] = [encodeMessage(proposal), { onlyInTerm: 300 as Term, ...more }];
+      const frame = buildFrame([], encodeBoundHead(bytes.length, binding), bytes);
+      expect(open(frame).delivered[0]?.message).toEqual({ ...proposal, ...binding });
+    },
+  );
 
   it("brings the spans of entries beside their message", () => {
     const span = { traceId: "ab".repeat(16), spanId: "cd".repeat(8), traceFlags: TraceFlags.SAMPLED };

@@ -51,8 +51,8 @@ function tableOf(
 ): string {
   const lines = shownSteps.map((step) => {
     const [title, unit] = steps[step];
-    const cells = results.map(
-      ({ figures }) => `${shown(figures.quorate[step], "")} / ${shown(figures.peer[step], unit)}`,
+    const cells = results.map(({ figures: { quorate, peer } }) =>
+      step in quorate ? `${shown(quorate[step], "")} / ${shown(peer[step], unit)}` : "",
     );
     return [title, ...cells];
   });
@@ -112,7 +112,7 @@ Failed requests: ${of("failed")} (${provenance(result)}, ${result.machine.proces
 export function podsEarlierText(results: PodsPair): string {
   return `## Pods against an earlier release
 
-[One run of each](README.md#runs-outside-the-qualification), with ${titleOf(results[0])}: ${conditionsOf(results[0])}.
+[One run of each, in which the stores take turns](README.md#runs-outside-the-qualification), with ${titleOf(results[0])}: ${conditionsOf(results[0])}.
 
 ${tableOf(results, kindsOfValues, ["listSeconds", "snapshotSeconds", "compactSeconds", "joinSeconds"], "earlier")}`;
 }

@@ -30,6 +30,7 @@ These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writ
 | --- | --- |
 | \`SCHED_BATCH\` for background threads | write p99 is 46 ms instead of 36, with the policy alternating every 250 ms in one member. A lower priority gives 31 ms |
 | probes and scrapes bypass Fetch | with \`--memory-limit=128MiB\`, three idle members probed at \`/livez/serializable_read\`, which uses Fetch, hold 67.9 to 68.6 MiB after 80 s; three probed at \`/livez\` hold 63.4 to 63.9 |
+| a second reader thread on two cores | a list of 150,000 pods takes 1.2 times as long, cached or not, and the median put beside it half as long (two alternating runs of each) |
 | early optimization with spare cores | \`single\` and \`many\`, on a new member: throughput 0.85 and 0.78 |
 | TurboFan yields saturated CPUs | three new members with 2,000 puts in flight for 8 s: V8's helpers take 7.3 CPU seconds instead of 4.3, and throughput is 0.66 (one run of 0.4.0 between three with the rule) |
 | Maglev has one thread, and waits for 400 calls | that flood's first 3 s, without TurboFan: with two threads and 100 calls, another client's p99 is 430 ms instead of 191 (medians of five) |

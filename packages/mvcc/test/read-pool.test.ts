@@ -65,7 +65,7 @@ describe("the pool of reader threads", () => {
 
   it.each([
     [1, 1],
-    [2, 1],
+    [2, 2],
     [3, 2],
   ])("has, on %d cores, %d threads until the disk is slow", (cores, count) => {
     const { threads, readSome } = open({ cores });

@@ -27,7 +27,7 @@ const staleMs = 500;
 const idleMs = 15_000;
 /** No thread starts for this long after one has died, because the cause may last. */
 const restartMs = 5000;
-/** More threads than this, or than the cores beside the main thread's, only help to overlap reads from the disk. */
+/** More threads than this, or than the cores, only help to overlap reads from the disk. */
 const cachedThreadsMax = 2;
 /** A thread that is blocked for longer for each record, several times in a row, is waiting for the disk. */
 const slowRecordMs = 0.1;
@@ -227,8 +227,8 @@ export class ReadPool {
     const areWritesCompeting = this.#competingUntilMs > this.#parts.clock.monotonicMs() + competing.fromMs;
     if (areWritesCompeting && threads.length > 0) return threads[0];
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);
-    const hasCore = threads.length < Math.min(cachedThreadsMax, this.#limits.cores - 1);
-    const isUseful = best === undefined || hasCore || this.#needsOverlap;
+    const usualThreads = this.storeBytes < this.#limits.fromBytes ? 1 : Math.min(cachedThreadsMax, this.#limits.cores);
+    const isUseful = threads.length < usualThreads || this.#needsOverlap;
     if (best?.pending === 0 || !isUseful || threads.length >= this.#limits.threads) return best;
     const started = this.#tryStartThread();
     if (started !== undefined) threads.push(started);

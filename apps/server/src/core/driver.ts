@@ -223,11 +223,12 @@ export class Driver {
   #diverts(proposal: ClientProposal): boolean {
     const { checkedAt } = proposal;
     if (checkedAt === undefined) return false;
-    const { permissions, peers, proposals } = this.#parts;
+    const { permissions, peers, proposals, stall } = this.#parts;
     const { isLeader, leader, term } = this.#raft;
     if (checkedAt.term === term && leader !== undefined) {
       if (isLeader && permissions.isUnchangedSince(checkedAt.index)) return false;
-      if (!isLeader && peers.forwardChecked(leader, proposal, checkedAt)) return true;
+      // A stalled follower could not respond. Its read index refuses the request before it has an effect.
+      if (!isLeader && !stall.isStalled && peers.forwardChecked(leader, proposal, checkedAt)) return true;
     }
     proposals.checkAgain(proposal);
     return true;

@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import type { MemberId, PeerNetwork } from "@quorate/common";
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ForwardedProposals } from "../../src/core/propose/forwarded-proposals.js";
@@ -127,7 +127,7 @@ describe("a follower", () => {
   function countReturns() {
     const spy = vi.spyOn(ForwardedProposals.prototype, "returned");
     onTestFinished(() => spy.mockRestore());
-    return () => spy.mock.calls.length;
+    return () => new Set(spy.mock.calls.map(([{ entries }]) => entries[0]?.data.join())).size;
   }
 
   it.each([
@@ -172,7 +172,7 @@ describe("a follower", () => {
     await cluster.advance(20);
     cluster.network.partition([[outdated], [leader, other]]);
     await cluster.advance(20);
-    cluster.crash(leader);
+    cluster.crash(leader, "process");
     await harness.start(leader);
     await guard((...call) => harness.must(other, ...call));
     cluster.network.heal();
@@ -183,7 +183,7 @@ describe("a follower", () => {
   it("checks again what it could not send", async () => {
     const { harness, outdated, ask, forUsers, begin, effects, isolate, before } = await prepare();
     isolate();
-    const send = vi.spyOn(harness.networks.get(outdated), "send").mockReturnValue(false);
+    const send = vi.spyOn(harness.networks.get(outdated) as PeerNetwork, "send").mockReturnValue(false);
     await guard(ask);
     const calls = begin(forUsers.slice(0, 2));
     await harness.cluster.advance(20);
@@ -193,15 +193,45 @@ describe("a follower", () => {
     expect(effects()).toEqual(before);
   });
 
+  it.each([
+    ["permissions have changed", "Auth/RoleAdd", 1],
+    ["the leader has trimmed its log", "KV/Put", 40],
+  ])("is told again that %s if the return was lost", async (_, method, count) => {
+    const { harness, leader, outdated, ask, forUsers, begin } = await prepare({
+      snapshotCount: 20,
+      catchUpEntries: 10,
+    });
+    const { cluster } = harness;
+    cluster.network.cut(leader, outdated);
+    for (let i = 0; i < count; i++) await ask(method, { name: "role", key: `key-${i}` });
+    const [call] = begin(forUsers.slice(0, 1));
+    await cluster.advance(50);
+    cluster.network.heal();
+    await cluster.advance(1500);
+    expect(call?.status?.code).toBe(0);
+  });
+
+  it("refuses without an effect while its disk is full", async () => {
+    const { harness, outdated, ask, forUsers, begin, effects, before } = await prepare();
+    harness.cluster.machine(outdated).disk.isFull = true;
+    await ask("KV/Put", { key: "b" });
+    await harness.cluster.advance(3500);
+    const [revocation] = begin(forUsers.slice(1, 2));
+    await harness.cluster.advance(300);
+    expect(revocation?.status?.message).toBe("etcdserver: request timed out");
+    expect(effects()).toEqual(before);
+    harness.cluster.machine(outdated).disk.isFull = false;
+  });
+
   it("has each request appended once while permissions and leaders change and frames are repeated", async () => {
-    const { harness, ask } = await prepare();
+    const { harness, other, ask } = await prepare();
     const { cluster, founders } = harness;
     const returns = countReturns();
-    const appended = vi.spyOn(harness.member(founders[0]).state.lessor, "grant");
+    const appended = vi.spyOn(harness.member(other).state.lessor, "grant");
     cluster.network.setFaults({ dropChance: 0, repeatChance: 0.3, delayMsMin: 1, delayMsMax: 20 });
-    const calls = [];
+    const calls: FakeUnary[] = [];
     for (let round = 0; round < 150; round++) {
-      const member = founders[round % 3];
+      const member = founders[round % 3] as MemberId;
       if (round % 4 === 0) harness.begin(member, "Auth/RoleAdd", { name: `role-${round}` });
       if (round % 25 === 10) harness.begin(await harness.led(), "Maintenance/MoveLeader", { targetID: member });
       calls.push(harness.begin(member, "Lease/LeaseGrant", { ID: BigInt(100 + round), TTL: 600n }));

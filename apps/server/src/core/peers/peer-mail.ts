@@ -8,6 +8,7 @@ import {
   type PeerReceiver,
   type Random,
   type SnapshotSink,
+  type Term,
 } from "@quorate/common";
 import {
   type EntryId,
@@ -53,6 +54,9 @@ const complainEveryMs = 10_000;
 /** Shortest time between two repetitions of the frames that a link may have lost. */
 const repeatEveryMs = 1000;
 
+/** So many returned proposals are repeated for each member. An older one whose frame was lost times out. */
+const returnsKeptMax = 1024;
+
 /** What a mailbox needs of the rest of a core. */
 export type MailParts = Readonly<{
   member: MemberId;
@@ -65,7 +69,7 @@ export type MailParts = Readonly<{
   questions: PeerQuestions;
   failover?: Pick<Failover, "connectionRefused">;
   origins?: OriginJudge;
-  spans: Pick<ProposalSpans, "raft" | "isQuiet" | "leaving" | "arrived">;
+  spans: Pick<ProposalSpans, "raft" | "isQuiet" | "leaving" | "arrived" | "returned">;
   snapshotSender: {
     /** The consensus core wants a member to have a snapshot. It is told how that went. */
     send(envelope: Envelope): void;
@@ -82,6 +86,8 @@ type Box = {
   readonly parts: Record<MessageUrgency, Uint8Array[]>;
   /** The proposals in the next frame. */
   proposals: HeldInput[];
+  /** The proposals that were last returned to this member, with the term of each return. */
+  readonly returns: { message: ProposeMessage; onlyInTerm: Term }[];
   number: number;
   /** Frames may have been lost since they were last repeated. */
   hasLost: boolean;
@@ -176,8 +182,14 @@ export class PeerMail implements PeerReceiver {
     return true;
   }
 
-  returnProposal(to: MemberId, message: ProposeMessage): void {
-    this.#encode(this.#box(to), message, undefined, { onlyInTerm: this.#parts.raft.term, isReturned: true });
+  returnProposal(to: MemberId, { entries }: ProposeMessage): void {
+    const [box, onlyInTerm] = [this.#box(to), this.#parts.raft.term];
+    // A copy, because an entry would keep its whole frame in memory.
+    const copies = entries.map(({ kind, data }) => ({ kind, data: new Uint8Array(data) }));
+    const message = { kind: "propose", entries: copies } as const;
+    if (box.returns.push({ message, onlyInTerm }) > returnsKeptMax) box.returns.shift();
+    this.#parts.spans.returned(entries);
+    this.#encode(box, message, undefined, { onlyInTerm, isReturned: true });
   }
 
   /**
@@ -326,6 +338,9 @@ export class PeerMail implements PeerReceiver {
     box.hasLost = false;
     for (const parts of this.#parts.forwarded?.framesTo(box.to) ?? [])
       if (parts !== box.parts.ordered && !this.#parts.network.send(box.to, parts, "ordered")) box.hasLost = true;
+    // A follower ignores a return that it has had.
+    for (const { message, onlyInTerm } of box.returns)
+      if (onlyInTerm === this.#parts.raft.term) this.#encode(box, message, undefined, { onlyInTerm, isReturned: true });
   }
 
   #sendDirect(route: DirectRoute, envelope: Envelope): void {
@@ -406,6 +421,7 @@ export class PeerMail implements PeerReceiver {
         to: member,
         parts,
         proposals: [],
+        returns: [],
         number: 0,
         hasLost: false,
         repeatedAtMs: Number.NEGATIVE_INFINITY,

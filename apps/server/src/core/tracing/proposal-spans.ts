@@ -177,6 +177,11 @@ export class ProposalSpans {
     this.#propose(serial, parent, undefined);
   }
 
+  /** These entries go back to the member that has forwarded them. */
+  returned(entries: readonly Pick<Entry, "kind" | "data">[]): void {
+    for (const entry of entries) this.dropped(this.#keyOf(entry), "core/permissions-changed");
+  }
+
   /** The core is about to propose something by itself, under a span from `start`. */
   proposedAlone(serial: number, root: Span): void {
     if (root.isRecording()) this.#propose(serial, trace.setSpan(ROOT_CONTEXT, root), root);

@@ -3,6 +3,7 @@ import { silentLogger } from "@quorate/common";
 import { type Entry, type Envelope, emptyConfState, type RaftInput, type RaftMessage } from "@quorate/raft";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
+import { currentLifeMin, encodeFrameHead } from "../../../src/core/peers/peer-frame.js";
 import { PeerMail } from "../../../src/core/peers/peer-mail.js";
 import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questions.js";
 
@@ -11,7 +12,7 @@ type Sent = { to: MemberId; parts: readonly Uint8Array[]; urgency: MessageUrgenc
 
 function buildMail(
   member: MemberId,
-  options: { isDown?: boolean; logger?: Logger; seed?: number; voters?: number } = {},
+  options: { isDown?: boolean; logger?: Logger; seed?: number; voters?: number; parts?: object } = {},
 ) {
   const sent: Sent[] = [];
   const pushed: (readonly RaftInput[])[] = [];
@@ -38,7 +39,8 @@ function buildMail(
       questions,
       snapshotSender: { send: () => {} },
       snapshotReceiver: { begin: () => undefined },
-      spans: { isQuiet: true, leaving: () => undefined, arrived: () => {} },
+      spans: { isQuiet: true, leaving: () => undefined, arrived: () => {}, returned: () => {} } as never,
+      ...options.parts,
     },
     {
       clock,
@@ -75,6 +77,42 @@ const heartbeat: RaftMessage = { kind: "heartbeat", term: 1 as Term, commit: 0 a
 const transfer: RaftMessage = { kind: "transfer", term: 1 as Term, transferee: 2n as MemberId };
 const proposal: RaftMessage = { kind: "propose", entries: [{ kind: "normal", data: new Uint8Array([7]) }] };
 const fromOne = (to: MemberId, message: RaftMessage): Envelope => ({ from: one, to, message });
+
+describe("a request that was checked without a read index", () => {
+  const checkedAt = { term: 1 as Term, index: 5 as LogIndex };
+  const request = { kind: "propose", data: new Uint8Array([7]), proposalId: 1, checkedAt } as const;
+
+  it.each([
+    { leader: "of this release", life: currentLifeMin, isSent: true },
+    { leader: "of release 0.4", life: currentLifeMin - 1, isSent: false },
+  ])("is sent to a leader $leader: $isSent", ({ life, isSent }) => {
+    const { mail, sent } = buildMail(two, { parts: { forwarded: { bindChecked: () => true } } });
+    mail.message(one, encodeFrameHead({ life, to: 0, number: 1 }));
+    expect(mail.forwardChecked(one, request, checkedAt)).toBe(isSent);
+    mail.flush();
+    expect(sent).toHaveLength(isSent ? 1 : 0);
+  });
+
+  it("is returned again after a lost link, up to a limit", () => {
+    const returned: unknown[] = [];
+    const forwarded = { returned: (message: unknown) => returned.push(message) };
+    const [leader, follower] = [buildMail(one), buildMail(two, { parts: { forwarded } })];
+    const greet = () => {
+      follower.mail.put([{ from: two, to: one, message: heartbeat }]);
+      follower.mail.flush();
+      deliver(leader.mail, two, follower.sent.pop() as Sent);
+      leader.mail.flush();
+    };
+    greet();
+    for (let i = 0; i < 1030; i++) leader.mail.returnProposal(two, proposal as never);
+    leader.mail.flush();
+    leader.mail.linkLost(two);
+    greet();
+    deliver(follower.mail, one, leader.sent.pop() as Sent);
+    expect(returned).toHaveLength(1024);
+    expect(follower.pushed.flat()).toEqual([]);
+  });
+});
 
 describe("PeerMail", () => {
   it.each([

@@ -13,8 +13,8 @@ type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; orig
  */
 export function canServeLocally(parts: Parts, { cause }: Service): boolean {
   const { state, raft } = parts;
-  // Over a faulty link, a member can hear a leader with which it cannot catch up.
-  if (raft.leader !== undefined && cause !== "no-quorum" && cause !== "no-leader") return false;
+  // Over a faulty link, a member can hear a leader with which it cannot catch up. A long backlog alone gives `no-leader`.
+  if (raft.leader !== undefined && cause !== "no-quorum") return false;
   // Imported data is not served before it has been compared with that of a quorum.
   if (parts.origin.found !== undefined && parts.origin.found.unverified === undefined) return false;
   const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";

@@ -1,4 +1,5 @@
 import type { MemberId, SnapshotSource } from "@quorate/common";
+import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { divideMemory } from "../../src/config/memory-budget.js";
 import type { MemberOptions } from "../../src/start/open-member.js";
@@ -197,4 +198,23 @@ it("may serve its own data if it hears a new leader but is not heard", async () 
   await cluster.finished(cluster.start(away));
   await cluster.advance(3000);
   expect([harness.member(away).core.facts().leader, harness.member(away).canServeLocally()]).toEqual([third, true]);
+});
+
+it("does not serve its own data while a long backlog arrives over a healthy link", async () => {
+  const { harness, cluster, leader, followers, around, causeAt } = await faulty(await mustStart());
+  const [away, third] = followers;
+  await cluster.finished(cluster.stop(away));
+  const random = new SimulatedRandom(1);
+  for (let i = 0; i < 200; i++)
+    await harness.must(leader, "KV/Put", { key: "b", value: Buffer.from(random.bytes(50_000)).toString("hex") });
+  await harness.must(leader, "Maintenance/MoveLeader", { targetID: third });
+  around(away, { bytesPerSecond: 2_500_000 });
+  await cluster.finished(cluster.start(away));
+  const causes = new Set<string>();
+  for (let ms = 0; ms < 6000; ms += 100) {
+    await cluster.advance(100);
+    causes.add(causeAt(away));
+    if (ms > 500) expect(harness.member(away).canServeLocally()).toBe(false);
+  }
+  expect(causes).toContain("no-leader");
 });

@@ -210,6 +210,37 @@ describe("the leadership stays", () => {
     expect(elections()).toBe(0);
   });
 
+  it("when all members stall alike, as in a large deletion", async () => {
+    const { cluster, load, elections } = await faulty(await mustStart());
+    const members = cluster.running;
+    for (const stallMs of [500, 2500, 6000]) {
+      for (const id of members) cluster.pause(id);
+      await cluster.advance(stallMs);
+      for (const id of members) {
+        cluster.wake(id);
+        await cluster.advance(30);
+      }
+      expect(await load(2000)).toEqual([]);
+    }
+    expect(elections()).toBe(0);
+  });
+
+  it("while a snapshot crosses a narrow link for seconds", async () => {
+    const options = { snapshotCount: 20, catchUpEntries: 10, segmentBytesMax: 65_536, segmentsKept: 1 };
+    const { harness, cluster, leader, followers, around, load, elections } = await faulty(await mustStart({ options }));
+    const [away] = followers;
+    await cluster.finished(cluster.stop(away));
+    await load(20_000, 20_000);
+    around(away, { bytesPerSecond: 500_000 });
+    await cluster.finished(cluster.start(away));
+    const revision = harness.member(leader).state.mvcc.revision;
+    await load(2000);
+    expect(harness.member(away).state.mvcc.revision).toBeLessThan(revision);
+    await load(15_000);
+    expect(harness.member(away).state.mvcc.revision).toBeGreaterThan(revision);
+    expect([cluster.network.counts.snapshots, elections()]).toEqual([1, 0]);
+  });
+
   it("without fault masking, which also refuses nobody", async () => {
     const { leader, followers, between, load, elections } = await faulty(await mustStart(asEtcd));
     between(leader, followers[0], cut);

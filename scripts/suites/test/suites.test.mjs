@@ -54,6 +54,8 @@ it("a file selects the suites that read it from elsewhere", () => {
   for (const [path, name] of Object.entries({
     "apps/ctl/scripts/bundle.mjs": "ctl:test",
     "apps/ctl/src/commands/member/add.ts": "command-line",
+    "apps/ctl/src/commands/migration/peer-findings.ts": "peer-paths",
+    "apps/ctl/src/process/spare-memory.ts": "smallest-limit",
     "apps/ctl/src/offline/backup/backup.ts": "backup-restore",
     "apps/ctl/src/offline/snapshot.ts": "offline-tools",
     "apps/ctl/test/fixtures/ca.crt": "binary",

@@ -1,7 +1,7 @@
 // pnpm bench control-plane [--peer PATH] [--scenario one|three|small|tiny] [--members N] [--nodes N] [--seconds 120] [--json FILE]
 //
 // What a store costs under a real Kubernetes control plane. With a peer, a second control plane runs on it at the same time.
-// Needs openssl and Kubernetes' three servers on the PATH, and root for limits. Exits with 1 if a request to Quorate's plane fails.
+// Needs openssl and Kubernetes' three servers on the PATH, and root for limits. Exits with 1 if a request to Quorate's plane fails or is refused, or if its leader changes.
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -51,6 +51,7 @@ for (const { name, of, goal, isDifference } of figures) {
   }
   console.log(`| ${cells.join(" | ")} |`);
 }
+console.log(`\nQuorate: ${quorate.refusals} refused requests, ${quorate.leaderChanges} leader changes`);
 if (values.json !== undefined) {
   const about = {
     date: new Date().toISOString(),
@@ -61,4 +62,4 @@ if (values.json !== undefined) {
   };
   writeFileSync(values.json, `${JSON.stringify({ ...about, scenario, seconds, quorate, peer }, undefined, 2)}\n`);
 }
-process.exitCode = quorate.failures > 0 ? 1 : 0;
+process.exitCode = quorate.failures + quorate.refusals + quorate.leaderChanges > 0 ? 1 : 0;

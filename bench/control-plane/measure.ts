@@ -1,7 +1,7 @@
 // Takes one control plane through its start, an idle phase and a phase of pod churn.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { anonymousBytesOf, cpuSecondsOf, writtenBytesOf } from "@quorate/tests-harness";
+import { anonymousBytesOf, cpuSecondsOf, metricTotal, refusalsMetric, writtenBytesOf } from "@quorate/tests-harness";
 import { Kubelets } from "./kubelets.ts";
 import { type Plane, startPlane } from "./plane.ts";
 import type { Phase, Result, Scenario } from "./scenarios.ts";
@@ -11,6 +11,8 @@ export async function measure(binary: string, scenario: Scenario, seconds: numbe
   const plane = await startPlane(binary, scenario, cleanup);
   const startCpuSeconds = Math.max(...plane.members.map(({ pid }) => cpuSecondsOf(pid)));
   await plane.alignLeader();
+  const leaderChangesSeen = () => metricTotal(plane.probeUrls.slice(0, 1), "etcd_server_leader_changes_seen_total");
+  const changesBefore = await leaderChangesSeen();
   const kubelets = cleanup.use(new Kubelets(plane.api));
   await kubelets.start(scenario.nodes);
   await sleep(1000 * (seconds + 10)); // At the default length, two compactions remove the history of the set-up.
@@ -18,7 +20,9 @@ export async function measure(binary: string, scenario: Scenario, seconds: numbe
   kubelets.churn(scenario.churn);
   const churn = await measurePhase(plane, seconds);
   for (const failure of plane.api.failures.slice(0, 5)) console.error(`${binary}: ${failure}`);
-  return { startCpuSeconds, idle, churn, failures: plane.api.failures.length };
+  const refusals = await metricTotal(plane.probeUrls, refusalsMetric);
+  const leaderChanges = (await leaderChangesSeen()) - changesBefore;
+  return { startCpuSeconds, idle, churn, failures: plane.api.failures.length, refusals, leaderChanges };
 }
 
 async function readCounters({ api, members }: Plane) {

@@ -21,7 +21,12 @@ import {
 import { Api, token } from "./api.ts";
 import type { Scenario } from "./scenarios.ts";
 
-export type Plane = Readonly<{ api: Api; members: readonly MemberProcess[]; alignLeader(): Promise<void> }>;
+export type Plane = Readonly<{
+  api: Api;
+  members: readonly MemberProcess[];
+  probeUrls: readonly string[];
+  alignLeader(): Promise<void>;
+}>;
 type Place = Readonly<{ directory: string; cleanup: AsyncDisposableStack }>;
 
 const probeEverySeconds = { readyz: 1, livez: 10, metrics: 30 };
@@ -38,7 +43,7 @@ export async function startPlane(binary: string, scenario: Scenario, cleanup: As
   const api = await startKubernetes(members.slice(0, 1), { directory, cleanup });
   for (const [path, seconds] of Object.entries(probeEverySeconds))
     for (const url of probeUrls) cleanup.use(setInterval(() => probe(`${url}/${path}`, api.failures), 1000 * seconds));
-  return { api, members, alignLeader: () => leadFromFirst(members, directory) };
+  return { api, members, probeUrls, alignLeader: () => leadFromFirst(members, directory) };
 }
 
 /** A follower has a higher latency and a lower cost, so chance must not decide which kind the API server uses. */

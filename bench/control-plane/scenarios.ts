@@ -15,8 +15,10 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
 export type Phase = Readonly<
   Record<"requestsPerSecond" | "millicores" | "anonymousMiB" | "writtenKBPerSecond" | "meanMs", number>
 >;
-/** `failures` counts from the moment at which the API server is ready. */
-export type Result = Readonly<{ startCpuSeconds: number; idle: Phase; churn: Phase; failures: number }>;
+/** `failures` and `leaderChanges` count from the moment at which the API server is ready. */
+export type Result = Readonly<
+  { startCpuSeconds: number; idle: Phase; churn: Phase } & Record<"failures" | "refusals" | "leaderChanges", number>
+>;
 
 /** The goal is a ratio to the peer's figure, or else the difference from it. */
 type Figure = Readonly<{ name: string; of(result: Result): number; goal?: number; isDifference?: boolean }>;

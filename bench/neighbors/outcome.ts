@@ -15,9 +15,9 @@ export type Victim = Readonly<{
 
 export type Noise = Readonly<{ seconds: number; requests: Requests }>;
 
-/** `named` is what `diagnose` mentions of the noisy client. The peer has no such command. */
+/** `named` is what `diagnose` mentions of the noisy client. The peer has no such command, and no `refusals`. */
 export type Outcome =
-  | Readonly<{ victim: Victim; noise: Noise | undefined; named: readonly string[] | undefined }>
+  | Readonly<{ victim: Victim; noise: Noise | undefined; named: readonly string[] | undefined; refusals?: number }>
   | Readonly<{ error: string }>;
 
 export type Comparison = Readonly<{ id: string; title: string; quorate: Outcome; peer: Outcome | undefined }>;
@@ -32,6 +32,7 @@ export function harmOf(outcome: Outcome): string[] {
     missingEvents > 0 && `events missing: ${missingEvents}`,
     !isLeaseKept && "lease lost",
     elections > 0 && `elections: ${elections}`,
+    (outcome.refusals ?? 0) > 0 && `refusals: ${outcome.refusals}`,
   ].filter((text) => text !== false);
 }
 
@@ -53,6 +54,11 @@ export function neighborsTable(comparisons: readonly Comparison[]): string {
     ...cellsOf(quorate).map((own, column) => (peer ? `${own} / ${cellsOf(peer)[column]}` : own)),
     "error" in quorate ? "-" : quorate.named?.join(", ") || "neither",
   ]);
-  const head = ["the noisy client", "victim's p99, ms", "failures, lost lease, elections", "noisy requests/s"];
+  const head = [
+    "the noisy client",
+    "victim's p99, ms",
+    "failures, lost lease, elections, refusals",
+    "noisy requests/s",
+  ];
   return markdownTable([...head, "`diagnose` names client, prefix"], lines);
 }

@@ -1,8 +1,10 @@
 // One scenario on one side. Each gets a new cluster, so that it inherits no backlog and no finding of `diagnose`.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
+import { metricTotal, refusalsMetric } from "@quorate/tests-harness";
 import { quorateBinary, Server } from "../server.mjs";
 import type { Noise, Outcome, Victim } from "./outcome.ts";
 import type { Flags, Scenario } from "./scenarios.ts";
@@ -90,7 +92,12 @@ export class NeighborsRun {
     await sleep(id === "delete" ? 2000 : 200);
     measuring.end();
     const victim = await measuring.next<Victim>();
-    return { victim, noise, named: this.#server.side === "quorate" ? this.#diagnose(leader) : undefined };
+    if (this.#server.side !== "quorate") return { victim, noise, named: undefined };
+    const named = this.#diagnose(leader);
+    const [ca, cert, key] = [authority, `${admin.certificate}.crt`, `${admin.certificate}.key`].map((file) =>
+      readFileSync(file),
+    );
+    return { victim, noise, named, refusals: await metricTotal(urls, refusalsMetric, { ca, cert, key }) };
   }
 
   /** Starts a role of the Go program. `next` reads one line of its output. */

@@ -12,10 +12,11 @@ describe("neighborsTable", () => {
     const harmed = {
       victim: { reads: requests(9, 1), writes: requests(5000, 2), missingEvents: 4, isLeaseKept: false, elections: 1 },
       noise: { seconds: 2, requests: requests(1, 60) },
+      refusals: 2,
     };
     assert.equal(
       lineOf(unharmed, harmed),
-      "| lists | 30.0 / 5,000 | none / 3 of 200 failed, events missing: 4, lease lost, elections: 1 | 50.0 / 20.0 (60 failed) | client |",
+      "| lists | 30.0 / 5,000 | none / 3 of 200 failed, events missing: 4, lease lost, elections: 1, refusals: 2 | 50.0 / 20.0 (60 failed) | client |",
     );
   });
 

@@ -1,5 +1,5 @@
 // Writes to three members and saves their snapshots under CPU limits, alone and beside a busy process in the same cgroup.
-// A throttled member may be slow, but it fails no write, loses no lease, keeps its leader, and blames neither its disk nor a client.
+// A throttled member may be slow, but it fails no write, loses no lease, keeps its leader, refuses nobody, and blames neither its disk nor a client.
 // Needs root and the cpu and memory controllers. Arguments select scenarios by the start of their titles, such as "100m".
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { bytesField, numberField } from "@quorate/bench/load/wire.mjs";
-import { check, finishChecks, memberBinary, ProgramProcess } from "@quorate/tests-harness";
+import { check, finishChecks, memberBinary, metricTotal, ProgramProcess, refusalsMetric } from "@quorate/tests-harness";
 import { Client } from "./large-data/client.ts";
 import { LimitedCluster, type Member } from "./limited-cluster.ts";
 
@@ -99,6 +99,8 @@ async function run(cluster: LimitedCluster, scenario: Scenario): Promise<void> {
   for (const member of cluster.members) await saveSnapshot(member);
   assert.equal(await term(), firstTerm, "a snapshot has changed the leader");
   await client.unary("Lease/LeaseRevoke", numberField(1, lease.id)); // fails if the lease has expired
+  const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+  assert.equal(await metricTotal(urls, refusalsMetric), 0, "a member has refused requests");
 }
 
 const wanted = process.argv.slice(2);

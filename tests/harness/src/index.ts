@@ -22,6 +22,7 @@ export {
   MemberProcess,
   memberBinary,
 } from "./member-process.js";
+export { metricTotal, refusalsMetric } from "./metrics.js";
 export { isolated } from "./namespaces.js";
 export { openNotifySocket } from "./notify-socket.js";
 export { type Cut, PeerProxy } from "./peer-proxy.js";

@@ -24,6 +24,8 @@ export function grayFailuresText({ rows, version, machine, date, peer }: GrayRun
       ...figuresOf(median).map((figure, at) => (peerFigures ? `${figure}/${peerFigures[at]}` : figure)),
     ];
   });
+  const both = (id: string, figureOf: (result: Result) => number | undefined): string =>
+    rows.flatMap(({ scenario, median }) => (scenario === id ? figureOf(median) : [])).join("/");
   const headings = [
     "all endpoints: downtime, s",
     "failed",
@@ -39,5 +41,7 @@ export function grayFailuresText({ rows, version, machine, date, peer }: GrayRun
     ...(peer ? [`The second figures are from one run of ${peer}.`] : []),
     "",
     markdownTable(["fault", ...headings], lines),
+    "",
+    `With one link cut, the clients of only that follower lose ${both("one-link-cut", ({ victim }) => victim?.down_s)} s. With a delayed leader, the median put takes ${both("leader-delayed", ({ balanced }) => balanced?.put_ms)} ms.`,
   ].join("\n");
 }

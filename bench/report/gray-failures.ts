@@ -38,7 +38,7 @@ export function grayFailuresText({ rows, version, machine, date, peer }: GrayRun
     "",
     "Go clients during a [fault](availability.md) of 30 s, after 5 s of load, with three members 2 ms apart. Downtime is the share of requests that fail or take over 500 ms, times the duration.",
     `Medians of ${own[0]?.runs.length} runs of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures): Quorate ${version}+${machine.commit} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}.`,
-    ...(peer ? [`The second figures are from one run of ${peer}.`] : []),
+    ...(peer ? [`Each pair is Quorate/etcd, from one run of ${peer}.`] : []),
     "",
     markdownTable(["fault", ...headings], lines),
     "",

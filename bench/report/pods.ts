@@ -113,7 +113,7 @@ Failed requests: ${of("failed")} (${provenance(result)}, ${result.machine.proces
 export function podsEarlierText(results: PodsPair): string {
   return `## Pods against an earlier release
 
-[One run of each, in which the stores take turns](README.md#runs-outside-the-qualification), with ${titleOf(results[0])}: ${conditionsOf(results[0])}.
+[One alternating run of each](README.md#runs-outside-the-qualification): ${conditionsOf(results[0])}.
 
 ${tableOf(results, kindsOfValues, ["listSeconds", "listReadMB", ...maintenance.slice(1), "joinSeconds"], "earlier")}`;
 }

@@ -12,7 +12,7 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | an occasional small write passes the queue | \`bench neighbors\`, \`large-puts\`, two runs: the victim's p99 is 520 and 601 ms instead of 77 and 82 |
 | queued writes leave part of the write buffer free | the same: 609 and 661 ms |
 | the window grows while writes are overdue | in the model of \`write-queue.test.ts\`, with syncs of 100 ms, a burst of 2,000 writes takes 11.3 s, which exceeds the request timeout |
-| a wider window while all writers are equally heavy | \`many\`: throughput 0.84, and 0.91 with three members. Shorter bursts showed no clear difference |
+| a wider window while all writers are equally heavy | \`many\`: throughput 0.84, and 0.91 with three members |
 | \`--no-allocation-site-pretenuring\` | \`many\`: throughput 0.90 and CPU time 1.16, and about the same with three members |
 | late optimization under limits | replay of the cluster's set-up: CPU time 1.17 |
 | young generations do not grow, and heaps less, under a light load | replay of churn: 118 MiB instead of 102, for CPU time 0.95 |

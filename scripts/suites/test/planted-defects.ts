@@ -16,7 +16,7 @@ const defects = [
     "=== -previousChain - 1",
   ],
   ["packages/raft/src/elect.ts", "raft.log.isUpToDate(request.last)", "request.last.index >= 0"],
-  ["packages/auth/src/auth-store.ts", "!root.roles.includes(rootName)", "root.roles.includes(\"\")"],
+  ["packages/auth/src/auth-store.ts", "!root.roles.includes(rootName)", 'root.roles.includes("")'],
   [
     "packages/state-machine/src/apply/apply-request.ts",
     "isGuarded ? checkPermission(state, context, findLeaseRefusal",
@@ -42,7 +42,7 @@ for (const [file, from, to] of defects) {
     const source = readFileSync(join(clone, file), "utf8");
     assert.ok(source.includes(from), `the file no longer has: ${from}`);
     writeFileSync(join(clone, file), source.replace(from, to));
-    const { stdout } = spawnSync(".ci/run", ["--since", "HEAD", "--bail"], options);
+    const { stdout } = spawnSync(join(clone, ".ci/run"), ["--since", "HEAD", "--bail"], options);
     writeFileSync(join(clone, file), source);
     const failure = /^\S+ +[1-9]\d* passed, [1-9]\d* failed.* s$/m.exec(stdout);
     assert.ok(failure, stdout.slice(-3000));

@@ -1,7 +1,7 @@
 // One side of the pods benchmark: a cluster under the Go program in tests/compat/go/pods.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { globSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,6 +10,7 @@ import { versionOf } from "../machine.mjs";
 import { quorateBinary, Server } from "../server.mjs";
 import type { VolumeLimits } from "../volume/ration.ts";
 import { Volume } from "../volume/volume.ts";
+import { settle } from "./settle.ts";
 
 export type Shape = Readonly<{
   pods: number;
@@ -111,6 +112,7 @@ export class PodsRun {
         await this.#runPhases(members, pending.splice(0));
         yield;
       }
+      if (this.#shape.isAlternating) await settle(this.#cachedFiles(members));
       if (needsReboot) await this.#reboot(members);
       if (phase === "restart") await this.#restart(members);
       else if (phase === "join") await this.#join(members, joiner);
@@ -120,6 +122,11 @@ export class PodsRun {
     yield;
     const { rebootSeconds, listSeconds = Number.NaN } = this.figures;
     if (rebootSeconds !== undefined) this.figures.rebootListSeconds = rebootSeconds + listSeconds;
+  }
+
+  /** Pages that this process reads would not count against a member's limit. */
+  #cachedFiles(members: readonly Member[]): string[] {
+    return this.#shape.isLimited ? [] : members.flatMap((one) => globSync(`${one.directory}/data/member/*/db`));
   }
 
   async #restart(members: readonly Member[]): Promise<void> {

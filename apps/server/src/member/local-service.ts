@@ -10,11 +10,14 @@ type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; orig
  * Whether a member that is not ready may answer clients from its own data, as it would if it had
  * lost its quorum while running. A member that is still joining or replaying its log may not: its
  * snapshot would be incomplete, and it might not know yet that authentication is enabled.
+ * @param recoveredIndex the end of its log when it started.
  */
-export function canServeLocally(parts: Parts, { cause }: Service): boolean {
-  const { state, raft } = parts;
-  // Over a faulty link, a member can hear a leader with which it cannot catch up. A long backlog alone gives `no-leader`.
-  if (raft.leader !== undefined && cause !== "no-quorum") return false;
+export function canServeLocally(parts: Parts, { cause }: Service, recoveredIndex: LogIndex): boolean {
+  const { state, raft, log } = parts;
+  // Over a faulty link, a member can hear a leader with which it cannot catch up.
+  // A long backlog delays the leader's reports and so looks the same, but then its first entries have arrived.
+  const isCutOff = cause === "no-quorum" && log.lastIndex === recoveredIndex;
+  if (raft.leader !== undefined && !isCutOff) return false;
   // Imported data is not served before it has been compared with that of a quorum.
   if (parts.origin.found !== undefined && parts.origin.found.unverified === undefined) return false;
   const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";

@@ -95,6 +95,7 @@ export async function startMember(
   const { recovered, state } = await recoverState(settings, ports, options);
   const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
   const { member, cluster } = recovered.identity;
+  const recoveredIndex = recovered.log.lastIndex;
   const startMs = ports.clock.wallMs();
   const ids = new RequestIds(member, startMs, { front: 0, fronts: 1 + (settings.frontThreads ?? 0) });
   const hub = new WatchHub<Watch>(recovered.mvcc, {
@@ -146,7 +147,7 @@ export async function startMember(
     joinFront: (place, receive) => router.join(place, receive),
     hub,
     ready: core.ready,
-    canServeLocally: () => canServeLocally({ ...recovered, state }, front.state.service),
+    canServeLocally: () => canServeLocally({ ...recovered, state }, front.state.service, recoveredIndex),
     reportReadiness: (readiness) => clients.reportReadiness(readiness),
     register: (services) => clients.register(services),
     endStreams: () => clients.endStreams(),

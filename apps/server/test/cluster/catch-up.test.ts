@@ -200,7 +200,10 @@ it("may serve its own data if it hears a new leader but is not heard", async () 
   expect([harness.member(away).core.facts().leader, harness.member(away).canServeLocally()]).toEqual([third, true]);
 });
 
-it("does not serve its own data while a long backlog arrives over a healthy link", async () => {
+it.each([
+  { other: "up", cause: "no-leader" },
+  { other: "down", cause: "no-quorum" },
+])("does not serve its own data during a long backlog, with the other follower $other", async ({ other, cause }) => {
   const { harness, cluster, leader, followers, around, causeAt } = await faulty(await mustStart());
   const [away, third] = followers;
   await cluster.finished(cluster.stop(away));
@@ -210,11 +213,12 @@ it("does not serve its own data while a long backlog arrives over a healthy link
   await harness.must(leader, "Maintenance/MoveLeader", { targetID: third });
   around(away, { bytesPerSecond: 2_500_000 });
   await cluster.finished(cluster.start(away));
+  if (other === "down") await cluster.finished(cluster.stop(leader));
   const causes = new Set<string>();
   for (let ms = 0; ms < 6000; ms += 100) {
     await cluster.advance(100);
     causes.add(causeAt(away));
     if (ms > 500) expect(harness.member(away).canServeLocally()).toBe(false);
   }
-  expect(causes).toContain("no-leader");
+  expect(causes).toContain(cause);
 });

@@ -56,6 +56,8 @@ const repeatEveryMs = 1000;
 
 /** So many returned proposals are repeated for each member. An older one whose frame was lost times out. */
 const returnsKeptMax = 1024;
+/** Bounds the memory of those. Only unknown fields or a very long user name make such a request larger. */
+const checkedBytesMax = 1024;
 
 /** What a mailbox needs of the rest of a core. */
 export type MailParts = Readonly<{
@@ -168,11 +170,12 @@ export class PeerMail implements PeerReceiver {
     for (let i = 0; i < envelopes.length; i++) this.#put(envelopes[i] as Envelope);
   }
 
-  /** @returns false if the request cannot be bound, or if the leader is etcd or an earlier release. */
+  /** @returns false if the request is large or cannot be bound, or if the leader is etcd or an earlier release. */
   forwardChecked(to: MemberId, proposal: ClientProposal, { term, index }: EntryId): boolean {
     const { forwarded, spans, member } = this.#parts;
     const box = this.#box(to);
     if (this.#direct?.carries(to) === true || box.window.life < currentLifeMin) return false;
+    if (proposal.data.length > checkedBytesMax) return false;
     if (forwarded?.bindChecked(proposal, { to, parts: box.parts.ordered }) !== true) return false;
     const message = { kind: "propose", entries: [{ kind: "normal", data: proposal.data }] } as const;
     spans.raft?.sending({ from: member, to, message });
@@ -401,6 +404,8 @@ export class PeerMail implements PeerReceiver {
     const { life } = box.window;
     if (!box.window.take(head.life, head.number)) return [];
     if (head.life !== life) this.#parts.links?.restarted(from);
+    // A member that was rolled back to release 0.4 would drop the whole frame that repeats a return.
+    if (head.life < currentLifeMin) box.returns.length = 0;
     if (box.hasLost) this.#repeatProposals(box);
     const delivered = all.filter(({ message }) => {
       const report = unwrapReport(message);

@@ -25,7 +25,7 @@ export type Binding = Readonly<{
   onlyInTerm: Term;
   /** The leader returns the entries to their sender if permissions have changed after this index. */
   checkedAt?: LogIndex;
-  /** The leader has not appended the entries, and keeps no copy. */
+  /** The leader has not appended the entries, and never will. */
   isReturned?: true;
 }>;
 

@@ -93,6 +93,24 @@ describe("a request that was checked without a read index", () => {
     expect(sent).toHaveLength(isSent ? 1 : 0);
   });
 
+  it("is not sent if its return would take much of the leader's memory", () => {
+    const { mail } = buildMail(two, { parts: { forwarded: { bindChecked: () => true } } });
+    mail.message(one, encodeFrameHead({ life: currentLifeMin, to: 0, number: 1 }));
+    const isSent = (bytes: number) => mail.forwardChecked(one, { ...request, data: new Uint8Array(bytes) }, checkedAt);
+    expect([isSent(1024), isSent(1025)]).toEqual([true, false]);
+  });
+
+  it("is not returned again to a member that was rolled back to release 0.4", () => {
+    const { mail, sent } = buildMail(one);
+    mail.message(two, encodeFrameHead({ life: currentLifeMin, to: 0, number: 1 }));
+    mail.returnProposal(two, proposal as never);
+    mail.flush();
+    mail.linkLost(two);
+    mail.message(two, encodeFrameHead({ life: currentLifeMin - 1, to: 0, number: 1 }));
+    mail.flush();
+    expect(sent).toHaveLength(1);
+  });
+
   it("is returned again after a lost link, up to a limit", () => {
     const returned: unknown[] = [];
     const forwarded = { returned: (message: unknown) => returned.push(message) };

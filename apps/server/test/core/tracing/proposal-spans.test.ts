@@ -50,6 +50,15 @@ describe("ProposalSpans", () => {
     expect(spans.isQuiet).toBe(true);
   });
 
+  it("ends the span of a request that the leader returns", () => {
+    const { spans, ended } = buildSpans();
+    const entries = [buildEntry(1, 3, 5)];
+    spans.arrived(peer, { kind: "propose", entries }, traces);
+    expect(spans.isQuiet).toBe(false);
+    spans.returned(entries);
+    expect([spans.isQuiet, ended()]).toEqual([true, ["core.propose"]]);
+  });
+
   it("does not wait for the apply of what a snapshot brought, nor of what another leader may replace", () => {
     const { spans, ended } = buildSpans();
     const store = (entries: readonly Entry[]): void => {

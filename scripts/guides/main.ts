@@ -2,7 +2,7 @@
 // Every `sh` block runs, in order, in one `bash -e` session. `<!-- test: COMMANDS -->` is hidden shell (prelude.sh has
 // helpers for it), and `<!-- not run: REASON -->` skips the next block.
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { report, skip } from "../../tests/harness/dist/index.js";
 import { extract } from "./extract.ts";
@@ -15,7 +15,6 @@ const interruption = new AbortController();
 async function runGuide(name: string): Promise<void> {
   const page = `docs/${name}.md`;
   const path = join(repository, page);
-  if (!existsSync(path)) return skip(page, "the page does not exist");
   try {
     const { script, blocks, skips } = extract(readFileSync(path, "utf8"));
     for (const { line, reason } of skips) skip(`${page}:${line}`, reason);

@@ -16,6 +16,7 @@ const rules: readonly (readonly [RegExp, Part])[] = [
   ],
   [/^(biome\.json|knip\.json|scripts\/(test|verify)\.sh|scripts\/release\/(main|cut|shipped-code)\.ts)$/, "checks"],
   [/^[^/]+\/[^/]+\/(test\/|vitest\.config\.ts$)/, "checks"],
+  [/^packages\/([^/]+\/bench|state-machine\/model)\//, "checks"],
 ];
 
 export function partOf(file: string): Part {

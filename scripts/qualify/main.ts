@@ -4,7 +4,7 @@ import { chmodSync, copyFileSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { install } from "../suites/needs.ts";
+import { install, isMet } from "../suites/needs.ts";
 import { suiteEnvironment } from "../suites/run-suite.ts";
 import { runAll } from "../suites/schedule.ts";
 import { changedSince, readTasks, select } from "../suites/select.ts";
@@ -103,6 +103,10 @@ async function qualify({
     const tools = pending.flatMap(({ suite }) => (suite ? needsOf(suite) : []));
     const missing = install(tools, { cwd: clone, env });
     if (missing.length > 0) throw new Error(`could not install ${missing.join(", ")}`);
+    // A suite would skip the tests that need these, and still pass.
+    const required = new Set(pending.flatMap(({ suite }) => suite?.needs ?? []));
+    const lacking = [...required].filter((need) => !isMet(need, { cwd: clone, env }));
+    if (lacking.length > 0) throw new Error(`this machine lacks ${lacking.join(", ")}; see scripts/suites/needs.ts`);
     const jobs = pending.map((stage) => ({ stage, ...(stage.suite ?? { lock: "machine" as const }) }));
     await runAll(jobs, async ({ stage }) => {
       const [logFile, resultFile] = [join(logs, `${stage.name.replace("/", "-")}.log`), join(work.path, "result.json")];

@@ -65,6 +65,7 @@ it("the scripts that build the executable belong to the product, and those that 
   for (const [part, files] of Object.entries(parts))
     for (const file of files) assert.equal(partOf(`scripts/${file}`), part, file);
   for (const file of ["packages/a/src/a.ts", "contrib/systemd/quorate.service"]) assert.equal(partOf(file), "product");
+  for (const file of ["a/bench/a.ts", "state-machine/model/a.ts"]) assert.equal(partOf(`packages/${file}`), "checks");
 });
 
 it("a stage that is missing, failed, shortened or slower prevents the release", (test) => {

@@ -59,7 +59,12 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
   backup: ["s3 backup-chaos", inPackages("backup"), inServer("features/backup")],
   "migration from etcd": ["kubernetes-swap migration etcd-releases", inServer("{etcd-peers,features/migration}")],
   "client library": ["client packs", inPackages("client")],
-  CLI: ["etcdctl command-line offline-tools binary guides", cli],
+  CLI: ["etcdctl command-line guides", cli],
+  "CLI code that `quorateutl` shares": [
+    "etcdctl command-line offline-tools binary guides",
+    "apps/ctl/{src/*.*,src/!(offline|commands)/**,scripts/**,*.json}",
+    "apps/ctl/src/commands/{completion,defrag,help,snapshot,version,{du,message,offline}-forms}.ts",
+  ],
   "`quorateutl`": ["offline-tools exchange binary guides", "apps/ctl/src/offline/{*,backup/snapshot-file.ts}"],
   "`quorateutl backup`": [
     "offline-tools backup-restore backup-chaos binary guides",
@@ -101,7 +106,7 @@ export const packageSkips: NonNullable<Suite["skips"]> = {
 };
 /** Estimates for the test tasks that take more than 20 seconds at their full size. */
 export const packageSeconds: Readonly<Record<string, number>> = {
-  ...{ "server:test:core": 600, "server:test:process": 700, "ctl:test": 90, "mvcc:test": 300, "transport:test": 180 },
+  ...{ "server:test:core": 600, "server:test:process": 700, "ctl:test": 60, "mvcc:test": 300, "transport:test": 180 },
   ...{ "wal:test": 50, "client:test": 50, "datadir:test": 60, "backup:test": 40, "replica:test": 150 },
   ...{ "tests-compat:test": 1200, "tests-chaos:test": 500, "tests-sim:test": 600, "tests-certificates:test": 120 },
 };
@@ -153,8 +158,8 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "single-file", 360, node("single-file.mjs"), ["@client", "@transport", "apps/ctl/src/process/**"], { needs: ["etcd", "python", "shells", "pwsh", "utilities"] }],
   ["slow", "oldest-node", 190, node("oldest-node.mjs"), system, { needs: ["ip", "user-namespaces"] }],
   ["default", "recorded", 300, vitest("tests-compat", "test/replay/api.test.ts test/replay/http.test.ts test/replay/expectations.test.ts"), []],
-  ["part", "command-line", 310, `CTL_CASES='ctl/(?!etcd-|utl-|help)' ${vitest("tests-compat", "test/replay/ctl.test.ts test/ctl/")} && ${vitest("tests-certificates", "command-line")}`, [], { skips: packageSkips }],
-  ["part", "offline-tools", 150, `CTL_CASES='ctl/(utl-|help)' ${vitest("tests-compat", "test/replay/ctl.test.ts etcd-tools stored-data restored-members")}`,
+  ["part", "command-line", 420, `CTL_CASES='ctl/(?!etcd-|utl-)' ${vitest("tests-compat", "test/replay/ctl.test.ts test/ctl/")} && ${vitest("tests-certificates", "command-line")}`, [], { skips: packageSkips }],
+  ["part", "offline-tools", 150, `CTL_CASES='ctl/utl-' ${vitest("tests-compat", "test/replay/ctl.test.ts etcd-tools stored-data restored-members")}`,
     [], { skips: { etcd: /etcd/ } }],
   ["part", "backup-restore", 30, vitest("tests-chaos", "backup-restore"), [], { skips: { etcd: /etcd/ } }],
   ["part", "proxy-processes", 120, `${vitest("tests-compat", "proxies watch-message-size")} && ${vitest("tests-certificates", "programs")} && ${vitest("tests-chaos", "certificate-expiry")}`, [], { skips: packageSkips }],

@@ -72,6 +72,17 @@ it("a file selects the suites that read it from elsewhere", () => {
     assert.ok(namesFor(path).includes(name), path);
 });
 
+it("a command's file selects the tests of quorateutl if that imports it", () => {
+  const files = new Set(globSync("apps/ctl/src/offline/**/*.ts", { cwd: project }));
+  for (const file of files)
+    for (const [, path] of readFileSync(join(project, file), "utf8").matchAll(/"(\.\.?\/.+)\.js"/g))
+      files.add(join(file, "..", `${path}.ts`));
+  const shared = [...files].filter((file) => file.includes("/commands/"));
+  assert.ok(shared.length > 0);
+  for (const file of shared) assert.ok(namesFor(file).includes("offline-tools"), file);
+  assert.ok(!namesFor("apps/ctl/src/commands/get.ts").includes("offline-tools"));
+});
+
 it("turbo replays no test after a change to a shared file, the machine's programs, or the CLI that it runs", () => {
   const { globalDependencies } = JSON.parse(readFileSync(join(project, "turbo.json"), "utf8"));
   // No task of turbo runs Go.
@@ -86,7 +97,7 @@ it("turbo replays no test after a change to a shared file, the machine's program
 it("the declared durations fit their budgets", () => {
   // Installing and building take the rest of 30 minutes.
   assert.ok(estimateSeconds(suites.filter(({ tier }) => tier === "default")) <= 27 * 60);
-  const programs = ["apps/console/src/main.tsx", "apps/ctl/src/main.ts", "apps/ctl/src/offline/snapshot.ts"];
+  const programs = ["apps/console/src/main.tsx", "apps/ctl/src/commands/get.ts", "apps/ctl/src/offline/snapshot.ts"];
   for (const path of [...programs, ...globSync("docs/*.md", { cwd: project })])
     assert.ok(estimateSeconds(select([path], tasks).chosen.filter(({ tier }) => tier !== "release")) <= 600, path);
 });

@@ -1,7 +1,7 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request as secureRequest } from "node:https";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { type Client, createClient } from "@quorate/client";
 import { RaftpbEntry, RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
 import {
@@ -15,7 +15,7 @@ import {
   MemberProcess,
   openssl,
 } from "@quorate/tests-harness";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { randomRequests } from "./random-requests.js";
 
 const etcdProgram = process.env.PEER_ETCD ?? "etcd";
@@ -278,29 +278,29 @@ describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", 
   });
 });
 
-/** The sources of the bundle's files that a member has run, which are those whose compiled code it has cached. */
+/** The sources of the bundle's files that a member has run. It compiles each of them as a `Script`. */
 async function loadedSources(flags: readonly string[]): Promise<readonly string[]> {
-  const cache = temporaryDirectory();
+  const probe = join(temporaryDirectory(), "probe.cjs");
+  writeFileSync(
+    probe,
+    `const vm = require("node:vm");
+    vm.Script = class extends vm.Script {
+      constructor(text, options) {
+        super(text, options);
+        require("node:fs").appendFileSync(__filename + ".log", options?.filename + "\\n");
+      }
+    };`,
+  );
   await using member = await MemberProcess.launch({
     binary: checkoutLauncher,
     flags,
-    environment: { NODE_COMPILE_CACHE: cache },
+    environment: { NODE_OPTIONS: `--require=${probe}` },
   });
-  const cached = () =>
-    readdirSync(cache, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".code"));
+  await member.waitForLog("ready to serve client requests");
   await fetch(`${member.peerUrl}/raft/probing`);
-  let count = 0;
-  await vi.waitFor(
-    () => {
-      const before = count;
-      count = cached().length;
-      expect(count > 0 && count === before).toBe(true);
-    },
-    { timeout: 60_000, interval: 1000 },
-  );
-  const bundle = join(dirname(checkoutLauncher), "../apps/server/dist/bundle");
-  return cached()
-    .map((name) => join(bundle, name.replace(/^.*\/(.*)\.code$/, "$1.places.json")))
+  return readFileSync(`${probe}.log`, "utf8")
+    .split("\n")
+    .map((path) => `${path}.places.json`)
     .filter((path) => existsSync(path))
     .flatMap((path) => (JSON.parse(readFileSync(path, "utf8")) as { sources: string[] }).sources);
 }

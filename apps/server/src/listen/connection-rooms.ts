@@ -8,7 +8,7 @@ const threadFiles = 16;
 const othersMax = 1000;
 const peersShare = 1 / 8;
 const metricsShare = 1 / 32;
-/** Several listeners of one kind divide this part of its connections equally, and share the rest. */
+/** Several ports of one kind divide this part of its connections equally, and share the rest. */
 const reservedShare = 1 / 8;
 
 type Kind = "clients" | "peers" | "metrics";
@@ -29,9 +29,10 @@ export function connectionRooms(
 ): ConnectionRooms {
   const { maxConnections } = defaultLimits;
   const origin = `this process may open ${filesMax} files: LimitNOFILE= of its unit, or ulimit -n, can allow more`;
-  const roomFor = (listeners: number, files: number, most: number): ConnectionRoom => {
+  const roomFor = (portCount: number, files: number, most: number, threads = 1): ConnectionRoom => {
+    const listeners = portCount * threads;
     const total = filesMax === 0 ? maxConnections : Math.min(files, most);
-    const reserved = listeners > 1 ? Math.ceil((total * reservedShare) / listeners) : 0;
+    const reserved = portCount > 1 ? Math.ceil((total * reservedShare) / listeners) : 0;
     const max = Math.max(0, total - listeners * reserved);
     return new ConnectionRoom({ max, reserved, origin: total < most ? origin : undefined });
   };
@@ -40,7 +41,7 @@ export function connectionRooms(
   const clients =
     Math.max(filesMax - ownFiles - frontThreads * threadFiles - peers, Math.floor(filesMax / 2)) - metrics;
   return {
-    clients: roomFor(ports.clients * Math.max(1, frontThreads), clients, maxConnections),
+    clients: roomFor(ports.clients, clients, maxConnections, Math.max(1, frontThreads)),
     peers: roomFor(ports.peers, peers, othersMax),
     metrics: roomFor(ports.metrics, metrics, othersMax),
   };

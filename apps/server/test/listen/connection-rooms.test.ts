@@ -17,8 +17,7 @@ describe("connectionRooms", () => {
   }
 
   it("leaves front threads the files that they need", () => {
-    const { max, reserved = 0 } = connectionRooms(1024, ports, 4).clients.size;
-    expect(connectionRooms(1024, ports).clients.size.max - (max + 4 * reserved)).toBe(64);
+    expect(connectionRooms(1024, ports, 4).clients.size).toMatchObject({ max: 746 - 64, reserved: 0 });
   });
 
   it("gives each kind of port its own limit, and each of several ports a reserve within it", () => {

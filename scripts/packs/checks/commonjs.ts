@@ -21,11 +21,12 @@ export async function checkCommonJs({ work, check }: Context): Promise<void> {
   await check("client under Jest", () => tool("jest"));
 
   for (const name of [...libraries, product]) {
-    // The other packages are ES modules only.
-    const profile = ["client", product].includes(name) ? "strict" : "esm-only";
+    const attw = (...flags: string[]) => tool("attw", tarballOf(name, work), "--no-definitely-typed", ...flags);
     await check(`publint and attw of ${name}`, async () => {
       await tool("publint", "--strict", tarballOf(name, work));
-      await tool("attw", "--no-definitely-typed", "--profile", profile, tarballOf(name, work));
+      await attw("--profile", name === product ? "strict" : "esm-only");
+      // Of the libraries, only the client's public entry point has a CommonJS form.
+      if (name === "client") await attw("--profile", "strict", "--exclude-entrypoints", "internal");
     });
   }
 }

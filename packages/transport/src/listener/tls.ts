@@ -106,6 +106,7 @@ export class TlsAcceptor {
       });
     }
     socket.on("close", () => endHandshake("socket hang up"));
+    if (this.asksForCertificate) ignoreLeftoverErrors(socket, () => isHandshaking);
     passHello(plain, socket);
   }
 
@@ -207,6 +208,21 @@ export class TlsAcceptor {
     }
     this.resumableChains.set(fingerprint, chain);
   }
+}
+
+/**
+ * OpenSSL's own attempt to verify a chain can leave errors in its queue, as when it tries the wrong one of two authorities
+ * with the same name. If the rest of the client's handshake has not been read yet, Node takes them for a failure.
+ * A real failure also has an error of the SSL library itself, and OpenSSL never continues after one.
+ */
+function ignoreLeftoverErrors(socket: TLSSocket, isHandshaking: () => boolean): void {
+  const { ssl } = socket as { ssl?: { onerror?(error: Error): void } | null };
+  if (ssl?.onerror === undefined) return;
+  const { onerror } = ssl;
+  ssl.onerror = (error) => {
+    const isLeftover = error.message.includes(":error:") && !error.message.includes(":SSL routines:");
+    if (!(isLeftover && isHandshaking())) onerror.call(ssl, error);
+  };
 }
 
 /** Node begins with an input buffer of 1 KiB, and adds 16 KiB for good when one piece of input fills that. */

@@ -31,11 +31,12 @@ async function launchFirst(binary?: string): Promise<Hosts> {
 }
 
 /** As kubeadm does. */
-async function grow(hosts: Hosts, size = 3): Promise<Hosts> {
+async function grow(hosts: Hosts, size = 3, beforeStart = async () => {}): Promise<Hosts> {
   for (const [at, host] of hosts.slice(1, size).entries()) {
     host.remove();
     await hosts[0].ctl("member", "add", host.name, `--peer-urls=${host.peerUrl}`);
     host.firstFlags = [quick, clusterOf(hosts.slice(0, at + 2)), "--initial-cluster-state=existing"];
+    await beforeStart();
     await startAll([host]);
   }
   return hosts;
@@ -192,7 +193,11 @@ describe("members that are left over", () => {
     await startAll([first], "--force-new-cluster");
     await untilRefused(first);
     await second.stop();
-    await grow(hosts, 2);
+    // Without a quorum, the first member would vote for the third and take its data.
+    await grow(hosts, 2, async () => {
+      await first.start();
+      await untilRefused(first);
+    });
     await startAll([first]);
     await third.start();
     await untilRefused(first);

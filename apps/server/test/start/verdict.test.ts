@@ -22,7 +22,8 @@ function statesOf({ isRecovered = false, isFromEtcd = false, ...origin }: Beginn
     const claim = { kind: "log", isFresh: false, started: members, unstarted: [], known, ...origin } as const;
     // A sole voter has the next addition in its log.
     const isSoleVoter = members.length === 1 && at === steps.length - 1;
-    return members.map((id) => ({ id: BigInt(id), claim, members, removed, isSoleVoter, isRecovered, isFromEtcd }));
+    const state = { claim, members, added: members, removed, isSoleVoter, isRecovered, isFromEtcd };
+    return members.map((id) => ({ id: BigInt(id), ...state }));
   });
 }
 
@@ -103,6 +104,14 @@ it("neither admits leftovers to a recovered cluster, nor lets them stop it", () 
       ),
     ).toEqual(["refuse-branch"]);
   }
+});
+
+it("admits no leftover while a forced member adds a second one, or waits for its start", () => {
+  const forced = { ...beginnings.forced, started: ["1"] };
+  const waiting = statesOf(forced, "17")[0] as Callee;
+  const states = [waiting, { ...waiting, members: ["1"] }];
+  expect(verdicts(states, everyone, {}, false)).toEqual(["refuse-branch"]);
+  expect(verdicts(states, statesOf(forced, "17", "178"))).toEqual(["admit"]);
 });
 
 it("recognizes a cluster that an earlier release has forced by its removals", () => {

@@ -19,7 +19,7 @@ import {
   type PeerHistory,
 } from "../../start/handshake/claim.js";
 import { type Call, judgeCall } from "../../start/handshake/verdict.js";
-import { isSoleVoter } from "./sole-voter.js";
+import { additionsOfSoleVoter } from "./sole-voter.js";
 
 /** The origin of this member's data as the start found it, and how it is stored. */
 export type OriginRecord = Readonly<{
@@ -176,9 +176,11 @@ export class OriginCheck implements OriginJudge {
     const members = idsOf(state.membership.known());
     // A forced start has expelled members before it applies their removal.
     const removed = state.membership.isGone(call.from as MemberId) ? [call.from.toString(16)] : this.#removed();
-    const callee = { ...this.#past, id: state.member, claim: own, members, removed };
+    const additions = additionsOfSoleVoter(state, log);
+    const added = [...idsOf(state.membership.list()), ...(additions ?? []).map((id) => id.toString(16))];
+    const callee = { ...this.#past, id: state.member, claim: own, members, added, removed };
     const caller = `member ${this.#nameOf(call.from as MemberId)}`;
-    switch (judgeCall({ ...callee, isSoleVoter: isSoleVoter(state, log) }, call)) {
+    switch (judgeCall({ ...callee, isSoleVoter: additions?.length === 0 }, call)) {
       case "admit":
       case "refuse-ids":
         return undefined;

@@ -6,6 +6,8 @@ export type Callee = Readonly<{
   id: bigint;
   claim: OriginClaim;
   members: readonly string[];
+  /** The members whose addition is certain from its own log, whether or not they have started. */
+  added: readonly string[];
   removed: readonly string[];
   /** Nobody can have joined its cluster without its knowledge. */
   isSoleVoter: boolean;
@@ -74,5 +76,5 @@ function isOtherBranch(own: Callee, { from, claim: theirs }: Call): boolean {
   if (own.isFromEtcd && !own.isRecovered) return false;
   if (own.isSoleVoter) return true;
   const known = theirs?.known;
-  return known?.includes(from.toString(16)) === true && own.claim.started?.some((id) => !known.includes(id)) === true;
+  return known?.includes(from.toString(16)) === true && own.added.some((id) => !known.includes(id));
 }

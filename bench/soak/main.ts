@@ -8,14 +8,22 @@ import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
-import { anonymousBytesOf, directoryBytesOf, makeCertificates, memberBinary, until } from "@quorate/tests-harness";
+import {
+  anonymousBytesOf,
+  directoryBytesOf,
+  makeCertificates,
+  memberBinary,
+  runSoak,
+  type SoakStep,
+  soakOptions,
+  until,
+} from "@quorate/tests-harness";
 import type { Api } from "../control-plane/api.ts";
 import { Kubelets } from "../control-plane/kubelets.ts";
 import { startKubernetes } from "../control-plane/plane.ts";
 import { Ledger } from "./ledger.ts";
 import { levelOf } from "./levels.ts";
-import { networkFaults } from "./network-faults.ts";
+import { type NetworkFault, networkFaults } from "./network-faults.ts";
 import { limits, SoakCluster } from "./soak-cluster.ts";
 
 const mebibyte = 2 ** 20;
@@ -26,14 +34,12 @@ const checkEverySeconds = 30;
 /** Twice the default of --backup-max-lag. */
 const backupLagMs = 10_000;
 
-const text = { type: "string" } as const;
-const { values } = parseArgs({ options: { previous: text, minutes: text, nodes: text, json: text } });
-const [minutes, nodes] = [Number(values.minutes ?? 45), Number(values.nodes ?? 30)];
-if (values.previous === undefined || !(minutes > 0 && nodes >= 1)) {
+const { minutes, nodes, ...paths } = soakOptions({ minutes: 45, nodes: 30, previous: "", json: "" });
+if (paths.previous === "" || !(minutes > 0 && nodes >= 1)) {
   console.error("usage: main.ts --previous PATH [--minutes N] [--nodes N] [--json FILE]");
   process.exit(2);
 }
-const previous = resolve(values.previous);
+const previous = resolve(paths.previous);
 const summary: string[] = [];
 
 function report(line: string): void {
@@ -77,28 +83,27 @@ async function disturb(cluster: SoakCluster, ledger: Ledger, api: Api, seconds: 
     await check(cluster, ledger);
   };
   let kills = 0;
-  for (const [name, binary] of Object.entries(rolls)) {
-    await cluster.roll(binary, async () => {
-      await pause();
-      if (kills >= minutes / minutesPerKill) return;
-      kills++;
-      await cluster.killLeader();
-      await pause();
-    });
-    await awaitNewPod(api);
-    report(`${name}; leaders killed so far: ${kills}`);
-  }
-  for (const [name, fault] of Object.entries(networkFaults)) {
+  const afterRestart = async (): Promise<void> => {
+    await pause();
+    if (kills >= minutes / minutesPerKill) return;
+    kills++;
+    await cluster.killLeader();
+    await pause();
+  };
+  const cut = async (name: string, fault: NetworkFault): Promise<void> => {
     const { failed } = ledger;
     await cluster.cutLinks(fault, () => sleep(Math.max(pauseMs, faultMsMin)));
     await check(cluster, ledger);
-    await awaitNewPod(api);
     report(`recovered from ${name}; failed writes: ${ledger.failed - failed}`);
-  }
-  await cluster.replaceLeader();
-  await pause();
-  await awaitNewPod(api);
-  report("replaced a member");
+  };
+  const steps: SoakStep[] = [
+    ...Object.entries(rolls).map(([name, binary]): SoakStep => [name, () => cluster.roll(binary, afterRestart)]),
+    ...Object.entries(networkFaults).map(([name, fault]): SoakStep => [name, () => cut(name, fault)]),
+    ["replaced a member", () => cluster.replaceLeader().then(pause)],
+  ];
+  const failure = await runSoak(steps, { verify: () => awaitNewPod(api) });
+  assert.ok(failure === undefined, `the step "${failure}"`);
+  report(`${Object.keys(rolls).join(", ")}, killed ${kills} leaders and replaced a member`);
 }
 
 async function watchLevels(cluster: SoakCluster, ledger: Ledger, seconds: number): Promise<void> {
@@ -120,13 +125,16 @@ async function watchLevels(cluster: SoakCluster, ledger: Ledger, seconds: number
     gauge("archive", 16 * mebibyte, () => directoryBytesOf(cluster.archive)),
   ];
   const { failed } = ledger;
-  for (let second = 1; second <= seconds; second++) {
-    await sleep(1000);
-    for (const { samples, read } of gauges) samples.push(read());
-    if (second % checkEverySeconds > 0) continue;
-    console.log(`MiB after ${second} s: ${gauges.map(({ read }) => Math.round(read() / mebibyte)).join(" ")}`);
-    await check(cluster, ledger);
-  }
+  const sample = async (): Promise<void> => {
+    for (let second = 0; second < checkEverySeconds; second++) {
+      await sleep(1000);
+      for (const { samples, read } of gauges) samples.push(read());
+    }
+    console.log(`MiB: ${gauges.map(({ read }) => Math.round(read() / mebibyte)).join(" ")}`);
+  };
+  const verify = (): Promise<void> => check(cluster, ledger);
+  const failure = await runSoak([["undisturbed", sample]], { minutes: seconds / 60, verify });
+  assert.ok(failure === undefined, "a check of the undisturbed cluster");
   const levels = gauges.map(({ name, samples, stepBytes }) => ({ name, ...levelOf(samples, stepBytes) }));
   for (const { name, early, late } of levels)
     report(`${name}: ${(early / mebibyte).toFixed(1)} MiB, later ${(late / mebibyte).toFixed(1)}`);
@@ -171,4 +179,4 @@ try {
   console.error(cluster.logs, error);
   fail((error as Error).message.slice(0, 500));
 }
-if (values.json !== undefined) writeFileSync(values.json, JSON.stringify({ summary: summary.join("\n") }));
+if (paths.json !== "") writeFileSync(paths.json, JSON.stringify({ summary: summary.join("\n") }));

@@ -28,4 +28,5 @@ export { openNotifySocket } from "./notify-socket.js";
 export { type Cut, PeerProxy } from "./peer-proxy.js";
 export { anonymousBytesOf, cpuSecondsOf, directoryBytesOf, writtenBytesOf } from "./process-usage.js";
 export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./program-process.js";
+export { runSoak, type SoakStep, soakOptions } from "./soak.js";
 export { eventually, type PollOptions, until } from "./until.js";

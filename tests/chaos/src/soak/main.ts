@@ -1,41 +1,35 @@
 // Runs three members under mixed load and keeps their logs and exit causes. Not part of CI.
+import assert from "node:assert/strict";
 import { appendFileSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { parseArgs } from "node:util";
+import { finishChecks, runSoak, type SoakStep, soakOptions } from "@quorate/tests-harness";
 import { ChaosCluster, type ChaosMember } from "../chaos-cluster.js";
-import { alternateFrontThreads, ChaosLoop, type ChaosReport } from "../chaos-loop.js";
-import { finish } from "../finish.js";
+import { alternateFrontThreads, ChaosLoop } from "../chaos-loop.js";
 import { phases } from "./phases.js";
 
-const { values } = parseArgs({
-  options: {
-    minutes: { type: "string", default: "60" },
-    "phase-seconds": { type: "string", default: "20" },
-    output: { type: "string" },
-  },
-});
-const minutes = positive("minutes");
-const phaseMs = positive("phase-seconds") * 1000;
+const options = soakOptions({ minutes: 60, "phase-seconds": 20, output: "" });
+const { minutes, "phase-seconds": phaseSeconds } = options;
 const seed = Number(process.env.SEED ?? 1);
-const output = resolve(values.output ?? mkdtempSync(join(tmpdir(), "quorate-soak-")));
+const output = resolve(options.output || mkdtempSync(join(tmpdir(), "quorate-soak-")));
 mkdirSync(output, { recursive: true });
 
 print(`soak: ${minutes} minutes, SEED=${seed}; logs and exit causes are kept in ${output}`);
-finish("soak", seed, await soak());
+await soak();
+await finishChecks();
 
-async function soak(): Promise<ChaosReport> {
+async function soak(): Promise<void> {
   await using cluster = await ChaosCluster.start({ size: 3, flagsOf: alternateFrontThreads, logDirectory: output });
   const loop = new ChaosLoop(cluster, { seed, print });
-  const until = performance.now() + minutes * 60_000;
-  for (;;) {
-    for (const [name, phase] of Object.entries(phases)) {
-      await loop.round(name, () => phase(cluster, loop, phaseMs));
-      for (const problem of loop.report.problems) appendFileSync(join(output, "soak.log"), `problem: ${problem}\n`);
-      if (loop.report.problems.length > 0 || performance.now() >= until) return loop.report;
-      print((await Promise.all(cluster.members.map(describeResources))).join("; "));
-    }
-  }
+  const steps = Object.entries(phases).map(
+    ([name, phase]): SoakStep => [name, () => loop.round(name, () => phase(cluster, loop, 1000 * phaseSeconds))],
+  );
+  const verify = async (): Promise<void> => {
+    for (const problem of loop.report.problems) print(`problem: ${problem}`);
+    assert.deepEqual(loop.report.problems, []);
+    print((await Promise.all(cluster.members.map(describeResources))).join("; "));
+  };
+  await runSoak(steps, { minutes, verify });
 }
 
 /** Growth of these from cycle to cycle shows a leak. */
@@ -44,13 +38,6 @@ async function describeResources({ name, process }: ChaosMember): Promise<string
   const metric = (key: string): number => Number(new RegExp(`^${key} (\\S+)$`, "m").exec(page)?.[1]);
   const megabytes = Math.round(metric("process_resident_memory_bytes") / 1e6);
   return `${name}: ${megabytes} MB resident, ${metric("process_open_fds")} open files`;
-}
-
-function positive(option: "minutes" | "phase-seconds"): number {
-  const value = Number(values[option]);
-  if (Number.isFinite(value) && value > 0) return value;
-  console.error(`--${option} must be a positive number, not "${values[option]}"`);
-  process.exit(2);
 }
 
 function print(line: string): void {

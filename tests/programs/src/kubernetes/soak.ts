@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { programPaths, SecureCluster } from "@quorate/tests-compat";
-import { check, makeIdentity, until } from "@quorate/tests-harness";
+import { makeIdentity, runSoak, type SoakStep, until } from "@quorate/tests-harness";
 import { given } from "./api-client.js";
 import { ApiServer } from "./api-server.js";
 import { SoakLoad } from "./soak-load.js";
@@ -36,19 +36,14 @@ export async function checkSoak(options: { minutes: number; seed: number }): Pro
   await using server = await ApiServer.launch(makeIdentity(directory, cluster.certificates), store, flags);
   const load = await SoakLoad.prepare(server.client, options.seed);
   const setup = { cluster, server, load, directory, writes: options.minutes === 0 ? 60 : 600 };
-  const endMs = performance.now() + options.minutes * 60_000;
   await load.during(setup.writes);
-  do {
-    for (const [name, run] of steps) {
-      const hasPassed = await check(`large objects stay intact through ${name}`, async () => {
-        await run(setup);
-        await load.verify();
-        await compareHashes(cluster);
-        for (const member of cluster.members) member.checkIncidents();
-      });
-      if (!hasPassed) return;
-    }
-  } while (performance.now() < endMs);
+  const verify = async (): Promise<void> => {
+    await load.verify();
+    await compareHashes(cluster);
+    for (const member of cluster.members) member.checkIncidents();
+  };
+  const named = steps.map(([name, run]): SoakStep => [`large objects stay intact through ${name}`, () => run(setup)]);
+  await runSoak(named, { minutes: options.minutes, verify });
   const { writes, bytes, failures } = load.counts;
   console.log(`seed ${options.seed}: ${writes} writes of ${Math.round(bytes / 1e6)} MB; ${failures} were interrupted`);
 }

@@ -114,6 +114,12 @@ it("admits no leftover while a forced member adds a second one, or waits for its
   expect(verdicts(states, statesOf(forced, "17", "178"))).toEqual(["admit"]);
 });
 
+it("lets only strangers wait while a forced member replays its log", () => {
+  const replaying = statesOf({ ...beginnings.forced, unstarted: undefined }, "12").slice(0, 1);
+  const [, member, stranger] = statesOf({ generation: "a" }, "123") as [Callee, Callee, Callee];
+  expect([verdicts(replaying, [member]), verdicts(replaying, [stranger])]).toEqual([["admit"], ["refuse-for-now"]]);
+});
+
 it("recognizes a cluster that an earlier release has forced by its removals", () => {
   expect(verdicts(statesOf({}, "12", "1").slice(-1), statesOf({}, "123"))).toEqual(["refuse-branch", "refuse-ids"]);
 });

@@ -47,6 +47,8 @@ export function judgeCall(own: Callee, call: Call): Verdict {
   if (isStranger && isSecondStore(own, call)) return "stop-second-store";
   if (!call.isSameCluster || call.to !== own.id || call.from === own.id) return "refuse-ids";
   if (isStranger && isOtherBranch(own, call)) return "refuse-branch";
+  // During its replay, a forced member still has the members of the cluster that it has left.
+  if (isStranger && own.isRecovered && own.claim.unstarted === undefined) return "refuse-for-now";
   if (theirs === undefined) return "admit";
 
   // Both sides judge these alike, because messages travel in both directions of a connection that either has opened.

@@ -55,7 +55,9 @@ export async function runSuite(suite: Suite, run: Run): Promise<Counts & { secon
   const lacks = needsOf(suite).filter((need) => !isMet(need, run));
   // It is part of turbo's hash, so that a skip is not replayed once the missing program is installed.
   const env = { ...run.env, QUORATE_LACKS: lacks.join() };
-  const { status, seconds } = await execute(suite.command, { ...run, env }, 600 + 5 * suite.seconds);
+  // Linux can share the CPUs by session first, and each suite has its own. `nice` alone would then have no effect.
+  const renice = /\bnice /.test(suite.command) ? "echo 10 2>/dev/null >/proc/self/autogroup; " : "";
+  const { status, seconds } = await execute(renice + suite.command, { ...run, env }, 600 + 5 * suite.seconds);
   const output = readFileSync(run.logFile, "utf8");
   const counts = countResults(output);
   if (counts.failed > 0) return { ...counts, seconds };

@@ -6,5 +6,4 @@ set -eu
 mkdir -p "$1"
 set -- "$(cd "$1" && pwd)"
 . "$(dirname "$0")/begin.sh"
-# V8's code cache, which is embedded, contains hashes that depend on the seed. The executable draws its own seed.
-node --random-seed=1 scripts/release/binary/build.ts "$output" "$work"
+node scripts/release/binary/build.ts "$output" "$work"

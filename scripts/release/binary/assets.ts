@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, join, relative } from "node:path";
-import { compileFunction } from "node:vm";
 import { bundle, finalText } from "../../bundler/bundle.ts";
+import { writeCodeCache } from "./code-cache.ts";
 import type { AddonName } from "./runtime/addons.ts";
-import { commandLineBundle, consoleSite, moduleParameters, serverBundle } from "./runtime/layout.ts";
+import { commandLineBundle, consoleSite, serverBundle } from "./runtime/layout.ts";
 
 /** The root of the repository. */
 export const root = join(import.meta.dirname, "../../..");
@@ -30,7 +30,7 @@ function addon(name: string, file: string): { directory: string; file: string } 
  * @returns the path of each embedded file by its key. The entry point is `main.js` in `work`.
  */
 export async function collectAssets(work: string): Promise<Record<string, string>> {
-  const write = (name: string, content: string | Uint8Array): string => {
+  const write = (name: string, content: string): string => {
     writeFileSync(join(work, name), content);
     return join(work, name);
   };
@@ -60,8 +60,9 @@ export async function collectAssets(work: string): Promise<Record<string, string
   }
   // V8's code cache spares each command the parsing. V8 compiles anew where it does not fit.
   for (const [key, path] of Object.entries(assets).filter(([key]) => key.endsWith(".cjs"))) {
-    const { cachedData } = compileFunction(readFileSync(path, "utf8"), moduleParameters, { produceCachedData: true });
-    if (cachedData !== undefined) assets[`${key}.code`] = write(`${basename(key)}.code`, cachedData);
+    const cache = join(work, `${basename(key)}.code`);
+    writeCodeCache(path, cache);
+    assets[`${key}.code`] = cache;
   }
   write("main.js", await runtimeFile("main.ts"));
   return assets;

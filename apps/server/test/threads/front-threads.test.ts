@@ -34,6 +34,12 @@ const metric = async ({ port }: ServingMember, series: string): Promise<number> 
   );
 };
 
+const ownReads = (member: ServingMember, thread: number): Promise<number> =>
+  metric(member, `quorate_front_thread_own_reads_total{thread="${thread}"}`);
+
+/** A thread reads by itself only once its mirror is loaded, so a busy machine needs more than 30 rounds. */
+const roundsMax = 300;
+
 for (const count of [0, 2]) {
   it(`a member with ${count} front threads gives every connection the same answers, and counts all`, async () => {
     const member = await serve([`--front-threads=${count}`]);
@@ -66,7 +72,8 @@ for (const count of [0, 2]) {
     const member = await serve([`--front-threads=${count}`], { filesMax: 30 });
     const once: Partial<ClientOptions> = { attemptsMax: 1 };
     const guests = clientsOf(member, once, 15);
-    for (const guest of guests) await guest.text.get("a");
+    // A connection without a call would become idle, and be closed to admit another.
+    for (const guest of guests) await guest.text.watch("a").ready;
     const origin = "this process may open 30 files: LimitNOFILE= of its unit, or ulimit -n, can allow more";
     const refusal = `too many connections: no more than 15 may be open (${origin})`;
     for (const client of clientsOf(member, once, 5)) {
@@ -92,15 +99,15 @@ it("front threads of followers and of the leader know every write that any membe
     }),
   );
   const clients = members.flatMap((member) => clientsOf(member, {}, 1));
-  for (let round = 1; round <= 30; round++) {
+  const fewestOwnReads = async () => Math.min(...(await Promise.all(members.map((member) => ownReads(member, 1)))));
+  for (let round = 1; round <= roundsMax; round++) {
     await clients[round % 3]?.text.put("a", String(round));
     // So many lists at once are worth a thread's own reading, however slow the machine is.
     const reads = clients.flatMap((client) => Array.from({ length: 50 }, () => client.text.read(prefix("a"))));
     for (const { entries } of await Promise.all(reads)) expect(entries[0]?.value).toBe(String(round));
+    if (round >= 30 && (await fewestOwnReads()) > 500) break;
   }
-  for (const member of members) {
-    expect(await metric(member, 'quorate_front_thread_own_reads_total{thread="1"}')).toBeGreaterThan(500);
-  }
+  expect(await fewestOwnReads()).toBeGreaterThan(500);
   const body = JSON.stringify({ key: btoa("a") });
   await fetch(`http://127.0.0.1:${members[1]?.port}/v3/kv/range`, {
     method: "POST",
@@ -142,7 +149,10 @@ describe("a member with two front threads", () => {
     const clients = clientsOf(member, {}, 6);
     const [writer] = clients as [Client];
     await Promise.all(Array.from({ length: 500 }, (_, at) => writer.text.put(`k/${at}`, "0")));
-    for (let round = 1; round <= 30; round++) {
+    const allOwnReads = async () => (await ownReads(member, 1)) + (await ownReads(member, 2));
+    let round = 0;
+    while (round < 30 || (round < roundsMax && (await allOwnReads()) <= 5000)) {
+      round += 1;
       await writer.text.put("k/7", String(round));
       if (round % 10 === 0) await writer.text.delete(`k/${round}`);
       const revision = (await writer.text.put("k/last", String(round))).header.revision;
@@ -160,10 +170,8 @@ describe("a member with two front threads", () => {
         }),
       );
     }
-    let own = 0;
-    for (const at of [1, 2]) own += await metric(member, `quorate_front_thread_own_reads_total{thread="${at}"}`);
-    expect(own).toBeGreaterThan(5000);
-    expect(await metric(member, 'etcd_server_range_duration_seconds_count{success="true"}')).toBe(30 * 6 * 55);
+    expect(await allOwnReads()).toBeGreaterThan(5000);
+    expect(await metric(member, 'etcd_server_range_duration_seconds_count{success="true"}')).toBe(round * 6 * 55);
   });
 
   it("serves the gateway, the pages and locks", async () => {

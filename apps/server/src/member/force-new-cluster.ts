@@ -32,9 +32,6 @@ export const leftOverMark = "left over\n";
 type Remains = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; mark: LogMark | undefined }>;
 type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
 
-/** The log after a forced start, and the members that it removes. */
-export type Forced = Readonly<{ recovered: Recovered; expelled: readonly MemberId[] }>;
-
 /**
  * Makes a cluster of one from what one member of a lost cluster has: its whole log, and behind it the
  * removal of all others and its own new peer URLs, committed. Each entry is applied as any other, so
@@ -49,7 +46,7 @@ export async function forceNewCluster(
   remains: Remains,
   survivor: Survivor,
   ports: Pick<MemberPorts, "logger" | "confirmForce"> & Readonly<{ files: MemberFiles }>,
-): Promise<Forced> {
+): Promise<Recovered> {
   const { wal, mvcc, recovered, mark } = remains;
   const { member, cluster } = survivor;
   const state = recovered.state === undefined ? undefined : decodeHardState(recovered.state);
@@ -57,7 +54,7 @@ export async function forceNewCluster(
   if (term === undefined) {
     ports.logger.warn("--force-new-cluster has no effect: the data directory holds no data of a cluster");
     await ports.files.ensure("forced", leftOverMark);
-    return { recovered, expelled: [] };
+    return recovered;
   }
   const stored = recovered.entries.map(({ data }) => decodeEntry(data));
   const kept = stored.map((entry) => (entry.index > mvcc.applied.index ? withoutRemovalOf(member, entry) : entry));
@@ -66,7 +63,7 @@ export async function forceNewCluster(
   if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
   const others = members.filter(({ id }) => id !== member);
   if (others.length > 0 || ports.files.read("forced") !== leftOverMark) {
-    if ((await ports.confirmForce?.({ cluster, others })) === false) return { recovered, expelled: [] };
+    if ((await ports.confirmForce?.({ cluster, others })) === false) return recovered;
     await ports.files.ensure("recovered", "");
   }
 
@@ -89,15 +86,40 @@ export async function forceNewCluster(
   await new Promise<void>((resolve) => {
     wal.append({ entries, state: encodedState, mustSync: true }, () => resolve());
   });
-  const expelled = others.map(({ id }) => id);
   ports.logger.info("forcing restart member", {
     "cluster-id": cluster.toString(16),
     "local-member-id": member.toString(16),
     "commit-index": hardState.commit,
-    "removed-member-ids": expelled.map((id) => id.toString(16)),
+    "removed-member-ids": others.map(({ id }) => id.toString(16)),
   });
   const all = [...recovered.entries.slice(0, unchanged), ...entries];
-  return { recovered: { ...recovered, entries: all, state: encodedState }, expelled };
+  return { ...recovered, entries: all, state: encodedState };
+}
+
+/**
+ * The members that committed, unapplied entries remove until this one is alone. Every start reads them
+ * from the log, because a crash may come before the database has stored a forced start's removals.
+ */
+export function findExpelled(
+  { entries, commit }: Readonly<{ entries: readonly Entry[]; commit: number }>,
+  mvcc: Mvcc,
+  { member, cluster }: Pick<Survivor, "member" | "cluster">,
+): readonly MemberId[] {
+  const pending = entries.filter(
+    ({ kind, index }) => kind !== "normal" && index > mvcc.applied.index && index <= commit,
+  );
+  if (pending.length === 0) return [];
+  const membership = new Membership(cluster, mvcc);
+  const removed: MemberId[] = [];
+  let expelled: readonly MemberId[] = [];
+  for (const entry of pending) {
+    for (const change of applyChanges(entry, membership)) {
+      if (change.kind !== "remove") continue;
+      removed.push(change.id);
+      if (membership.list().length === 1 && membership.get(member) !== undefined) expelled = [...removed];
+    }
+  }
+  return expelled;
 }
 
 function changesOf(entry: Entry): readonly MemberChange[] {
@@ -114,13 +136,16 @@ function withoutRemovalOf(member: MemberId, entry: Entry): Entry {
 /** The members once these entries are applied. Changes that apply will refuse do not count. */
 function membersAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): readonly MemberRecord[] {
   const membership = new Membership(cluster, mvcc);
-  for (const entry of entries) {
-    if (entry.index <= mvcc.applied.index) continue;
-    const changes = changesOf(entry);
-    if (changes.some((change) => findMemberFault(membership, change) !== undefined)) continue;
-    for (const change of changes) applyToTable(membership, { setBucket: () => {} }, change);
-  }
+  for (const entry of entries) if (entry.index > mvcc.applied.index) applyChanges(entry, membership);
   return membership.list();
+}
+
+/** Changes only the table in memory. @returns the changes that took effect. */
+function applyChanges(entry: Entry, membership: Membership): readonly MemberChange[] {
+  const changes = changesOf(entry);
+  if (changes.some((change) => findMemberFault(membership, change) !== undefined)) return [];
+  for (const change of changes) applyToTable(membership, { setBucket: () => {} }, change);
+  return changes;
 }
 
 function changesToBeAlone(

@@ -20,7 +20,7 @@ import { purgeReceived } from "../core/snapshot/received-file.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { openLog, uncommittedBytesMax } from "./open-log.js";
-import { forceNewCluster } from "./force-new-cluster.js";
+import { findExpelled, forceNewCluster } from "./force-new-cluster.js";
 import { loadOrigin } from "./load-origin.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { databaseBehindLog, RecoverError } from "./recover-error.js";
@@ -80,12 +80,12 @@ export async function recoverMember(
     );
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);
-      const parts = { wal, mvcc, recovered, mark, origin, expelled: [] };
+      const parts = { wal, mvcc, recovered, mark, origin };
       if (settings.bootstrap.forcesNewCluster !== true) return assemble(settings, ports, parts);
       // Nothing is appended to a log that does not fit its database.
       checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
       const survivor = { ...identityOf(recovered), peerURLs: settings.peerURLs };
-      return assemble(settings, ports, { ...parts, ...(await forceNewCluster(parts, survivor, ports)) });
+      return assemble(settings, ports, { ...parts, recovered: await forceNewCluster(parts, survivor, ports) });
     } catch (error) {
       await mvcc.close();
       throw error;
@@ -118,9 +118,9 @@ function entriesOf(found: FoundLog): readonly Entry[] {
 function assemble(
   settings: MemberSettings,
   ports: MemberPorts,
-  parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "origin" | "expelled">,
+  parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "origin">,
 ): RecoveredMember {
-  const { wal, mvcc, recovered, mark, origin, expelled } = parts;
+  const { wal, mvcc, recovered, mark, origin } = parts;
   const identity = identityOf(recovered);
   const entries = entriesOf(parts);
   // Raft only needs to know which entry a snapshot would cover. The copy itself is made when it is
@@ -130,6 +130,7 @@ function assemble(
   checkTogether(mvcc, { mark, entries, databasePath: settings.databasePath });
   const hardState =
     recovered.state === undefined ? undefined : raisedTo(decodeHardState(recovered.state), mvcc.applied.index);
+  const expelled = findExpelled({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity);
   const start = isUnborn(parts) ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
   const raft = new RaftNode(
     {

@@ -1,5 +1,8 @@
-import type { MemberId } from "@quorate/common";
+import type { LogIndex, MemberId } from "@quorate/common";
+import { encodeConfChange, entryKindOf } from "@quorate/raft";
+import { encodeMemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
+import { findExpelled } from "../../src/member/force-new-cluster.js";
 import type { MemberOptions } from "../../src/start/open-member.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
@@ -76,6 +79,41 @@ describe("a forced new cluster", () => {
     expect(harness.member(followers[0]).state.membership.isGone(leader)).toBe(true);
     await harness.cluster.advance(3000);
     expect(await keysAt(harness, followers[0])).toEqual(["a"]);
+  });
+
+  it.each(["with", "without"])("still refuses the old members after a crash and a start %s the flag", async (flag) => {
+    const { harness, leader, followers, force, crashAll } = await build();
+    const [survivor, other] = followers;
+    crashAll();
+    await force(survivor);
+    await harness.must(survivor, "KV/Put", { key: "forced" });
+    harness.cluster.crash(survivor, "power");
+
+    await (flag === "with" ? force(survivor) : harness.start(survivor));
+
+    // The handshake asks this. The simulated network has none, so start/beginnings.test.ts has the old members call.
+    const { membership } = harness.member(survivor).state;
+    expect([leader, other].map((id) => membership.isGone(id))).toEqual([true, true]);
+    expect(await keysAt(harness, survivor)).toEqual(["a", "forced"]);
+  });
+
+  it("expels only by committed removals that leave the member alone", async () => {
+    const { harness, leader, followers } = await build();
+    const { mvcc, membership } = harness.member(leader).state;
+    const expelled = (removed: MemberId[], committed: number) => {
+      const entries = removed.map((id, at) => {
+        const change = encodeMemberChange({ kind: "remove", id });
+        const index = (mvcc.applied.index + 1 + at) as LogIndex;
+        return { index, term: mvcc.applied.term, kind: entryKindOf(change), data: encodeConfChange(change) };
+      });
+      const commit = mvcc.applied.index + committed;
+      return findExpelled({ entries, commit }, mvcc, { member: leader, cluster: membership.cluster });
+    };
+
+    expect(expelled(followers, 2)).toEqual(followers);
+    expect(expelled(followers, 1)).toEqual([]);
+    expect(expelled([followers[0], leader], 2)).toEqual([]);
+    expect(expelled([99n as MemberId, ...followers], 3)).toEqual(followers);
   });
 
   it("is refused for a removed member", async () => {

@@ -204,6 +204,29 @@ describe("members that are left over", () => {
     await expectHealthy([first, second]);
   });
 
+  it("do not lead a forced member that crashed before it had stored their removal", async () => {
+    const hosts = await launchHosts(3);
+    const [first, second, third] = hosts;
+    await stopAll(hosts);
+    await startAll([first], "--force-new-cluster", "--backend-batch-interval=1m");
+    await first.put("forced");
+    await first.process?.stop("SIGKILL");
+    await startAll([second, third], "--snapshot-count=5", "--snapshot-catchup-entries=1");
+    // They get a higher term and a longer log than the first member.
+    for (const host of [second, third, second, third, second, third]) {
+      await host.ctl("move-leader", await host.idOf(host), `--endpoints=${second.clientUrl},${third.clientUrl}`);
+      await host.put("left over");
+    }
+
+    await startAll([first]);
+
+    expect(first.process?.log).not.toContain("added remote peer");
+    await until("the exit of a leftover", () =>
+      [second, third].some(({ process }) => process?.log.includes("permanently removed")),
+    );
+    await expectHealthy([first], "forced");
+  });
+
   it.each(["keys", "no keys"])("do not stop a member that was restored alone from a snapshot with %s", async (kind) => {
     const [first] = await grown();
     const [empty] = await prepareHosts(1);

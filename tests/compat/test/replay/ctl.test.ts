@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { afterAll, describe, it } from "vitest";
-import { judgeCase, listCases, parseCtlCase, readCase, replayCtlCase } from "../../src/index.js";
+import { judgeCase, listCases, Mismatch, parseCtlCase, readCase, replayCtlCase } from "../../src/index.js";
 import { expectations, Tally, testdata } from "./expectations.js";
 
 /** Cases of the daemon and of etcdutl say nothing new about another quoratectl. */
@@ -12,12 +12,28 @@ const fixtures = join(testdata, "http", "fixtures");
 const tally = new Tally();
 afterAll(() => tally.print("ctl", names.length));
 
-describe.concurrent("the command line does as recorded", () => {
+/**
+ * These were recorded before the leader's first periodic check of the versions, which lowers the cluster version during
+ * a downgrade, as in etcd. So they run alone, and a replay that was too slow for that is repeated.
+ */
+const beforeVersionCheck = { cases: /^ctl\/downgrade-/, withinMs: 4000, attemptsMax: 5 };
+
+async function replay(name: string, attempt = 1): Promise<void> {
+  const { cases, withinMs, attemptsMax } = beforeVersionCheck;
+  const startMs = performance.now();
+  try {
+    await replayCtlCase(parseCtlCase(readCase(testdata, name)), { fixtures });
+  } catch (error) {
+    const wasTooSlow = cases.test(name) && performance.now() - startMs > withinMs;
+    if (!(error instanceof Mismatch) || !wasTooSlow || attempt === attemptsMax) throw error;
+    await replay(name, attempt + 1);
+  }
+}
+
+describe("the command line does as recorded", () => {
   for (const name of names) {
-    it(name, async () => {
-      tally.add(
-        await judgeCase(name, expectations, () => replayCtlCase(parseCtlCase(readCase(testdata, name)), { fixtures })),
-      );
+    it(name, { concurrent: !beforeVersionCheck.cases.test(name) }, async () => {
+      tally.add(await judgeCase(name, expectations, () => replay(name)));
     });
   }
 });

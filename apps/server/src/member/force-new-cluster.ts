@@ -97,7 +97,7 @@ export async function forceNewCluster(
 }
 
 /**
- * The members that committed, unapplied entries remove until this one is alone. Every start reads them
+ * The members that committed, unapplied entries remove until this one is alone. They are read
  * from the log, because a crash may come before the database has stored a forced start's removals.
  */
 export function findExpelled(

@@ -117,7 +117,7 @@ function entriesOf(found: FoundLog): readonly Entry[] {
 
 function assemble(
   settings: MemberSettings,
-  ports: MemberPorts,
+  ports: MemberPorts & Readonly<{ files: MemberFiles }>,
   parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "origin">,
 ): RecoveredMember {
   const { wal, mvcc, recovered, mark, origin } = parts;
@@ -130,7 +130,9 @@ function assemble(
   checkTogether(mvcc, { mark, entries, databasePath: settings.databasePath });
   const hardState =
     recovered.state === undefined ? undefined : raisedTo(decodeHardState(recovered.state), mvcc.applied.index);
-  const expelled = findExpelled({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity);
+  // A member on a disk that its host provides keeps no mark.
+  const isForced = ports.files.has("recovered") || settings.bootstrap.forcesNewCluster === true;
+  const expelled = isForced ? findExpelled({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity) : [];
   const start = isUnborn(parts) ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
   const raft = new RaftNode(
     {

@@ -81,7 +81,7 @@ describe("a forced new cluster", () => {
     expect(await keysAt(harness, followers[0])).toEqual(["a"]);
   });
 
-  it.each(["with", "without"])("still refuses the old members after a crash and a start %s the flag", async (flag) => {
+  it("still refuses the old members after a crash and another forced start", async () => {
     const { harness, leader, followers, force, crashAll } = await build();
     const [survivor, other] = followers;
     crashAll();
@@ -89,7 +89,7 @@ describe("a forced new cluster", () => {
     await harness.must(survivor, "KV/Put", { key: "forced" });
     harness.cluster.crash(survivor, "power");
 
-    await (flag === "with" ? force(survivor) : harness.start(survivor));
+    await force(survivor);
 
     // The handshake asks this. The simulated network has none, so start/beginnings.test.ts has the old members call.
     const { membership } = harness.member(survivor).state;

@@ -57,14 +57,20 @@ describe("a forced new cluster", () => {
 
   it.each(["add", "remove other", "remove self"])("keeps the writes behind a pending %s", async (change) => {
     const { harness, leader, followers, force, crashAll } = await build();
-    for (const id of followers) harness.cluster.crash(id, "process");
+    // A change enters the log only while a quorum answers heartbeats.
+    for (const id of followers) harness.cluster.machine(id).disk.stall();
+    const before = harness.member(leader).state.mvcc.applied.index;
     if (change === "add") harness.begin(leader, "Cluster/MemberAdd", { peerURLs: ["http://10.0.0.9:2380"] });
     else harness.begin(leader, "Cluster/MemberRemove", { ID: change === "remove self" ? leader : followers[0] });
     await harness.cluster.advance(100);
     harness.begin(leader, "KV/Put", { key: "b" });
     await harness.cluster.advance(100);
+    expect(harness.member(leader).state.mvcc.applied.index).toBe(before);
     crashAll();
     await force(leader);
+    // The pending change, the put, the forced removals and the new term's entry.
+    const removals = { add: 3, "remove other": 1, "remove self": 2 }[change] ?? 0;
+    expect(harness.member(leader).state.mvcc.applied.index).toBe(before + 3 + removals);
     expect(membersAt(harness, leader)).toMatchObject([{ id: leader }]);
     harness.cluster.crash(leader, "power");
     await harness.start(leader);

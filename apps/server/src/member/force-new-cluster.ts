@@ -122,6 +122,21 @@ export function findExpelled(
   return expelled;
 }
 
+/** Who may be a member after these entries, judged without the database. Only a committed removal is certain. */
+export function possibleMembers(
+  before: readonly MemberId[],
+  { entries, commit }: Readonly<{ entries: readonly Entry[]; commit: number }>,
+): readonly MemberId[] {
+  const [added, removed] = [new Set(before), new Set<MemberId>()];
+  for (const entry of entries) {
+    for (const change of changesOf(entry)) {
+      if (change.kind === "add") added.add(change.record.id);
+      else if (change.kind === "remove" && entry.index <= commit) removed.add(change.id);
+    }
+  }
+  return [...added].filter((id) => !removed.has(id));
+}
+
 function changesOf(entry: Entry): readonly MemberChange[] {
   if (entry.kind === "normal") return [];
   return decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change);

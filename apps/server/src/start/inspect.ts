@@ -9,14 +9,22 @@ import {
   productVersion,
   systemCodeOf,
 } from "@quorate/common";
-import { decodeMark, type MemberFiles, memberFromJson, type MemberRecord, migrationOf } from "@quorate/datadir";
+import {
+  decodeMark,
+  type LogMark,
+  type MemberFiles,
+  memberFromJson,
+  type MemberRecord,
+  migrationOf,
+} from "@quorate/datadir";
 import { inspectDatabase } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
-import { decodeEntry } from "@quorate/raft";
+import { decodeEntry, decodeHardState } from "@quorate/raft";
 import { type LogReading, readLog, readMetadata, WalError } from "@quorate/wal";
 import { readDamageNote } from "../features/integrity/damage-note.js";
 import { IntegrityFile } from "../features/integrity/integrity-file.js";
 import type { FormerCluster } from "../join/enroll.js";
+import { possibleMembers } from "../member/force-new-cluster.js";
 import type { MemberSettings } from "../member/member-options.js";
 import type { Findings, LogContents } from "./plan.js";
 
@@ -111,21 +119,18 @@ function noteOf(files: MemberFiles): Findings["note"] {
   return note.peers.length > 0 ? "restart" : "restart-alone";
 }
 
-/** `firstKept` is the first entry after the log's snapshot. `others` are the possible sources of a repair. */
-export type ReadLog = LogContents & Readonly<{ firstKept: number; others: readonly MemberId[] }>;
+/** The possible sources of a repair. With `isComplete`, no other caller is one. */
+export type RepairSources = Readonly<{ others: readonly MemberId[]; isComplete: boolean }>;
+
+/** `firstKept` is the first entry after the log's snapshot. */
+export type ReadLog = LogContents & RepairSources & Readonly<{ firstKept: number }>;
 
 /** Reads the whole log, which a healthy start leaves to the step that opens it. @throws WalError. */
 export function inspectLog({ walDirectory: directory }: Settings, ports: InspectPorts): ReadLog {
   const read = (isWhole: boolean) => readLog({ directory, isWhole }, { disk: ports.logDisk, logger: ports.logger });
   const { tail, entries } = read(false) as LogReading;
   const mark = tail.snapshot && decodeMark(tail.snapshot);
-  const { voters = [], learners = [] } = mark?.confState ?? {};
-  const noted = readDamageNote(ports.files)?.peers?.map(({ member }) => member);
-  const self = Metadata.decode(tail.metadata).NodeID;
-  const others = (noted ?? [...voters, ...learners]).filter((member) => member !== self);
-  // Members may have been added after the snapshot.
-  const mayHaveOthers = noted === undefined && entries.some(({ data }) => decodeEntry(data).kind !== "normal");
-  const found = { others, hasPeers: tail.state !== undefined && (others.length > 0 || mayHaveOthers) };
+  const found = peersOf({ tail, entries }, mark, ports.files);
   if (mark === undefined) return { ...found, entries: entries.length === 0 ? "none" : "all", firstKept: 1 };
   let isWhole = false;
   try {
@@ -135,6 +140,30 @@ export function inspectLog({ walDirectory: directory }: Settings, ports: Inspect
     if (!(error instanceof WalError) || error.fault.code !== "wal/corrupt") throw error;
   }
   return { ...found, entries: isWhole ? "all" : "recent", firstKept: mark.index + 1 };
+}
+
+function peersOf(
+  { tail, entries }: Pick<LogReading, "tail" | "entries">,
+  mark: LogMark | undefined,
+  files: MemberFiles,
+): RepairSources & Pick<LogContents, "hasPeers"> {
+  const { voters = [], learners = [] } = mark?.confState ?? {};
+  const self = Metadata.decode(tail.metadata).NodeID;
+  const changes = entries.flatMap(({ data }) => {
+    const entry = decodeEntry(data);
+    return entry.kind === "normal" ? [] : [entry];
+  });
+  if (files.has("recovered") && tail.state !== undefined) {
+    // The cluster that a forced member has left has the same ID and origin, but other data.
+    const log = { entries: changes, commit: decodeHardState(tail.state).commit };
+    const others = possibleMembers([...voters, ...learners], log).filter((member) => member !== self);
+    return { others, isComplete: true, hasPeers: others.length > 0 };
+  }
+  const noted = readDamageNote(files)?.peers?.map(({ member }) => member);
+  const others = (noted ?? [...voters, ...learners]).filter((member) => member !== self);
+  // Members may have been added after the snapshot.
+  const mayHaveOthers = noted === undefined && changes.length > 0;
+  return { others, isComplete: false, hasPeers: tail.state !== undefined && (others.length > 0 || mayHaveOthers) };
 }
 
 /** What the remains of a member say about its cluster. */

@@ -23,6 +23,7 @@ import { claimOf, decodeClaim, encodeClaim, isConflict } from "./handshake/claim
 import { buildVersion } from "../ports/build-version.js";
 import { findOrigin } from "../member/load-origin.js";
 import { CopyFetch, type FetchedCopy } from "./fetch-copy.js";
+import type { RepairSources } from "./inspect.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { storeMemoryOf } from "../member/memory-shares.js";
 import { RepairLog } from "./repair-log.js";
@@ -47,6 +48,8 @@ export class PeerRepair {
   readonly #work: FileWork;
   /** Possible sources, each with the reason why it has provided nothing so far. */
   readonly #sources: Map<MemberId, string>;
+  /** Undefined if every caller may be a source. */
+  readonly #allowed: readonly MemberId[] | undefined;
   #fetch: CopyFetch | undefined;
   #isVerifying = false;
 
@@ -54,7 +57,7 @@ export class PeerRepair {
   constructor(
     settings: MemberSettings,
     ports: StartPorts,
-    { reason, others, givesUp }: Readonly<{ reason: string; others: readonly MemberId[]; givesUp: boolean }>,
+    { reason, others, isComplete, givesUp }: RepairSources & Readonly<{ reason: string; givesUp: boolean }>,
   ) {
     this.#settings = settings;
     this.#ports = ports;
@@ -64,6 +67,7 @@ export class PeerRepair {
     this.#file = new IntegrityFile(ports.files, ports);
     this.#work = new FileWork(settings);
     this.#sources = new Map(others.map((member) => [member, ""]));
+    this.#allowed = isComplete ? others : undefined;
   }
 
   get identity(): RepairLog["identity"] {
@@ -146,6 +150,9 @@ export class PeerRepair {
     const { databasePath } = this.#settings;
     this.#fetch = new CopyFetch({ source, databasePath }, parts, { clock: this.#ports.clock, network });
     try {
+      if (this.#allowed?.includes(source) === false) {
+        throw new Error("this member's log does not list it, so it may be left over from before --force-new-cluster");
+      }
       const copy = await this.#fetch.run();
       this.#isVerifying = true;
       await this.#verify(copy);

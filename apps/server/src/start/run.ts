@@ -191,7 +191,7 @@ class Start {
     const [log, run] = [this.#log, this.#host.repair];
     assert(log !== undefined && run !== undefined, "a repair follows the reading of the log, and has a network");
     const reason = causeOf(this.#failure, this.#ports);
-    const end = await run(new PeerRepair(this.#settings, this.#ports, { reason, others: log.others, givesUp }));
+    const end = await run(new PeerRepair(this.#settings, this.#ports, { ...log, reason, givesUp }));
     if (end !== "removed") return end;
     await this.#joining.rejoinIfReplaced();
     throw new StartRefused("removed", "it has been removed from the cluster");

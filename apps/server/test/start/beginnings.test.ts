@@ -227,6 +227,44 @@ describe("members that are left over", () => {
     await expectHealthy([first], "forced");
   });
 
+  /** Its log cannot rebuild the database, and the third member has a longer one. */
+  async function forceAndLoseDatabase(size: number, ...flags: string[]): Promise<Hosts> {
+    const hosts = await launchHosts(3);
+    const [first, , third] = hosts;
+    await restoreAll(hosts);
+    await first.stop();
+    for (let count = 0; count < 50; count++) await third.put("left over");
+    await stopAll(hosts);
+    await startAll([first], "--force-new-cluster", quick, ...flags);
+    await grow(hosts, size);
+    for (let count = 0; count < 10; count++) await first.put("forced");
+    if (flags.length > 0) await first.process?.waitForLog("saved snapshot");
+    await Promise.all(hosts.map(({ process }) => process?.stop("SIGKILL")));
+    for (const name of ["db", "db-wal", "db-shm"]) first.remove(`member/snap/${name}`);
+    await third.start();
+    return hosts;
+  }
+
+  it.each([
+    ["in its log", []],
+    ["before its snapshot", ["--snapshot-count=5"]],
+  ])("do not repair a forced member that has their removal %s", async (_, flags) => {
+    const [first, second] = await forceAndLoseDatabase(2, ...flags);
+
+    const member = await first.start();
+
+    await until("an attempt", () => /repaired the database|it may be left over/.test(member.log));
+    expect(member.log).not.toContain("repaired the database");
+    await second.start();
+    await expectHealthy([first, second], "forced");
+  });
+
+  it("do not repair a forced member that is still alone", async () => {
+    const [first] = await forceAndLoseDatabase(1);
+
+    expect((await first.refusal()).error).toContain("recover/database-behind-log");
+  });
+
   it.each(["keys", "no keys"])("do not stop a member that was restored alone from a snapshot with %s", async (kind) => {
     const [first] = await grown();
     const [empty] = await prepareHosts(1);

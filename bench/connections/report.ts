@@ -52,13 +52,8 @@ export function growthOf(run: ChurnRun): Figures<"addedBytes" | "noiseBytes"> {
 }
 
 export function churnText(run: ChurnRun): string {
-  const tenths = Array.from({ length: 10 }, (_, at) => at + 1);
   const { addedBytes, noiseBytes } = growthOf(run);
-  const row = ["mean anonymous memory, MiB", mib(run.startBytes), ...tenths.map((n) => mib(mean(tenthOf(run, n))))];
   return `\`node bench/connections/churn.ts\` (${provenance(run)}) made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
 Half of them are HTTP and TCP probes. The others open ${whole(2 * run.connections)} watches, a tenth of them over TLS.
-
-${markdownTable(["tenth of the run", "start", ...tenths.map(String)], [row])}
-
-The last half changed the mean by ${mib(addedBytes)} MiB. Within a tenth, samples vary by ${mib(noiseBytes)} MiB.`;
+Mean anonymous memory went from ${mib(run.startBytes)} to ${mib(mean(tenthOf(run, 10)))} MiB. The last half of the run changed it by ${mib(addedBytes)} MiB. Within a tenth of it, samples vary by ${mib(noiseBytes)} MiB.`;
 }

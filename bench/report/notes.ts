@@ -9,7 +9,7 @@ export const weakPoints = `## Known weak points
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes can wait for seconds.
   \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
-- **An idle member measures its links and limits**, which takes about 4 millicores on a 2 GHz Xeon. Idle CPU time is 1.18 times that of 0.4.0 in one run of \`control-plane --scenario three --nodes 30 --seconds 40\`, and 0.99 with churn.
+- **An idle member measures its links and limits**, which takes about 4 millicores on a 2 GHz Xeon.
 - **Memory is released slowly**, in steps that continue well after the load has ended.
 - **Start costs.** An empty etcd starts sooner, with far less CPU time and memory, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
   A [V8 code cache](../bench/README.md#variance-and-warm-up) shortens restarts.

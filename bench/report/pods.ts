@@ -17,7 +17,6 @@ const steps = {
   listSeconds: ["list in pages of 10,000", "s"],
   rebootListSeconds: ["reboot until a full list is complete", "s"],
   listP99Ms: ["write p99 during the list", "ms"],
-  listReadMB: ["disk reads during the list", "MB"],
   snapshotSeconds: ["`snapshot save`", "s"],
   compactSeconds: ["compact half of the file", "s"],
   compactP99Ms: ["write p99 during the compaction", "ms"],
@@ -115,7 +114,7 @@ export function podsEarlierText(results: PodsPair): string {
 
 [One alternating run of each](README.md#runs-outside-the-qualification): ${conditionsOf(results[0])}.
 
-${tableOf(results, kindsOfValues, ["listSeconds", "listReadMB", ...maintenance.slice(1), "joinSeconds"], "earlier")}`;
+${tableOf(results, kindsOfValues, ["listSeconds", ...maintenance, "joinSeconds"], "earlier")}`;
 }
 
 export function podsReadsText(results: PodsPair): string {

@@ -1,8 +1,8 @@
 import type { LogIndex, MemberId } from "@quorate/common";
-import { encodeConfChange, entryKindOf } from "@quorate/raft";
+import { type Entry, encodeConfChange, entryKindOf } from "@quorate/raft";
 import { encodeMemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import { findExpelled } from "../../src/member/force-new-cluster.js";
+import { findExpelled, possibleMembers } from "../../src/member/force-new-cluster.js";
 import type { MemberOptions } from "../../src/start/open-member.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
@@ -120,6 +120,20 @@ describe("a forced new cluster", () => {
     expect(expelled(followers, 1)).toEqual([]);
     expect(expelled([followers[0], leader], 2)).toEqual([]);
     expect(expelled([99n as MemberId, ...followers], 3)).toEqual(followers);
+  });
+
+  it("leaves every added member as a source of repairs until its removal is committed", () => {
+    const [old, added] = [1n as MemberId, 2n as MemberId];
+    const record = { id: added, name: "", peerURLs: ["http://added:2380"], clientURLs: [], isLearner: true };
+    const entries = [
+      encodeMemberChange({ kind: "remove", id: old }),
+      encodeMemberChange({ kind: "add", record, learnersMax: 1 }),
+      encodeMemberChange({ kind: "add", record: { ...record, id: old }, learnersMax: 2 }),
+    ].map((change, at) => ({ index: at + 1, term: 2, kind: entryKindOf(change), data: encodeConfChange(change) }));
+
+    const members = [0, 1, 3].map((commit) => possibleMembers([old], { entries: entries as Entry[], commit }));
+
+    expect(members).toEqual([[old, added], [added], [added]]);
   });
 
   it("is refused for a removed member", async () => {

@@ -237,8 +237,9 @@ describe("members that are left over", () => {
     await stopAll(hosts);
     await startAll([first], "--force-new-cluster", quick, ...flags);
     await grow(hosts, size);
+    const grownAt = first.process?.log.length;
     for (let count = 0; count < 10; count++) await first.put("forced");
-    if (flags.length > 0) await first.process?.waitForLog("saved snapshot");
+    if (flags.length > 0) await until("a later snapshot", () => first.process?.log.includes("saved snapshot", grownAt));
     await Promise.all(hosts.map(({ process }) => process?.stop("SIGKILL")));
     for (const name of ["db", "db-wal", "db-shm"]) first.remove(`member/snap/${name}`);
     await third.start();

@@ -228,29 +228,30 @@ describe("members that are left over", () => {
   });
 
   /** Its log cannot rebuild the database, and the third member has a longer one. */
-  async function forceAndLoseDatabase(size: number, ...flags: string[]): Promise<Hosts> {
+  async function forceAndLoseDatabase(size: number, signal: NodeJS.Signals = "SIGKILL"): Promise<Hosts> {
     const hosts = await launchHosts(3);
     const [first, , third] = hosts;
     await restoreAll(hosts);
     await first.stop();
     for (let count = 0; count < 50; count++) await third.put("left over");
     await stopAll(hosts);
-    await startAll([first], "--force-new-cluster", quick, ...flags);
+    await startAll([first], "--force-new-cluster", quick);
     await grow(hosts, size);
-    const grownAt = first.process?.log.length;
-    for (let count = 0; count < 10; count++) await first.put("forced");
-    if (flags.length > 0) await until("a later snapshot", () => first.process?.log.includes("saved snapshot", grownAt));
-    await Promise.all(hosts.map(({ process }) => process?.stop("SIGKILL")));
+    await first.put("forced");
+    await first.process?.stop(signal);
+    await stopAll(hosts);
+    // Only a clean stop records a snapshot after the removals.
+    expect(first.process?.log.includes("saved snapshot")).toBe(signal === "SIGTERM");
     for (const name of ["db", "db-wal", "db-shm"]) first.remove(`member/snap/${name}`);
     await third.start();
     return hosts;
   }
 
   it.each([
-    ["in its log", []],
-    ["before its snapshot", ["--snapshot-count=5"]],
-  ])("do not repair a forced member that has their removal %s", async (_, flags) => {
-    const [first, second] = await forceAndLoseDatabase(2, ...flags);
+    ["in its log", "SIGKILL"],
+    ["before its snapshot", "SIGTERM"],
+  ] as const)("do not repair a forced member that has their removal %s", async (_, signal) => {
+    const [first, second] = await forceAndLoseDatabase(2, signal);
 
     const member = await first.start();
 

@@ -4,7 +4,6 @@ export const rulesText = `## What each rule gains
 
 Each row compares a build without the rule with one that has it, on two AMD EPYC cores on 2026-12-30. Unless stated, figures are ratios from \`node bench/builds.ts\` with one member and the named load.
 Identical builds usually differed by up to 0.1 in throughput, CPU time and memory, sometimes by 0.25, and by up to 0.35 in p99.
-"Replay" is the recorded requests of a control plane with 30 nodes, sent to several builds at once; there CPU time differed by 0.01.
 
 | stays | without it |
 | --- | --- |
@@ -14,8 +13,6 @@ Identical builds usually differed by up to 0.1 in throughput, CPU time and memor
 | the window grows while writes are overdue | in the model of \`write-queue.test.ts\`, with syncs of 100 ms, a burst of 2,000 writes takes 11.3 s, which exceeds the request timeout |
 | a wider window while all writers are equally heavy | \`many\`: throughput 0.84, and 0.91 with three members |
 | \`--no-allocation-site-pretenuring\` | \`many\`: throughput 0.90 and CPU time 1.16, and about the same with three members |
-| late optimization under limits | replay of the cluster's set-up: CPU time 1.17 |
-| young generations do not grow, and heaps less, under a light load | replay of churn: 118 MiB instead of 102, for CPU time 0.95 |
 | a limit on the threads of copies and scrubs | with 128 MiB and 4,000 records of 14 kB, a snapshot beside a scrub or another snapshot gets the member killed, in five runs of five |
 | a minor collection and a trim before a collection in steps | three members with 128 MiB under 100m: a snapshot of 2,000 records of 14 kB caused an election in four runs of five, instead of none of three |
 | \`--heap-growing-percent\` | \`sustained\`: peak memory 1.48 |
@@ -32,6 +29,8 @@ These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writ
 | probes and scrapes bypass Fetch | with \`--memory-limit=128MiB\`, three idle members probed at \`/livez/serializable_read\`, which uses Fetch, hold 67.9 to 68.6 MiB after 80 s; three probed at \`/livez\` hold 63.4 to 63.9 |
 | a second reader thread on two cores | a list of 150,000 pods takes 1.2 times as long, cached or not, and the median put beside it half as long (two alternating runs of each) |
 | early optimization with spare cores | \`single\` and \`many\`, on a new member: throughput 0.85 and 0.78 |
+| late optimization under limits | one run of \`control-plane --scenario small --seconds 60 --peer\`: CPU time 1.31 when idle, and 1.12 with churn |
+| young generations do not grow, and heaps less, under a light load | the same, with churn: 110 MiB instead of 105, but waits of 4.5 ms instead of 10.4 |
 | TurboFan yields saturated CPUs | three new members with 2,000 puts in flight for 8 s: V8's helpers take 7.3 CPU seconds instead of 4.3, and throughput is 0.66 (one run of 0.4.0 between three with the rule) |
 | Maglev has one thread, and waits for 400 calls | that flood's first 3 s, without TurboFan: with two threads and 100 calls, another client's p99 is 430 ms instead of 191 (medians of five) |
 | Maglev, V8's faster compiler, starts ten times later below 200m | three new members under 100m, with 2,000 writes in 20 s: 258 writes time out instead of none |

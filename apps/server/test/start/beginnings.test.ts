@@ -228,7 +228,7 @@ describe("members that are left over", () => {
   });
 
   /** Its log cannot rebuild the database, and the third member has a longer one. */
-  async function forceAndLoseDatabase(size: number, signal: NodeJS.Signals = "SIGKILL"): Promise<Hosts> {
+  async function forceAndLoseDatabase(size: number, signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<Hosts> {
     const hosts = await launchHosts(3);
     const [first, , third] = hosts;
     await restoreAll(hosts);

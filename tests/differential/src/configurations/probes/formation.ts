@@ -41,7 +41,9 @@ async function formCluster(subject: Subject, program: MemberOptions): Promise<vo
     for (const member of ended) member.explain(new RegExp(`${refusedSettings}|exited by itself: status 1$`));
     if (log.includes(refusedSettings)) return ended.length === 2 ? "the settings are refused" : undefined;
     const refusals = log.match(/"error":".*(x509:|revoked|certificate authentication failed|bad certificate)/g) ?? [];
-    if (refusals.length >= refusalsMin) return "the members refuse each other";
+    // New members call each other before they refuse these settings, so failed handshakes are not yet the outcome.
+    if (refusals.length >= refusalsMin && setup.peerTls !== "auto-with-cert-auth")
+      return "the members refuse each other";
     if (!log.includes("published local member")) return undefined;
     const request = { method: "POST", body: '{"key":"YQ=="}', signal: AbortSignal.timeout(30_000) };
     return (await fetch(`${cluster.members[0]?.clientUrl}/v3/kv/put`, request)).ok ? "forms" : undefined;

@@ -8,7 +8,7 @@ import { churnText, growthOf } from "./report.ts";
 import { conditions, onStage, prepareTools, save } from "./stage.ts";
 
 const { values } = parseArgs({
-  options: { connections: { type: "string", default: "340000" }, json: { type: "string" } },
+  options: { connections: { type: "string", default: "1000000" }, json: { type: "string" } },
 });
 const samples = 100;
 const step = Math.ceil(Number(values.connections) / samples);

@@ -1,4 +1,4 @@
-// node bench/connections/churn.ts [--connections N] [--json FILE]
+// node bench/connections/churn.ts [--connections N] [--warm-up-minutes N] [--json FILE]
 //
 // A member's memory over short connections, probes and watches from distinct addresses. There is no memory limit, since
 // that would force a plateau. Needs Go and openssl. The exit status is 1 if a client failed or memory has kept growing.
@@ -8,22 +8,31 @@ import { churnText, growthOf } from "./report.ts";
 import { conditions, onStage, prepareTools, save } from "./stage.ts";
 
 const { values } = parseArgs({
-  options: { connections: { type: "string", default: "1000000" }, json: { type: "string" } },
+  options: {
+    connections: { type: "string", default: "340000" },
+    // Memory rises by design until the 15 minutes of history for `top` are full, however fast the connections arrive.
+    "warm-up-minutes": { type: "string", default: "15" },
+    json: { type: "string" },
+  },
 });
 const samples = 100;
 const step = Math.ceil(Number(values.connections) / samples);
 if (!(step > 0)) throw new Error("--connections must be a positive number");
+const warmUpMinutes = Number(values["warm-up-minutes"]);
+if (!(warmUpMinutes >= 0)) throw new Error("--warm-up-minutes must be zero or a positive number");
 const facts = conditions();
 const result = await onStage({ binary: memberBinary(), tools: prepareTools(), limits: {} }, async ({ member, run }) => {
   const startBytes = anonymousBytesOf(member.pid);
   const bytes: number[] = [];
   let failures = 0;
+  const warmAtMs = performance.now() + warmUpMinutes * 60_000;
+  while (performance.now() < warmAtMs) failures += step - (await run("visit", step));
   while (bytes.length < samples) {
     failures += step - (await run("visit", step));
     const used = anonymousBytesOf(member.pid);
     console.error(`${bytes.push(used) * step} connections: ${Math.round(used / 2 ** 20)} MiB`);
   }
-  return { ...facts, connections: samples * step, failures, startBytes, bytes };
+  return { ...facts, warmUpMinutes, connections: samples * step, failures, startBytes, bytes };
 });
 console.log(churnText(result));
 save(values.json, result);

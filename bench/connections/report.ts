@@ -9,7 +9,7 @@ export type Held = Figures<
 export type Burst = Figures<"count" | "millicores" | "served" | "cpuSeconds">;
 export type ConnectionsRun = Conditions & { held: Held[]; bursts: Record<"quorate" | "peer", Burst[]> };
 export type ChurnRun = Conditions &
-  Figures<"connections" | "failures" | "startBytes"> & { bytes: number[]; warmUpMinutes?: number };
+  Figures<"connections" | "failures" | "startBytes" | "warmUpMinutes"> & { bytes: number[] };
 
 const whole = (value: number): string => Math.round(value).toLocaleString("en-US");
 const mib = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
@@ -54,8 +54,7 @@ export function growthOf(run: ChurnRun): Figures<"addedBytes" | "noiseBytes"> {
 
 export function churnText(run: ChurnRun): string {
   const { addedBytes, noiseBytes } = growthOf(run);
-  const warmUp = run.warmUpMinutes ? `warmed up for ${run.warmUpMinutes} minutes, then ` : "";
-  return `\`node bench/connections/churn.ts\` (${provenance(run)}) ${warmUp}made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
+  return `\`node bench/connections/churn.ts\` (${provenance(run)}) warmed up for ${run.warmUpMinutes} minutes, then made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
 Half of them are HTTP and TCP probes. The others open ${whole(2 * run.connections)} watches, a tenth of them over TLS.
 Mean anonymous memory went from ${mib(run.startBytes)} to ${mib(mean(tenthOf(run, 10)))} MiB. The last half of the run changed it by ${mib(addedBytes)} MiB. Within a tenth of it, samples vary by ${mib(noiseBytes)} MiB.`;
 }

@@ -41,8 +41,8 @@ function methodText(bench) {
   return [
     "## Method",
     "",
-    "Quorate and etcd (the peer) run on one machine and get the same load from this project's own load generator, in interleaved bursts after a warm-up",
-    "([details](README.md#how-the-two-sides-are-compared), [workloads](README.md#workloads)). All members and the generator share the CPUs. Other load generators give different ratios.",
+    "Quorate and etcd (the peer) share one machine with this project's own load generator",
+    "([method](README.md#how-the-two-sides-are-compared), [workloads](README.md#workloads)). Other load generators give different ratios.",
     "",
     markdownTable(
       ["", ...runs.map(([name]) => name)],

@@ -59,6 +59,9 @@ function tableOf(
   return markdownTable([`Quorate / ${peer}`, ...titles], lines);
 }
 
+/** The columns of a table are separate runs, which may be of different commits. */
+const conditionsOfAll = (results: readonly PodsResult[]): string => [...new Set(results.map(conditionsOf))].join("; ");
+
 const dataOf = ({ shape }: PodsResult): string =>
   `${shape.pods.toLocaleString("en")} synthetic pods of ${shape.podBytes / 1000} kB and as much history`;
 
@@ -88,7 +91,7 @@ ${tableOf(results, kindsOfValues, volumeSteps)}`;
 export function podsText(local: PodsPair, onVolume: PodsPair): string {
   return `## With gigabytes of Kubernetes pods
 
-\`pnpm bench pods\`, and with \`--random\` for incompressible values such as encrypted secrets: ${conditionsOf(local[0])}, one run of each.
+\`pnpm bench pods\`, and with \`--random\` for incompressible values such as encrypted secrets: ${conditionsOfAll(local)}, one run of each.
 One member holds ${dataOf(local[0])}, loaded through the official Go client. During the later steps it gets 300 pod updates and
 300 small puts a second, and has one watcher. Quorate has \`--memory-limit=1GiB\`. A p99 is the worse of the update's and its watch event's.
 
@@ -112,7 +115,7 @@ Failed requests: ${of("failed")} (${provenance(result)}, ${result.machine.proces
 export function podsEarlierText(results: PodsPair): string {
   return `## Pods against an earlier release
 
-[One alternating run of each](README.md#runs-outside-the-qualification): ${conditionsOf(results[0])}.
+[One alternating run of each](README.md#runs-outside-the-qualification): ${conditionsOfAll(results)}.
 
 ${tableOf(results, kindsOfValues, ["listSeconds", ...maintenance, "joinSeconds"], "earlier")}`;
 }
@@ -140,7 +143,7 @@ function titleOf({ shape }: PodsResult): string {
 export function podsVariantsText(results: readonly [PodsResult, ...PodsResult[]]): string {
   return `## Other shapes of pods
 
-The [pods workload](../docs/performance.md#with-gigabytes-of-kubernetes-pods) with other options: ${conditionsOf(results[0])}, one run of each.
+The [pods workload](../docs/performance.md#with-gigabytes-of-kubernetes-pods) with other options: ${conditionsOfAll(results)}, one run of each.
 With three members, bytes written, the restart and the maintenance steps are those of one member.
 
 ${tableOf(results, results.map(titleOf), localSteps)}`;

@@ -2,7 +2,7 @@
 
 export const weakPoints = `## Known weak points
 
-- **Large data sets.** Adding a member [takes longer than in etcd](#with-gigabytes-of-kubernetes-pods), and so can a list of a cached file. With incompressible values
+- **Large data sets.** Adding a member [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods), and so can a list of a cached file. With incompressible values
   a compaction or a defragmentation takes several times as long, and each value is written to disk three times instead of twice.
 - **A cold database on a network volume.** On slow cores, writes can wait for seconds beside a list just after a reboot. What exceeds half of the container's memory is not preloaded, and is read page by page. Updates of such keys then wait for seconds beside a list.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares

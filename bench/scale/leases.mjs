@@ -34,17 +34,17 @@ async function open({ port }) {
   });
   const renew = (i) => calls[i % streams].send(leaseMessage(idOf(i)));
   let alive = { end() {} };
-  const keepAlive = () => {
-    alive.end();
-    alive = inRotation({ count: size, everySeconds: ttlSeconds / 3 }, renew);
-  };
   return {
     async growTo(next) {
-      await inTurns({ from: size, to: next, atOnce: inflight }, (i) =>
-        connections[i % streams].unary("/etcdserverpb.Lease/LeaseGrant", grantMessage(idOf(i), ttlSeconds)),
-      );
+      // A million grants can take longer than the TTL, so renewals must not wait for the last one.
+      const granted = new Uint8Array(next).fill(1, 0, size);
+      alive.end();
+      alive = inRotation({ count: next, everySeconds: ttlSeconds / 3 }, (i) => granted[i] && renew(i));
+      await inTurns({ from: size, to: next, atOnce: inflight }, async (i) => {
+        await connections[i % streams].unary("/etcdserverpb.Lease/LeaseGrant", grantMessage(idOf(i), ttlSeconds));
+        granted[i] = 1;
+      });
       size = next;
-      keepAlive();
     },
     idle: () => ({ end() {} }), // they are renewed all the time
     work: (seconds) =>

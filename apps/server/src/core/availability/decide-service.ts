@@ -1,4 +1,5 @@
 import { type Service, type ServiceCause, ServiceLevel } from "../contract/service-level.js";
+import { thresholds } from "../contract/thresholds.js";
 import { type Facts, isConnected, isQuorum, isUsable, type LinkFacts, ownReach, reachOf } from "./facts.js";
 
 /** In periods. */
@@ -12,9 +13,6 @@ const times = {
   /** A member is behind from the first lag, and has caught up at the second. */
   behind: 2,
   caughtUp: 0.5,
-  /** Opening a stream again costs more than repeating a request, so streams outlast a change of the leader. */
-  keepAlives: 1.5,
-  watches: 2.5,
 };
 /** In election timeouts: when streams that require a leader end. The first is etcd's. */
 const leaderStreams = { leaderless: 3, stalled: 5 };
@@ -80,8 +78,8 @@ function levelOf(facts: Facts, cause: ServiceCause): ServiceLevel {
   if (cause === "none") return ServiceLevel.serving;
   const isMerelySlow = cause === "slow-link" && leaderLink(facts)?.isTooSlow !== true;
   if (isMerelySlow || cause === "disk-full") return ServiceLevel.degraded;
-  if (unavailableMs < times.keepAlives * timing.periodMs) return ServiceLevel.unavailable;
-  if (unavailableMs < times.watches * timing.periodMs) return ServiceLevel.movingKeepAlives;
+  if (unavailableMs < thresholds.service.outage * timing.periodMs) return ServiceLevel.unavailable;
+  if (unavailableMs < thresholds.service.moveWatches * timing.periodMs) return ServiceLevel.movingKeepAlives;
   const mayOthersServe = isQuorum(facts, links.filter(({ isRefusing }) => !isRefusing).length);
   return mayOthersServe && unavailableMs >= timing.requestTimeoutMs
     ? ServiceLevel.refusingAll

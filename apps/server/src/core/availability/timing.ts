@@ -1,7 +1,5 @@
 import { type CoreOptions, electionTimeoutMs } from "../contract/core-options.js";
-
-/** Shorter delays come from TCP and the scheduler on any healthy host. */
-const periodMsMin = 1000;
+import { thresholds } from "../contract/thresholds.js";
 
 /** All times of this folder derive from these. */
 export type Timing = Readonly<{
@@ -14,6 +12,6 @@ export type Timing = Readonly<{
 
 export function timingOf({ raft, limits }: Pick<CoreOptions, "raft" | "limits">): Timing {
   const electionMs = electionTimeoutMs(raft);
-  const periodMs = Math.max(electionMs, periodMsMin);
+  const periodMs = Math.max(electionMs, thresholds.periodMsMin);
   return { heartbeatMs: raft.heartbeatMs, electionMs, periodMs, requestTimeoutMs: limits.requestTimeoutMs };
 }

@@ -223,7 +223,7 @@ export interface Snapshot {
   getMeta(key: Uint8Array): KeyMeta | undefined;
   /** For loops over `get` and `getMeta`: true when they should yield. The next step begins with this call. */
   isStepOver(): boolean;
-  /** Hands records to `take` in key order. With `keysOnly` they have no values and no leases. */
+  /** Hands records to `take` in key order. With `keysOnly` they have no values. */
   scan(range: KeyRange, options: Readonly<{ keysOnly: boolean }>, take: TakeRecords): Steps<void>;
   /**
    * Hands the result of a query to `emit`, in order. The result is whole when the steps have ended.

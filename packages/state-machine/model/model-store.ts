@@ -143,7 +143,7 @@ export class ModelStore {
     const more = kvs.length > limit;
     kvs = kvs.slice(0, limit);
     if (request.keysOnly === true) {
-      kvs = kvs.map((kv) => ({ ...kv, value: "", lease: field === "value" ? kv.lease : 0n }));
+      kvs = kvs.map((kv) => ({ ...kv, value: "" }));
     }
     return { kvs, more, count };
   }

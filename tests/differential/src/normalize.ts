@@ -21,10 +21,10 @@ type Rules = {
 };
 
 const rules: Rules = {
-  Range: (responses, request) => responses.map((response) => orderTies(response, request)),
-  Txn: (responses, request) => responses.map((response) => orderTiesInTxn(response, request)),
-  RangeStream: (responses) => {
-    const chunks = responses.map(({ rangeResponse }) => rangeResponse ?? RangeResponse.create());
+  Range: (responses, request) => responses.map((response) => normalizeRange(response, request)),
+  Txn: (responses, request) => responses.map((response) => normalizeTxn(response, request)),
+  RangeStream: (responses, request) => {
+    const chunks = responses.map(({ rangeResponse }) => withoutLostLeases(rangeResponse ?? RangeResponse.create(), request));
     const hasEarlySummary = chunks.slice(0, -1).some(({ header, more, count }) => header || more || count);
     return chunks.slice(-1).map((last) => ({ ...last, kvs: chunks.flatMap(({ kvs }) => kvs), hasEarlySummary }));
   },
@@ -41,6 +41,16 @@ const rules: Rules = {
 
 export function normalize<Name extends Rpc>(name: Name, request: RequestOf<Name>, outcome: Outcome<Name>): unknown {
   return { error: outcome.error, responses: rules[name]?.(outcome.responses, request) ?? outcome.responses };
+}
+
+function normalizeRange(response: RangeResponse, request: Partial<RangeRequest>): unknown {
+  return orderTies(withoutLostLeases(response, request), request);
+}
+
+/** etcd 3.7 omits the lease from keys-only reads that are not sorted by value. */
+function withoutLostLeases(response: RangeResponse, { keysOnly, sortTarget }: Partial<RangeRequest>): RangeResponse {
+  if (!keysOnly || sortTarget === Target.VALUE) return response;
+  return { ...response, kvs: response.kvs.map((kv) => ({ ...kv, lease: 0n })) };
 }
 
 /** Puts keys that tie in a sort into key order. Of a tie that the limit cuts, only the sorted field remains. */
@@ -66,13 +76,13 @@ function orderTies(response: RangeResponse, { sortTarget, keysOnly }: Partial<Ra
   return { ...response, kvs };
 }
 
-function orderTiesInTxn(txn: TxnResponse, { success, failure }: Partial<TxnRequest>): unknown {
+function normalizeTxn(txn: TxnResponse, { success, failure }: Partial<TxnRequest>): unknown {
   const responses = txn.responses.map(({ response }, index) => {
     const request = (txn.succeeded ? success : failure)?.[index]?.request;
     if (response?.kind === "responseRange" && request?.kind === "requestRange")
-      return { ...response, value: orderTies(response.value, request.value) };
+      return { ...response, value: normalizeRange(response.value, request.value) };
     if (response?.kind === "responseTxn" && request?.kind === "requestTxn")
-      return { ...response, value: orderTiesInTxn(response.value, request.value) };
+      return { ...response, value: normalizeTxn(response.value, request.value) };
     return response;
   });
   return { ...txn, responses };

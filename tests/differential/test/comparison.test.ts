@@ -1,4 +1,4 @@
-import { KeyValue, RangeResponse, ResponseHeader } from "@quorate/proto";
+import { KeyValue, type RangeRequest, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { expect, it } from "vitest";
 import { firstDifference } from "../src/difference.js";
 import { normalize } from "../src/normalize.js";
@@ -27,4 +27,13 @@ it("ignores the order of a sorted range only within ties that Go may reorder", (
   expect(firstDifference(sorted(13n, [a, b, c]), sorted(13n, [b, a, c]))).toBeUndefined();
   expect(firstDifference(sorted(12n, [a, b, c]), sorted(12n, [b, a, c]))).toBeDefined();
   expect(firstDifference(sorted(13n, [a, b, c]), sorted(13n, [c, a, b]))).toBeDefined();
+});
+
+it("ignores leases only where etcd 3.7 omits them", () => {
+  const differs = (request: Partial<RangeRequest>) => {
+    const read = (lease: bigint) =>
+      normalize("Range", request, { error: undefined, responses: [RangeResponse.create({ kvs: [kv("a", { lease })] })] });
+    return firstDifference(read(0n), read(7n)) !== undefined;
+  };
+  expect([{ keysOnly: true }, { keysOnly: true, sortTarget: 4 }, {}].map(differs)).toEqual([false, true, true]);
 });

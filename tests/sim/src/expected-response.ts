@@ -139,9 +139,7 @@ class Execution {
     const field = sortFields[sortTarget] ?? "key";
     const direction = sortOrder === RangeRequest_SortOrder.DESCEND ? -1 : 1;
     states.sort((a, b) => direction * signOf(a[field], b[field]));
-    // etcd takes keys without values from its index, which does not know their leases.
-    const stripped = sortTarget === RangeRequest_SortTarget.VALUE ? { value: "" } : { value: "", lease: 0n };
-    const kvs = states.slice(0, limit).map((state) => keyValueOf(range.keysOnly ? { ...state, ...stripped } : state));
+    const kvs = states.slice(0, limit).map((state) => keyValueOf(range.keysOnly ? { ...state, value: "" } : state));
     return { count, more: states.length > limit, kvs };
   }
 }

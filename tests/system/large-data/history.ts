@@ -11,7 +11,7 @@ type Fields = Readonly<Record<"key" | "create" | "mod" | "version" | "stamp" | "
 const width = 8;
 
 /** How much of a record a response has. */
-export type Detail = "whole" | "no value" | "no value or lease";
+export type Detail = "whole" | "no value";
 
 export class History {
   readonly #shape: Shape;
@@ -76,7 +76,7 @@ export class History {
       modRevision: BigInt(this.get(row, "mod")),
       version: BigInt(version),
       value: hasValue ? valueFor(this.#shape, key, this.get(row, "stamp")) : noBytes,
-      lease: detail === "no value or lease" ? 0n : BigInt(this.get(row, "lease")),
+      lease: BigInt(this.get(row, "lease")),
     });
   }
 }

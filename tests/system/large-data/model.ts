@@ -127,7 +127,7 @@ export class Model {
     }
     const length = limit > 0 ? Math.min(limit, rows.length) : rows.length;
     const more = length < rows.length;
-    const detail = !range.keysOnly ? "whole" : target === "VALUE" ? "no value" : "no value or lease";
+    const detail = range.keysOnly ? "no value" : "whole";
     const isDescending = order === "DESCEND";
     if (target !== "KEY") {
       return { count, more, kvs: this.#sorted(rows, { column: columnOf[target], isDescending, length, detail }) };

@@ -25,13 +25,13 @@ export function arrangeRecords(
   if (!isInKeyOrder(query)) records = sortRecords(records, sort);
   const more = records.length > limit;
   if (more) records = records.slice(0, limit);
-  if (query.keysOnly === true) records = records.map((record) => stripped(record, query));
+  if (query.keysOnly === true) records = records.map(stripped);
   return { records, more };
 }
 
-/** etcd returns leases with keys only where it has sorted by value. */
-export function stripped(record: Uint8Array, query: RangeQuery): Uint8Array {
-  return withoutValue(slab, record, { keepLease: query.sort?.target === "value" });
+/** The record as a keys-only read returns it. */
+export function stripped(record: Uint8Array): Uint8Array {
+  return withoutValue(slab, record);
 }
 
 const slab = new ByteSlab();

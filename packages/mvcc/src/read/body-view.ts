@@ -44,7 +44,7 @@ export type ReadLimits = Readonly<{ limit: number; bytesMax: number }>;
  */
 export type Walked = Uint8Array | string;
 
-/** How a span is walked. `rows`: about how many are read at first. `keysOnly`: records come without values and leases. */
+/** How a span is walked. `rows`: about how many are read at first. `keysOnly`: records come without values. */
 export type WalkOptions = Readonly<{ rows: number; keysOnly: boolean }>;
 
 /** A key that may have been deleted since a revision. `seq` is its first signpost after that, where it is known. */
@@ -173,7 +173,7 @@ export class BodyView {
       const bytes = bytesFromLatin1(key);
       const record = seq === undefined ? this.recordAt(bytes, revision) : this.#recordBefore(bytes, seq, revision);
       if (record === undefined) return key;
-      return options.keysOnly ? withoutValue(this.#slab, record, { keepLease: false }) : record;
+      return options.keysOnly ? withoutValue(this.#slab, record) : record;
     };
     const goneKeys = this.#deletedAfter(span, revision);
     let gone = goneKeys.next();

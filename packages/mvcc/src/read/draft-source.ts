@@ -60,7 +60,7 @@ export class DraftSource implements RangeSource {
       }
       if (this.pace.isStepOver()) yield;
       const record = this.#recordOf(part.put.put.key, part.put) as Uint8Array;
-      pass([keysOnly ? withoutValue(slab, record, { keepLease: false }) : record]);
+      pass([keysOnly ? withoutValue(slab, record) : record]);
       taken += 1;
     }
     return taken;

@@ -17,7 +17,7 @@ const longScanSteps = 4;
 /** Where a scan may be such a one, it first reads so many records to learn their size. */
 const sampledRows = 4;
 
-/** `keysOnly`: records come without values and leases. `limit`: no more records are wanted. */
+/** `keysOnly`: records come without values. `limit`: no more records are wanted. */
 export type ScanOptions = ValueDemand & Readonly<{ keysOnly: boolean; limit: number }>;
 
 /** One state of the keys, which does not change while it is read in steps. */

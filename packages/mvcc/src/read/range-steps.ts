@@ -68,7 +68,7 @@ export function readOneKey(record: Uint8Array | undefined, query: RangeQuery): R
   if (record === undefined) return { count: 0, more: false, records: [] };
   const matches = query.countOnly !== true && (!hasFilters(query) || passes(parseRecord(record), query));
   if (!matches || query.limit === 0) return { count: 1, more: matches, records: [] };
-  return { count: 1, more: false, records: [query.keysOnly === true ? stripped(record, query) : record] };
+  return { count: 1, more: false, records: [query.keysOnly === true ? stripped(record) : record] };
 }
 
 /** A range that is filtered, or not in key order. Its methods return the number of matches, or more than `limit` if there are more. */
@@ -193,6 +193,6 @@ class ArrangedRead {
   #completed(record: Uint8Array): Uint8Array {
     this.#source.pace.spend(1, record.length);
     if (this.#fetchesValues) return this.#source.get(keyOf(record)) as Uint8Array;
-    return this.#query.keysOnly === true && !this.#scansKeysOnly ? stripped(record, this.#query) : record;
+    return this.#query.keysOnly === true && !this.#scansKeysOnly ? stripped(record) : record;
   }
 }

@@ -201,8 +201,8 @@ export class ReadView {
   #walked(version: HeadVersion, { keysOnly }: WalkOptions): Walked {
     if (version.kind === "delete") return version.keyLatin1;
     if (!keysOnly) return version.record;
-    const { createRevision, revision: modRevision } = version;
-    return encodeKeyRecord(this.#slab, version.key, { createRevision, modRevision, version: version.version });
+    const { createRevision, revision: modRevision, lease } = version;
+    return encodeKeyRecord(this.#slab, version.key, { createRevision, modRevision, version: version.version, lease });
   }
 
   /** Keys in a span now, the writes of an open transaction included. Walks two fences at most. */

@@ -293,21 +293,22 @@ function findField(record: Uint8Array, wanted: number, from: number, to: number)
   return 0;
 }
 
-/** The record of a key without its value and its lease. */
+/** The record of a key without its value. */
 export function encodeKeyRecord(
   slab: ByteSlab,
   key: Uint8Array,
-  numbers: Readonly<{ createRevision: number; modRevision: number; version: number }>,
+  numbers: Readonly<{ createRevision: number; modRevision: number; version: number; lease: LeaseId | undefined }>,
 ): Uint8Array {
   const [createRevision, modRevision] = [numbers.createRevision as Revision, numbers.modRevision as Revision];
-  return encodeRecord(slab, key, noValue, { createRevision, modRevision, version: numbers.version, lease: undefined });
+  const { version, lease } = numbers;
+  return encodeRecord(slab, key, noValue, { createRevision, modRevision, version, lease });
 }
 
-/** The record without its value, and without its lease unless `keepLease`: what a keys-only read answers. */
-export function withoutValue(slab: ByteSlab, record: Uint8Array, options: { keepLease: boolean }): Uint8Array {
+/** The record without its value: what a keys-only read answers. */
+export function withoutValue(slab: ByteSlab, record: Uint8Array): Uint8Array {
   const parsed = parseRecord(record);
   const key = record.subarray(parsed.keyStart, parsed.keyEnd);
-  return encodeRecord(slab, key, noValue, { ...parsed, lease: options.keepLease ? parsed.lease : undefined });
+  return encodeRecord(slab, key, noValue, parsed);
 }
 
 const noValue = new Uint8Array(0);

@@ -81,7 +81,7 @@ export class Model {
     const more = records.length > limit;
     records = records.slice(0, limit);
     if (query.keysOnly === true) {
-      records = records.map((record) => ({ ...record, value: "", lease: target === "value" ? record.lease : 0n }));
+      records = records.map((record) => ({ ...record, value: "" }));
     }
     return { count: all.length, more, records };
   }

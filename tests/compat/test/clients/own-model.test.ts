@@ -1,5 +1,6 @@
 // The client library's keyspaces against a model, on a real member: each method and option, over each
-// codec and prefix, alone and mixed in transactions. QUORATE_BINARY=etcd checks the model itself.
+// codec and prefix, alone and mixed in transactions. QUORATE_BINARY=etcd checks the model itself,
+// with a release before 3.7, whose keys-only reads return leases.
 import {
   between,
   type Client,

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { afterAll, describe, it } from "vitest";
+import { afterAll, describe, expect, it } from "vitest";
 import { judgeCase, listCases, parseHttpCase, readCase, replayHttpCase } from "../../src/index.js";
 import { expectations, Tally, testdata } from "./expectations.js";
 
@@ -18,4 +18,9 @@ describe.concurrent("the member answers as recorded", () => {
       );
     });
   }
+});
+
+it("differs from http/lock-wait only by returning the lease in its keys-only read", async () => {
+  const amended = readCase(testdata, "http/lock-wait").replace(/("keys_only": true.*?"version": "1")/s, '$1, "lease": "1"');
+  await expect(replayHttpCase(parseHttpCase(amended), { fixtures })).resolves.toBeUndefined();
 });

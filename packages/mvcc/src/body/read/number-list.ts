@@ -1,3 +1,4 @@
+import type { LeaseId } from "@quorate/common";
 import { leaseFromText } from "../format/row-checksums.js";
 
 const comma = 0x2c;
@@ -8,7 +9,7 @@ export class NumberList {
   readonly #text: string;
   #at = 0;
   #leaseText = "";
-  #lease: bigint | undefined;
+  #lease: LeaseId | undefined;
 
   constructor(text: string) {
     this.#text = text;
@@ -38,11 +39,11 @@ export class NumberList {
   }
 
   /** Neighbouring keys often have the same lease. Another number must follow it. */
-  lease(): bigint | undefined {
+  lease(): LeaseId | undefined {
     const end = Math.max(this.#text.indexOf(",", this.#at), this.#at);
     const text = this.#text.slice(this.#at, end);
     this.#at = end + 1;
-    if (text !== this.#leaseText) [this.#leaseText, this.#lease] = [text, leaseFromText(text)];
+    if (text !== this.#leaseText) [this.#leaseText, this.#lease] = [text, leaseFromText(text) as LeaseId | undefined];
     return this.#lease;
   }
 }

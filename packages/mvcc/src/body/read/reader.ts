@@ -34,6 +34,7 @@ export type BodyKey = Readonly<{
   createRevision: number;
   modRevision: number;
   version: number;
+  lease: LeaseId | undefined;
 }>;
 
 /** A row of the history with its place, as `history` walks it. A large record has a stand-in: see `BodyReader.whole`. */

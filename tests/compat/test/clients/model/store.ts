@@ -23,13 +23,11 @@ export const order = (a: string | bigint, b: string | bigint): number => (a < b 
 
 export function entryOf(space: Space, row: Row | undefined, keysOnly = false) {
   if (row === undefined) return undefined;
-  const { lease, ...rest } = row;
   const decoded = {
     key: space.key.of(row.key.slice(space.head.length)),
     value: space.value.of(keysOnly ? "" : row.value),
   };
-  // etcd can serve `keysOnly` from its index, which has no leases.
-  return { ...rest, ...decoded, ...(!keysOnly && { lease }) };
+  return { ...row, ...decoded };
 }
 
 /** A list of changes. It selects keys by predicates, and knows nothing of range ends. */

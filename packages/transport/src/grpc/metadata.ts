@@ -66,6 +66,11 @@ export function toMetadata(fields: Readonly<Record<string, MetadataValue>>): Met
   return new Metadata(Object.entries(fields));
 }
 
+/** The values of both, also under a name that both have. */
+export function joinMetadata(first: Metadata, second: Metadata): Metadata {
+  return Metadata.fromWire([...first.wireFields, ...second.wireFields]);
+}
+
 function toWire(name: string, value: MetadataValue): readonly [string, string] {
   if (!/^[a-z0-9_.-]+$/.test(name) || name.startsWith("grpc-"))
     throw withCode("argument/invalid", new TypeError(`metadata key ${JSON.stringify(name)}`));

@@ -10,9 +10,9 @@ export interface GrpcContext {
   readonly peer: PeerInfo;
   /** Aborts when the call ends before the handler does: by cancellation, deadline, disconnection or shutdown. */
   readonly signal: AbortSignal;
-  /** Sets the metadata that precedes the first response. */
+  /** Adds to the metadata that precedes the first response. A repeated name keeps all its values. */
   setHeaders(headers: Readonly<Record<string, MetadataValue>>): void;
-  /** Sets the metadata that accompanies the status. */
+  /** Adds to the metadata that accompanies the status, also if the call fails. A repeated name keeps all its values. */
   setTrailers(trailers: Readonly<Record<string, MetadataValue>>): void;
 }
 

@@ -3,7 +3,7 @@ import { type Logger, withCode } from "@quorate/common";
 import { interruptible } from "@quorate/common/internal";
 import type { StreamCall } from "../grpc/call.js";
 import { reportFailure } from "../grpc/handler-failure.js";
-import { type Metadata, toMetadata } from "../grpc/metadata.js";
+import { emptyMetadata, joinMetadata, toMetadata } from "../grpc/metadata.js";
 import { Code, type Status } from "../grpc/status.js";
 import type { CallSpan } from "./call-spans.js";
 import type { GrpcContext, GrpcInterceptor, InterceptedCall } from "./context.js";
@@ -30,7 +30,8 @@ export class ServedCall<Request, Response> {
   readonly #ports: Ports;
   readonly #cancellation = new AbortController();
   #inbox: Inbox | undefined;
-  #trailers: Metadata | undefined;
+  #headers = emptyMetadata;
+  #trailers = emptyMetadata;
   /** The only response, which is held until no interceptor can fail the call. */
   #response: Uint8Array | undefined;
   /** What the interceptors have started. One that throws early leaves it running. */
@@ -139,10 +140,12 @@ export class ServedCall<Request, Response> {
       setHeaders: (headers) => {
         if (this.#hasResponded)
           throw withCode("argument/invalid", new TypeError("setHeaders must precede the first response"));
-        this.#call.setHead(toMetadata(headers));
+        this.#headers = joinMetadata(this.#headers, toMetadata(headers));
+        // Without any, a failure stays a trailers-only response, which is the only kind that gRPC clients retry.
+        if (this.#headers.wireFields.length > 0) this.#call.setHead(this.#headers);
       },
       setTrailers: (trailers) => {
-        this.#trailers = toMetadata(trailers);
+        this.#trailers = joinMetadata(this.#trailers, toMetadata(trailers));
       },
     };
   }

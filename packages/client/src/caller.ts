@@ -13,8 +13,9 @@ import {
 } from "./client-error.js";
 import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from "./clock.js";
 import type { Connection, EndpointSet } from "./endpoint-set.js";
-import { hedgedRead, type Sent, startsWork } from "./hedged-read.js";
-import { type Effect, type Rpc, rpcs, type StreamRpc } from "./rpc.js";
+import { hedgedRead, type Sent } from "./hedged-read.js";
+import { type Effect, isLongRead } from "./method-effects.js";
+import { type Rpc, rpcs, type StreamRpc } from "./rpc.js";
 import { failoverHeader, isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
 import { isAuthOff, type TokenSource } from "./token-source.js";
@@ -314,7 +315,7 @@ export class Caller {
     const mayRepeat = attempts.effect === "read" || (options.retryWrites ?? this.#options.retryWrites) !== "never";
     if (hasChoice && mayRepeat && this.#options.attemptsMax > 1 && endpoints.policy.hasAlternativeTo(connection))
       request.metadata.set(failoverHeader, "true");
-    if (hasChoice && attempts.effect === "read" && this.#options.attemptsMax > 1 && !startsWork(attempts.path)) {
+    if (hasChoice && attempts.effect === "read" && this.#options.attemptsMax > 1 && !isLongRead(attempts.path)) {
       return hedgedRead(endpoints, connection, options.signal, (target, signal) => {
         if (target !== connection) attempts.reason = "endpoint-avoided";
         return this.#send(attempts, request, target, signal);

@@ -1,16 +1,8 @@
 import type { Connection, EndpointSet } from "./endpoint-set.js";
-import { rpcs } from "./rpc.js";
 import type { UnaryOutcome } from "./transport.js";
 
 /** The outcome of an attempt, and where it came from. */
 export type Sent = Readonly<{ connection: Connection; outcome: UnaryOutcome }>;
-
-/** These start long work at a member, which may itself delay the probes, and goes on when the call is cancelled. */
-export function startsWork(path: string): boolean {
-  return (
-    path === rpcs.scrub.path || path === rpcs.backupNow.path || path === rpcs.hash.path || path === rpcs.hashKv.path
-  );
-}
 
 /**
  * Sends a read, and sends it elsewhere too when its endpoint becomes avoided. The first attempt goes on, because a large response

@@ -174,6 +174,7 @@ it("uses healthy endpoints in turn", async () => {
 it.each([
   ["Scrub", rpcs.scrub],
   ["BackupNow", rpcs.backupNow],
+  ["HashKV", rpcs.hashKv],
 ])("does not start %s a second time when its member falls silent", async (method, rpc) => {
   const { simulation, client, strikes, load, urlsOf } = buildCluster();
   await load(client, 1);

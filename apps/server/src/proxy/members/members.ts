@@ -2,13 +2,12 @@ import {
   type Client,
   ClientError,
   createClient,
-  type Effect,
   type KeepAlivePings,
   type PersistentStream,
   type PersistentStreamHooks,
-  rpcs,
   StatusCode,
 } from "@quorate/client";
+import { effectOf } from "@quorate/client/internal";
 import type { Clock } from "@quorate/common";
 import type { MessageCodec } from "@quorate/proto";
 import type { Status } from "@quorate/transport";
@@ -48,10 +47,6 @@ const raw: MessageCodec<Raw> = {
   decode: (bytes) => ({ bytes }),
 };
 
-/** Methods that may be asked again when it is not known whether they were. Txn and Alarm are among them only for some requests. */
-const writing = new Set(Object.values(rpcs).flatMap(({ path, effect }) => (effect === "write" ? [path] : [])));
-const reading = new Set(Object.values(rpcs).flatMap(({ path }) => (writing.has(path) ? [] : [path])));
-
 /** The members behind a proxy. Calls take turns over those that answer. */
 export class Members {
   readonly seen = new SeenHeader();
@@ -79,7 +74,7 @@ export class Members {
   /** Asks a member. @throws ClientError */
   async call(path: string, message: Uint8Array, passage: Passage): Promise<Uint8Array> {
     this.#checkSent(message);
-    const effect: Effect = reading.has(path) ? "read" : "write";
+    const effect = effectOf(path);
     const { bytes } = await this.client.call({ path, request: raw, answer: raw, effect }, { bytes: message }, passage);
     this.#checkReceived(bytes);
     this.seen.noteAnswer(bytes);

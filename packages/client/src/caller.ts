@@ -12,6 +12,7 @@ import {
   mayPass,
 } from "./client-error.js";
 import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from "./clock.js";
+import { attributeTimeout, hasPassed } from "./deadline.js";
 import type { Connection, EndpointSet } from "./endpoint-set.js";
 import { hedgedRead, type Sent } from "./hedged-read.js";
 import { type Effect, isLongRead } from "./method-effects.js";
@@ -61,8 +62,6 @@ const tokenRenewalsMax = 2;
 /** Any change of users or roles overtakes the requests in flight, however often it happens. */
 const oldRevisionRepeatsMax = 100;
 const oldRevisionBackoff: Backoff = { firstMs: 2, maxMs: 25 };
-/** With less time left than this, a member's "deadline exceeded" is about the call's own deadline. */
-const ownDeadlineMs = 1_000;
 /** Short, because an election takes about a second and a refusal costs the member little. */
 export const notServingBackoff: Backoff = { firstMs: 10, maxMs: 200 };
 /** About 15 s, for calls without a deadline. */
@@ -261,7 +260,7 @@ export class Caller {
     await endpoints.connect(attempts.deadlineMs - clock.nowMs(), options.signal);
     if (this.#isClosed) throw new ClientError({ ...partsOf(closedError()), mayHaveRun });
     if (options.signal?.aborted === true) throw abortedError(options.signal, { method }, mayHaveRun);
-    if (endpoints.policy.isReady || attempts.deadlineMs - clock.nowMs() > ownDeadlineMs) return;
+    if (endpoints.policy.isReady || !hasPassed(attempts.deadlineMs - clock.nowMs())) return;
     const reasons = endpoints.states().map(({ url, lastError }) => lastError ?? `${url} is silent`);
     const message = `the deadline has passed: no connection: ${reasons.join("; ")}`;
     throw new ClientError({
@@ -275,6 +274,20 @@ export class Caller {
 
   /** The fetch goes on for others when this call's signal or deadline ends the wait. */
   async waitForToken(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#waitForLogin(attempts);
+      } catch (error) {
+        // A login has the client's timeout, which may be shorter than this call's.
+        const leftMs = attempts.deadlineMs - this.ports.clock.nowMs();
+        const isLate = error instanceof ClientError && error.code === "client/deadline";
+        if (!isLate || hasPassed(leftMs) || !Number.isFinite(leftMs)) throw error;
+        await this.pause(Math.min(this.retryBackoff.maxMs, leftMs), attempts.options.signal);
+      }
+    }
+  }
+
+  async #waitForLogin(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
     const { clock, tokens } = this.ports;
     const { signal } = attempts.options;
     const over = new AbortController();
@@ -358,7 +371,8 @@ export class Caller {
       return new ClientError({ ...partsOf(closedError()), mayHaveRun: attempts.mayHaveRun, ...place });
     const { signal } = attempts.options;
     if (signal?.aborted === true) return abortedError(signal, place, attempts.mayHaveRun);
-    return new ClientError({ ...partsOf(error), ...deadlineParts(error), mayHaveRun: attempts.mayHaveRun });
+    const attributed = attributeTimeout(error, attempts.deadlineMs - this.ports.clock.nowMs(), outcome.failure.wasSent);
+    return new ClientError({ ...partsOf(attributed), mayHaveRun: attempts.mayHaveRun });
   }
 
   /** Returns when the call may be tried once more. */
@@ -392,8 +406,9 @@ export class Caller {
 
   #mayRepeat(attempts: Attempts, error: ClientError): boolean {
     const others = attempts.options.endpoint === undefined && this.ports.endpoints.size > 1;
-    if (attempts.effect === "read" && this.#wasEndedRemotely(attempts, error)) return true;
-    if (!mayPass(error, others)) return false;
+    // A member that stops, or a proxy on the way, has cancelled the call.
+    if (attempts.effect === "read" && error.code === "etcd/canceled") return true;
+    if (!mayPass(error, others) && error.code !== "etcd/deadline-exceeded") return false;
     if (attempts.effect === "read") return true;
     switch (attempts.options.retryWrites ?? this.#options.retryWrites) {
       case "never":
@@ -403,12 +418,6 @@ export class Caller {
       case "unsent":
         return !attempts.mayHaveRun;
     }
-  }
-
-  /** A member that stops, or a proxy on the way, has cancelled the call or run out of its own time. */
-  #wasEndedRemotely({ deadlineMs }: Attempts, error: ClientError): boolean {
-    if (error.code === "etcd/canceled") return true;
-    return error.code === "client/deadline" && deadlineMs - this.ports.clock.nowMs() > ownDeadlineMs;
   }
 }
 
@@ -442,12 +451,6 @@ export function decodeAnswer<Request, Answer>(
       cause: error,
     });
   }
-}
-
-function deadlineParts(error: ClientError): Partial<ClientError> {
-  return error.code === "etcd/deadline-exceeded"
-    ? { code: "client/deadline", message: `the deadline has passed: ${error.message}` }
-    : {};
 }
 
 function partsOf(error: ClientError) {

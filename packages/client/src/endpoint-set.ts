@@ -89,7 +89,8 @@ export class EndpointSet {
   failed(connection: Connection, error: ClientError): void {
     const fault = faultOf(error);
     if (fault !== undefined) this.policy.failed(connection, fault);
-    else if (error.code === "client/deadline") this.policy.suspect(connection);
+    else if (error.code === "client/deadline" || error.code === "etcd/deadline-exceeded")
+      this.policy.suspect(connection);
   }
 
   get size(): number {

@@ -38,18 +38,12 @@ export const rpcs = {
   readTxn: rpc("/etcdserverpb.KV/Txn", () => [proto.TxnRequest, proto.TxnResponse], "read"),
   compact: rpc("/etcdserverpb.KV/Compact", () => [proto.CompactionRequest, proto.CompactionResponse]),
   leaseGrant: rpc("/etcdserverpb.Lease/LeaseGrant", () => [proto.LeaseGrantRequest, proto.LeaseGrantResponse]),
-  leaseRevoke: rpc("/etcdserverpb.Lease/LeaseRevoke", () => [
-    proto.LeaseRevokeRequest,
-    proto.LeaseRevokeResponse,
-  ]),
+  leaseRevoke: rpc("/etcdserverpb.Lease/LeaseRevoke", () => [proto.LeaseRevokeRequest, proto.LeaseRevokeResponse]),
   leaseTimeToLive: rpc("/etcdserverpb.Lease/LeaseTimeToLive", () => [
     proto.LeaseTimeToLiveRequest,
     proto.LeaseTimeToLiveResponse,
   ]),
-  leaseLeases: rpc("/etcdserverpb.Lease/LeaseLeases", () => [
-    proto.LeaseLeasesRequest,
-    proto.LeaseLeasesResponse,
-  ]),
+  leaseLeases: rpc("/etcdserverpb.Lease/LeaseLeases", () => [proto.LeaseLeasesRequest, proto.LeaseLeasesResponse]),
   memberList: rpc("/etcdserverpb.Cluster/MemberList", () => [proto.MemberListRequest, proto.MemberListResponse]),
   memberAdd: rpc("/etcdserverpb.Cluster/MemberAdd", () => [proto.MemberAddRequest, proto.MemberAddResponse]),
   memberRemove: rpc("/etcdserverpb.Cluster/MemberRemove", () => [
@@ -67,20 +61,11 @@ export const rpcs = {
   status: rpc("/etcdserverpb.Maintenance/Status", () => [proto.StatusRequest, proto.StatusResponse]),
   alarmList: rpc("/etcdserverpb.Maintenance/Alarm", () => [proto.AlarmRequest, proto.AlarmResponse], "read"),
   alarm: rpc("/etcdserverpb.Maintenance/Alarm", () => [proto.AlarmRequest, proto.AlarmResponse]),
-  defragment: rpc("/etcdserverpb.Maintenance/Defragment", () => [
-    proto.DefragmentRequest,
-    proto.DefragmentResponse,
-  ]),
+  defragment: rpc("/etcdserverpb.Maintenance/Defragment", () => [proto.DefragmentRequest, proto.DefragmentResponse]),
   hash: rpc("/etcdserverpb.Maintenance/Hash", () => [proto.HashRequest, proto.HashResponse]),
   hashKv: rpc("/etcdserverpb.Maintenance/HashKV", () => [proto.HashKVRequest, proto.HashKVResponse]),
-  moveLeader: rpc("/etcdserverpb.Maintenance/MoveLeader", () => [
-    proto.MoveLeaderRequest,
-    proto.MoveLeaderResponse,
-  ]),
-  downgrade: rpc("/etcdserverpb.Maintenance/Downgrade", () => [
-    proto.DowngradeRequest,
-    proto.DowngradeResponse,
-  ]),
+  moveLeader: rpc("/etcdserverpb.Maintenance/MoveLeader", () => [proto.MoveLeaderRequest, proto.MoveLeaderResponse]),
+  downgrade: rpc("/etcdserverpb.Maintenance/Downgrade", () => [proto.DowngradeRequest, proto.DowngradeResponse]),
   /** Quorate's own: requests that members remember, one of them with its spans, and what is wrong in the cluster. */
   traces: rpc("/quoratepb.Insight/Traces", () => [proto.TracesRequest, proto.TracesResponse]),
   trace: rpc("/quoratepb.Insight/Trace", () => [proto.TraceRequest, proto.TraceResponse]),
@@ -98,30 +83,18 @@ export const rpcs = {
   ]),
   backupStatus: rpc("/quoratepb.Insight/BackupStatus", () => [proto.BackupRequest, proto.BackupResponse]),
   backupNow: rpc("/quoratepb.Insight/BackupNow", () => [proto.BackupRequest, proto.BackupResponse]),
-  integrityStatus: rpc("/quoratepb.Insight/IntegrityStatus", () => [
-    proto.IntegrityRequest,
-    proto.IntegrityResponse,
-  ]),
+  integrityStatus: rpc("/quoratepb.Insight/IntegrityStatus", () => [proto.IntegrityRequest, proto.IntegrityResponse]),
   scrub: rpc("/quoratepb.Insight/Scrub", () => [proto.IntegrityRequest, proto.IntegrityResponse]),
   repair: rpc("/quoratepb.Insight/Repair", () => [proto.RepairRequest, proto.IntegrityResponse]),
   healthCheck: rpc("/grpc.health.v1.Health/Check", () => [proto.HealthCheckRequest, proto.HealthCheckResponse]),
-  authenticate: rpc("/etcdserverpb.Auth/Authenticate", () => [
-    proto.AuthenticateRequest,
-    proto.AuthenticateResponse,
-  ]),
+  authenticate: rpc("/etcdserverpb.Auth/Authenticate", () => [proto.AuthenticateRequest, proto.AuthenticateResponse]),
   authEnable: rpc("/etcdserverpb.Auth/AuthEnable", () => [proto.AuthEnableRequest, proto.AuthEnableResponse]),
-  authDisable: rpc("/etcdserverpb.Auth/AuthDisable", () => [
-    proto.AuthDisableRequest,
-    proto.AuthDisableResponse,
-  ]),
+  authDisable: rpc("/etcdserverpb.Auth/AuthDisable", () => [proto.AuthDisableRequest, proto.AuthDisableResponse]),
   authStatus: rpc("/etcdserverpb.Auth/AuthStatus", () => [proto.AuthStatusRequest, proto.AuthStatusResponse]),
   userAdd: rpc("/etcdserverpb.Auth/UserAdd", () => [proto.AuthUserAddRequest, proto.AuthUserAddResponse]),
   userGet: rpc("/etcdserverpb.Auth/UserGet", () => [proto.AuthUserGetRequest, proto.AuthUserGetResponse]),
   userList: rpc("/etcdserverpb.Auth/UserList", () => [proto.AuthUserListRequest, proto.AuthUserListResponse]),
-  userDelete: rpc("/etcdserverpb.Auth/UserDelete", () => [
-    proto.AuthUserDeleteRequest,
-    proto.AuthUserDeleteResponse,
-  ]),
+  userDelete: rpc("/etcdserverpb.Auth/UserDelete", () => [proto.AuthUserDeleteRequest, proto.AuthUserDeleteResponse]),
   userChangePassword: rpc("/etcdserverpb.Auth/UserChangePassword", () => [
     proto.AuthUserChangePasswordRequest,
     proto.AuthUserChangePasswordResponse,
@@ -137,10 +110,7 @@ export const rpcs = {
   roleAdd: rpc("/etcdserverpb.Auth/RoleAdd", () => [proto.AuthRoleAddRequest, proto.AuthRoleAddResponse]),
   roleGet: rpc("/etcdserverpb.Auth/RoleGet", () => [proto.AuthRoleGetRequest, proto.AuthRoleGetResponse]),
   roleList: rpc("/etcdserverpb.Auth/RoleList", () => [proto.AuthRoleListRequest, proto.AuthRoleListResponse]),
-  roleDelete: rpc("/etcdserverpb.Auth/RoleDelete", () => [
-    proto.AuthRoleDeleteRequest,
-    proto.AuthRoleDeleteResponse,
-  ]),
+  roleDelete: rpc("/etcdserverpb.Auth/RoleDelete", () => [proto.AuthRoleDeleteRequest, proto.AuthRoleDeleteResponse]),
   roleGrantPermission: rpc("/etcdserverpb.Auth/RoleGrantPermission", () => [
     proto.AuthRoleGrantPermissionRequest,
     proto.AuthRoleGrantPermissionResponse,

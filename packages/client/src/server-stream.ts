@@ -12,6 +12,7 @@ import {
 } from "./client-error.js";
 import { checkCallOptions } from "./checks.js";
 import { backoffMs, boundedMs, checkedMs } from "./clock.js";
+import { attributeTimeout } from "./deadline.js";
 import type { Connection } from "./endpoint-set.js";
 import { StatusCode } from "./status-code.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
@@ -55,7 +56,7 @@ export async function* readStream(
         caller,
         request,
         { ...options, timeoutMs },
-        { connection, attempt, reason },
+        { connection, attempt, reason, deadlineMs },
       )) {
         isBegun = true;
         yield message;
@@ -86,12 +87,14 @@ export async function* readStream(
   }
 }
 
+type Attempt = Readonly<{ connection: Connection; attempt: number; reason: string; deadlineMs: number }>;
+
 /** One attempt. */
 function openOnce(
   caller: Caller,
   request: StreamRequest,
   options: StreamOptions,
-  { connection, attempt, reason }: Readonly<{ connection: Connection; attempt: number; reason: string }>,
+  { connection, attempt, reason, deadlineMs }: Attempt,
 ): AsyncQueue<Uint8Array> {
   const { endpoints, tokens, tracer } = caller.ports;
   const token = tokens.current;
@@ -121,7 +124,7 @@ function openOnce(
     onEnd(failure: CallFailure | undefined) {
       monitor?.cancel();
       const place = { method: request.path, endpoint: connection.endpoint.url };
-      const error = streamError(caller, abandoned ?? failure, options, place);
+      const error = streamError(caller, abandoned ?? failure, { signal: options.signal, deadlineMs }, place);
       if (error === undefined) endpoints.succeeded(connection);
       else endpoints.failed(connection, error);
       if (error !== undefined && isTokenRefusal(error)) tokens.refused(token);
@@ -155,14 +158,12 @@ function openOnce(
 function streamError(
   caller: Caller,
   failure: CallFailure | undefined,
-  options: StreamOptions,
+  options: Readonly<{ signal: AbortSignal | undefined; deadlineMs: number }>,
   place: { method: string; endpoint: string },
 ): ClientError | undefined {
   if (failure === undefined) return undefined;
   if (caller.isClosed) return closedError();
   if (options.signal?.aborted === true) return abortedError(options.signal, place, false);
-  const error = errorOfFailure({ ...failure, wasSent: failure.wasSent }, place);
-  if (error.code !== "etcd/deadline-exceeded") return error;
-  const { message, status } = error;
-  return new ClientError({ ...place, code: "client/deadline", message: `the deadline has passed: ${message}`, status });
+  const leftMs = options.deadlineMs - caller.ports.clock.nowMs();
+  return attributeTimeout(errorOfFailure(failure, place), leftMs, failure.wasSent);
 }

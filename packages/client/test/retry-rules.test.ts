@@ -85,6 +85,12 @@ describe("what is repeated", () => {
     // Go repeats writes and streams, too. A write may have been applied.
     ["a cancellation by the member", failure(1, "context canceled"), {}, ["read"]],
     ["a deadline of the member's own", failure(4, "context deadline exceeded"), {}, ["read"]],
+    [
+      "a deadline of the member's own, with writes always retried",
+      failure(4, "context deadline exceeded"),
+      { retryWrites: "always" },
+      ["read", "write"],
+    ],
     // Go repeats less. The member has refused these before doing anything.
     ["no leader", failure(14, "etcdserver: no leader"), {}, all],
     ["too many requests", failure(8, "etcdserver: too many requests"), {}, all],

@@ -24,7 +24,9 @@ const rules: Rules = {
   Range: (responses, request) => responses.map((response) => normalizeRange(response, request)),
   Txn: (responses, request) => responses.map((response) => normalizeTxn(response, request)),
   RangeStream: (responses, request) => {
-    const chunks = responses.map(({ rangeResponse }) => withoutLostLeases(rangeResponse ?? RangeResponse.create(), request));
+    const chunks = responses.map(({ rangeResponse }) =>
+      withoutLostLeases(rangeResponse ?? RangeResponse.create(), request),
+    );
     const hasEarlySummary = chunks.slice(0, -1).some(({ header, more, count }) => header || more || count);
     return chunks.slice(-1).map((last) => ({ ...last, kvs: chunks.flatMap(({ kvs }) => kvs), hasEarlySummary }));
   },

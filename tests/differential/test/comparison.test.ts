@@ -32,7 +32,10 @@ it("ignores the order of a sorted range only within ties that Go may reorder", (
 it("ignores leases only where etcd 3.7 omits them", () => {
   const differs = (request: Partial<RangeRequest>) => {
     const read = (lease: bigint) =>
-      normalize("Range", request, { error: undefined, responses: [RangeResponse.create({ kvs: [kv("a", { lease })] })] });
+      normalize("Range", request, {
+        error: undefined,
+        responses: [RangeResponse.create({ kvs: [kv("a", { lease })] })],
+      });
     return firstDifference(read(0n), read(7n)) !== undefined;
   };
   expect([{ keysOnly: true }, { keysOnly: true, sortTarget: 4 }, {}].map(differs)).toEqual([false, true, true]);

@@ -6,7 +6,6 @@ import {
   type PutRequest,
   type RangeRequest,
   RangeRequest_SortOrder,
-  RangeRequest_SortTarget,
   type RequestOp,
   ResponseHeader,
   type ResponseOp,

@@ -131,7 +131,8 @@ export class Session {
         ? `rpc error: code = DeadlineExceeded desc = ${error.message}`
         : statusText(error);
     const outcome =
-      error.mayHaveRun && (isUnanswered(error) || error.status === StatusCode.Unavailable)
+      error.mayHaveRun &&
+      (isUnanswered(error) || error.status === StatusCode.Unavailable || error.code === "etcd/deadline-exceeded")
         ? { outcome: "unknown" }
         : {};
     const fields = {

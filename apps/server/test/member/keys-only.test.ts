@@ -12,7 +12,9 @@ const count = 900;
 
 /** Every tenth value is long enough to be compressed. */
 function put(i: number, round: number) {
-  const value = createHash("shake128", { outputLength: i % 10 === 0 ? 4000 : 8 }).update(`${i}`).digest("hex");
+  const value = createHash("shake128", { outputLength: i % 10 === 0 ? 4000 : 8 })
+    .update(`${i}`)
+    .digest("hex");
   return { request: { kind: "requestPut", value: { key: keyOf(i), value, lease: leases[(i + round) % 3] } } };
 }
 

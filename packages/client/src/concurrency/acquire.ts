@@ -59,6 +59,7 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
       else if (late.signal.aborted)
         failure = new ClientError({ code: "client/deadline", message: request.timeoutMessage });
       else if (signal?.aborted === true) failure = abortedError(signal, {}, false);
+      else if (timeoutMs !== undefined) failure = withoutDeadline(error);
       await caller.awaitCleanup(leave());
       throw failure;
     }
@@ -66,4 +67,12 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
     timer?.cancel();
     given.stop();
   }
+}
+
+/** The requests of a wait have the client's timeout, whose end is not the deadline of the wait. */
+function withoutDeadline(error: unknown): unknown {
+  if (!(error instanceof ClientError) || error.code !== "client/deadline") return error;
+  const { mayHaveRun, method, endpoint } = error;
+  const message = "no member has completed a request within the client's timeout";
+  return new ClientError({ code: "client/unreachable", message, mayHaveRun, method, endpoint, cause: error });
 }

@@ -13,7 +13,9 @@ async function blocksOf(address: string): Promise<string[][]> {
   const blocks: string[][] = [];
   for (const event of ["response", "trailers"]) {
     stream.on(event, (_fields: unknown, _flags: number, raw: string[]) => {
-      blocks.push(raw.flatMap((name, at) => (at % 2 === 0 && /^x-|^grpc-status/.test(name) ? `${name}=${raw[at + 1]}` : [])));
+      blocks.push(
+        raw.flatMap((name, at) => (at % 2 === 0 && /^x-|^grpc-status/.test(name) ? `${name}=${raw[at + 1]}` : [])),
+      );
     });
   }
   await once(stream.end(Buffer.from('\0\0\0\0\x03"a"')).resume(), "close");

@@ -21,6 +21,9 @@ describe.concurrent("the member answers as recorded", () => {
 });
 
 it("differs from http/lock-wait only by returning the lease in its keys-only read", async () => {
-  const amended = readCase(testdata, "http/lock-wait").replace(/("keys_only": true.*?"version": "1")/s, '$1, "lease": "1"');
+  const amended = readCase(testdata, "http/lock-wait").replace(
+    /("keys_only": true.*?"version": "1")/s,
+    '$1, "lease": "1"',
+  );
   await expect(replayHttpCase(parseHttpCase(amended), { fixtures })).resolves.toBeUndefined();
 });

@@ -82,7 +82,7 @@ async function* renewals(session: Session, id: bigint, world: World): AsyncGener
       answer = await renew(session, id, timeoutMs);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      if (error.code !== "client/deadline" || alive === undefined) {
+      if ((error.code !== "client/deadline" && error.code !== "etcd/deadline-exceeded") || alive === undefined) {
         throw new CommandFailure(ExitCode.BadConnection, errorText(error), { cause: error });
       }
       // Nobody answered while the lease certainly lived: by now it may be gone, and that is all that is known.

@@ -7,7 +7,7 @@ import {
   type PersistentStreamHooks,
   StatusCode,
 } from "@quorate/client";
-import { effectOf } from "@quorate/client/internal";
+import { effectOf, originalMessage } from "@quorate/client/internal";
 import type { Clock } from "@quorate/common";
 import type { MessageCodec } from "@quorate/proto";
 import type { Status } from "@quorate/transport";
@@ -115,13 +115,10 @@ function tooLarge(message: string): ClientError {
   return new ClientError({ code: "etcd/resource-exhausted", status: StatusCode.ResourceExhausted, message });
 }
 
-/** What the client library puts in front of a member's words when time is up. */
-const addedWords = "the deadline has passed: ";
-
 /** What a client is told of a call that failed: the member's own status and words, or what happened on the way there. */
 export function statusOf(error: unknown): Status {
   if (!(error instanceof ClientError)) throw error;
   const { status: code = StatusCode.Unavailable, message } = error;
   if (message === "") return { code, message: "the connection to the member is lost" };
-  return { code, message: message.startsWith(addedWords) ? message.slice(addedWords.length) : message };
+  return { code, message: originalMessage(error) };
 }

@@ -43,6 +43,8 @@ export type FakeSettings = {
   /** Called when a stream is opened, and with each message that is sent on it. */
   readonly onStream?: (stream: FakeStream, message: Uint8Array | undefined) => void;
   readonly clock?: Clock;
+  /** The memory that is left beside a member in the same container. */
+  readonly spareBytes?: () => number;
   readonly runProgram?: (argv: readonly string[], env: Readonly<Record<string, string>>) => ChildEnd;
   readonly passwords?: string[];
   /** What /metrics shows. */
@@ -88,6 +90,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
     stderr: { ...into(err), isTerminal: settings.isShown ?? false },
     clock: settings.clock ?? realClock,
     now: () => new Date(0),
+    spareBytes: settings.spareBytes ?? (() => Number.POSITIVE_INFINITY),
     readFile: settings.readFile ?? ((path) => settings.files?.[path] ?? missingFile(path)),
     createFile: (path) => fakeFile(path, written),
     renameFile(from, to) {

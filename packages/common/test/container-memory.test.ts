@@ -55,3 +55,23 @@ it.each([
   expect(after(`/cg/a/${limit}`, "2000\n")).toEqual([2000, 1890]);
   expect(after(`/cg/a/${limit}`)).toEqual([2000, 1890]); // A failed read lifts no limit.
 });
+
+it.each([
+  ["cgroup cgroup rw,memory", "4:memory:/a", "total_cache 900\ntotal_unevictable 1\n", 321],
+  [
+    "cgroup2 cgroup2 rw",
+    "0::/a",
+    "file 900\nkernel 700\npagetables 50\nsock 20\nunevictable 1\nslab_reclaimable 400\n",
+    321,
+  ],
+  ["cgroup2 cgroup2 rw", "0::/a", "kernel_stack 1\npagetables 20\nslab_reclaimable 400\nslab_unreclaimable 300\n", 321],
+])("counts what the kernel charges beside the processes: %s, %s, %j", (mount, group, stat, expected) => {
+  const files = new Map([
+    ["/proc/self/mountinfo", `30 25 0:26 / /cg rw - ${mount}\n`],
+    ["/proc/self/cgroup", `${group}\n`],
+    ["/cg/a/memory.stat", stat],
+    ["/cg/a/memory.kmem.usage_in_bytes", "300\n"],
+    ["/cg/a/memory.kmem.tcp.usage_in_bytes", "20\n"],
+  ]);
+  expect(containerMemory((path) => files.get(path), 9000).overheadBytes()).toBe(expected);
+});

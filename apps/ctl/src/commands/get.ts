@@ -14,6 +14,7 @@ import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { printBytes, printHeaderFields, printPair, printPairFields } from "../output/pairs.js";
 import { checkRangeWords, readRange } from "./key-range.js";
+import { encodeListing, joinListings, type Listing, listingChunkCodec, listingCodec } from "./listing.js";
 
 /** Flags of get, also inside a transaction. */
 export const getFlags = {
@@ -48,7 +49,7 @@ export const get = defineCommand({
     const session = await context.connect();
     const answer = flags.stream
       ? await readStream(session, request)
-      : await session.call(rpcs.range, request, { timeoutMs });
+      : await session.call({ ...rpcs.range, answer: listingCodec }, request, { timeoutMs });
     const form = context.globals["write-out"];
     if (flags["count-only"] && form !== "fields") throw onlyFor("--count-only", "fields");
     if (flags["print-value-only"] && form !== "simple") throw onlyFor("print-value-only", "simple");
@@ -126,20 +127,16 @@ function checkBounds(what: string, min: bigint, max: bigint): void {
 }
 
 /** The pieces of a streamed answer as one. */
-async function readStream(session: Session, request: Partial<RangeRequest>): Promise<RangeResponse> {
-  const whole = RangeResponse.create({ kvs: [] });
-  const pieces = session.stream((options) => session.client.stream(streamRpcs.rangeStream, request, options));
-  for await (const { rangeResponse } of pieces) {
-    whole.header ??= rangeResponse?.header;
-    whole.kvs.push(...(rangeResponse?.kvs ?? []));
-    whole.more ||= rangeResponse?.more ?? false;
-    if (rangeResponse !== undefined && rangeResponse.count > 0n) whole.count = rangeResponse.count;
-  }
-  return whole;
+async function readStream(session: Session, request: Partial<RangeRequest>): Promise<Listing> {
+  const rpc = { ...streamRpcs.rangeStream, answer: listingChunkCodec };
+  const chunks: Listing[] = [];
+  for await (const chunk of session.stream((options) => session.client.stream(rpc, request, options)))
+    chunks.push(chunk);
+  return joinListings(chunks);
 }
 
 /** The forms of an answer to get. */
-export function getForms(answer: RangeResponse, options: { readonly valuesOnly: boolean }): Forms {
+export function getForms(answer: Listing, options: { readonly valuesOnly: boolean }): Forms {
   return {
     simple(page, print) {
       for (const pair of answer.kvs) {
@@ -153,6 +150,6 @@ export function getForms(answer: RangeResponse, options: { readonly valuesOnly: 
       page.field("More", answer.more).field("Count", answer.count);
     },
     json: () => messageJson(RangeResponse.name, answer),
-    protobuf: () => RangeResponse.encode(answer),
+    protobuf: () => encodeListing(answer),
   };
 }

@@ -6,6 +6,7 @@ import type { GlobalValues } from "../frame/global-flags.js";
 import type { World } from "../world.js";
 import type { TransportOptions } from "./transport-options.js";
 import { findEndpoints } from "./endpoints.js";
+import { responseGuard } from "./response-guard.js";
 import { Session } from "./session.js";
 import { responseBytesMax } from "../frame/shared-container.js";
 import { readTlsSettings } from "./tls-settings.js";
@@ -32,6 +33,7 @@ export async function openSession(
     () => readTlsSettings(globals, isGiven, world),
     () => world.clock.nowMs(),
   );
+  const guard = responseGuard(world);
   const options: TransportOptions = {
     tls: currentTls(),
     currentTls,
@@ -42,6 +44,8 @@ export async function openSession(
     },
     requestBytesMax: bytesMax(globals["max-request-bytes"], requestBytesMaxDefault),
     answerBytesMax: bytesMax(globals["max-recv-bytes"], Math.min(answerBytesMaxDefault, responseBytesMax(world))),
+    isLimitedByMemory: guard !== undefined && globals["max-recv-bytes"] <= 0n,
+    guard,
   };
   const credentials = await readCredentials(globals, world);
   const patienceMs = Math.max(patienceMsMin, globals["command-timeout"]);

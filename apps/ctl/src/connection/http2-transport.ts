@@ -12,6 +12,7 @@ import {
 } from "@quorate/client";
 import { authorityOf, formatGoDuration, productVersion } from "@quorate/common";
 import { type CallChannel, createCallChannel, openSocket } from "@quorate/transport";
+import { responseRefusal } from "../frame/shared-container.js";
 import { closedTooSoon, explainFailure, type SocketOptions } from "./connection-words.js";
 import { connectionClock } from "./machine-clock.js";
 import { MemberCall } from "./member-call.js";
@@ -36,7 +37,9 @@ class Http2Transport implements Transport {
 
   constructor(endpoint: Endpoint, options: TransportOptions) {
     this.#options = options;
-    this.#channel = openChannel(endpoint, options);
+    this.#channel = openChannel(endpoint, options, (bytes) => {
+      if (options.guard?.received(bytes) === false) for (const call of [...this.#open]) call.refuse();
+    });
   }
 
   unary(path: string, message: Uint8Array, settings: CallSettings): Promise<UnaryOutcome> {
@@ -66,8 +69,15 @@ class Http2Transport implements Transport {
   }
 
   bidi(path: string, settings: CallSettings, handlers: StreamHandlers): DuplexStream {
-    const { requestBytesMax } = this.#options;
-    const call: MemberCall = new MemberCall(this.#channel, { path, settings, requestBytesMax }, handlers, () => {
+    const { requestBytesMax, guard, isLimitedByMemory } = this.#options;
+    const guarded: StreamHandlers = {
+      onMessage: (message) => (guard?.fits(path, message) === false ? call.refuse() : handlers.onMessage(message)),
+      onEnd(failure) {
+        const isRefused = isLimitedByMemory === true && failure?.message.includes("received message larger than max (");
+        handlers.onEnd(failure && isRefused ? { ...failure, message: responseRefusal(failure.message) } : failure);
+      },
+    };
+    const call: MemberCall = new MemberCall(this.#channel, { path, settings, requestBytesMax }, guarded, () => {
       this.#open.delete(call);
     });
     this.#open.add(call);
@@ -80,7 +90,7 @@ class Http2Transport implements Transport {
   }
 }
 
-function openChannel({ url }: Endpoint, options: TransportOptions): CallChannel {
+function openChannel({ url }: Endpoint, options: TransportOptions, onRead: (bytes: number) => void): CallChannel {
   // The client has read the endpoint without knowing of the TLS flags.
   const endpoint = parseEndpoint(url, options.tls !== undefined);
   const { isTls } = endpoint;
@@ -93,7 +103,9 @@ function openChannel({ url }: Endpoint, options: TransportOptions): CallChannel 
       connect: async (signal) => {
         how = { isTls, tls: options.currentTls?.() ?? options.tls };
         const { place, tls, route } = memberTarget(endpoint, how.tls);
-        return openSocket(place, tls, signal, route);
+        const socket = await openSocket(place, tls, signal, route);
+        // Unlike `on`, this does not start reading before the channel listens.
+        return socket.prependListener("data", (chunk: Buffer) => onRead(chunk.length));
       },
       connectTimeoutMs: options.connectTimeoutMs,
       answerBytesMax: options.answerBytesMax,

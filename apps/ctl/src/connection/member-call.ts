@@ -6,6 +6,7 @@ import {
   type StreamHandlers,
 } from "@quorate/client";
 import type { CallChannel, CallStream } from "@quorate/transport";
+import { responseRefusal } from "../frame/shared-container.js";
 import { machineClock } from "./machine-clock.js";
 
 /** What is asked, and within which limits. */
@@ -75,6 +76,14 @@ export class MemberCall implements DuplexStream {
 
   cancel(): void {
     this.#fail(StatusCode.Canceled, "the call was cancelled");
+  }
+
+  /** Ends the call because its response does not fit into the container. */
+  refuse(): void {
+    this.#fail(
+      StatusCode.ResourceExhausted,
+      responseRefusal("grpc: received message larger than max: too little memory is left"),
+    );
   }
 
   #fail(status: number, message: string): void {

@@ -8,6 +8,14 @@ export type TlsSettings = {
   readonly insecureSkipVerify?: boolean;
 };
 
+/** Keeps the responses of a command from getting a member in its container killed. */
+export type ResponseGuard = Readonly<{
+  /** Is told of all that a socket reads. @returns false when no memory is left. */
+  received(bytes: number): boolean;
+  /** Whether a message that has arrived can also be decoded and printed. */
+  fits(path: string, message: Uint8Array): boolean;
+}>;
+
 /** Settings of a connection. */
 export type TransportOptions = {
   /** Used for endpoints with https, and for those without a scheme or with `unix`. */
@@ -18,4 +26,7 @@ export type TransportOptions = {
   readonly pings: KeepAlivePings;
   readonly requestBytesMax: number;
   readonly answerBytesMax: number;
+  /** True if the memory of the container has set `answerBytesMax`. */
+  readonly isLimitedByMemory?: boolean;
+  readonly guard?: ResponseGuard | undefined;
 };

@@ -3,7 +3,7 @@ import { CommandFailure } from "../command-failure.js";
 import { failureOf } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { type Forms, formBytes, formNamed } from "../output/forms.js";
+import { type Forms, formNamed, printForm } from "../output/forms.js";
 import { Page } from "../output/page.js";
 import { styled } from "../output/terminal-text.js";
 import { ClosedPipe, type World } from "../world.js";
@@ -14,7 +14,7 @@ import type { FlagTable } from "./flag-table.js";
 import { type GlobalValues, globalFlags, globalsOf } from "./global-flags.js";
 import { helpFlag, helpText, usageText } from "./help.js";
 import { type ParsedArguments, parseArguments } from "./parse-flags.js";
-import { explainResponseLimit, requireMemory } from "./shared-container.js";
+import { checkedOutput, requireMemory } from "./shared-container.js";
 
 /** Runs one command line. It never throws. @returns the exit code. */
 export async function runCommandLine(root: Command, argv: readonly string[], world: World): Promise<number> {
@@ -68,9 +68,7 @@ function report(
   const failure = error instanceof ClientError ? failureOf(error) : error;
   try {
     const text = failure instanceof CommandFailure ? failureText(failure, found) : unexpectedText(failure, argv);
-    world.stderr.write(
-      text.replace(/^Error:/, (word) => styled(word, "alarm", world.stderr, world)) + explainResponseLimit(world, text),
-    );
+    world.stderr.write(text.replace(/^Error:/, (word) => styled(word, "alarm", world.stderr, world)));
   } catch {
     // Nobody can be told any more; the exit code still says it.
   }
@@ -87,12 +85,14 @@ class Call implements CommandContext<FlagTable> {
   readonly world: World;
   readonly #command: Command;
   readonly #parsed: ParsedArguments;
+  readonly #write: (bytes: Uint8Array) => void;
   readonly #sessions: Session[] = [];
 
   constructor(command: Command, parsed: ParsedArguments, world: World) {
     this.#command = command;
     this.#parsed = parsed;
     this.world = world;
+    this.#write = checkedOutput(world);
   }
 
   get args(): readonly string[] {
@@ -138,13 +138,13 @@ class Call implements CommandContext<FlagTable> {
 
   print(forms: Forms): void {
     const { "write-out": name, hex } = this.globals;
-    this.world.stdout.write(formBytes(forms, formNamed(name), { isHex: hex }));
+    this.printText((page) => printForm(page, forms, formNamed(name), { isHex: hex }));
   }
 
   printText(write: (page: Page) => void): void {
-    const page = new Page();
+    const page = new Page(this.#write);
     write(page);
-    this.world.stdout.write(page.toBytes());
+    page.flush();
   }
 
   warn(line: string): void {

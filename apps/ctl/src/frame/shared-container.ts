@@ -1,14 +1,15 @@
 // A command that is run with `kubectl exec` shares the memory limit of a member, which the kernel would kill first.
+import { collectGarbage } from "@quorate/common";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import type { World } from "../world.js";
+import type { OutputStream, World } from "../world.js";
 
 const mebibyte = 1024 * 1024;
 const advice = "Run the command in another container, or raise the memory limit.";
 
 /** @throws CommandFailure unless the container has so much memory left. */
 export function requireMemory(world: World, bytes: number): void {
-  const missingBytes = bytes - (world.spareBytes?.() ?? Number.POSITIVE_INFINITY);
+  const missingBytes = bytes - spareBytes(world);
   if (missingBytes <= 0) return;
   throw new CommandFailure(
     ExitCode.Error,
@@ -16,15 +17,49 @@ export function requireMemory(world: World, bytes: number): void {
   );
 }
 
-/** The largest response that fits. Decoding and printing one takes several times its size. */
-export function responseBytesMax(world: World): number {
-  return Math.max(Math.floor((world.spareBytes?.() ?? Number.POSITIVE_INFINITY) / 8), 2 * mebibyte);
+export function spareBytes(world: World): number {
+  return world.spareBytes?.() ?? Number.POSITIVE_INFINITY;
 }
 
-/** What to add to an error message if the response did not fit. */
-export function explainResponseLimit(world: World, message: string): string {
-  const bytes = Number(/received message larger than max \((\d+)/.exec(message)?.[1] ?? 0);
-  return bytes > 0 && bytes > responseBytesMax(world)
-    ? `The response does not fit beside the member in this container. If the request was a write, it has been applied. ${advice}\n`
-    : "";
+/** The largest response that fits. It is in memory once; the rest is for the member that sends it, and for printing it. */
+export function responseBytesMax(world: World): number {
+  const spare = spareBytes(world);
+  return Math.max(Math.floor(Math.max(spare - 24 * mebibyte, spare / 4)), 2 * mebibyte);
+}
+
+/** The message for a response that does not fit. */
+export function responseRefusal(reason: string): string {
+  return `${reason}\nThe response does not fit beside the member in this container. If the request was a write, it has been applied. ${advice}`;
+}
+
+/**
+ * Makes a function that is told of the bytes that pass through this process. After each mebibyte it frees their buffers, which V8
+ * would let accumulate, and checks the container again. It returns false when no memory is left.
+ */
+export function memoryCheck(world: World): (bytes: number) => boolean {
+  let uncheckedBytes = 0;
+  let isShared: boolean | undefined;
+  return (bytes) => {
+    uncheckedBytes += bytes;
+    if (uncheckedBytes < mebibyte) return true;
+    uncheckedBytes = 0;
+    isShared ??= Number.isFinite(spareBytes(world));
+    if (!isShared) return true;
+    collectGarbage("young");
+    if (spareBytes(world) >= 0) return true;
+    collectGarbage("all-and-shrink");
+    return spareBytes(world) >= 0;
+  };
+}
+
+/** Writes to standard output while memory is left. A file in tmpfs, or a program that reads the output, may be using it up. */
+export function checkedOutput(world: World): OutputStream["write"] {
+  const hasMemory = memoryCheck(world);
+  return (chunk) => {
+    if (!hasMemory(chunk.length)) {
+      const message = `the output is incomplete, because the rest does not fit beside the member in this container. ${advice}`;
+      throw new CommandFailure(ExitCode.Error, message);
+    }
+    world.stdout.write(chunk);
+  };
 }

@@ -1,7 +1,7 @@
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { jsonText, type JsonValue } from "./json.js";
-import { Page } from "./page.js";
+import { type JsonValue, printJson } from "./json.js";
+import type { Page } from "./page.js";
 import { drawTable, type Table } from "./table.js";
 
 /** What printers take into account beside the answer. */
@@ -12,7 +12,8 @@ export type Forms = {
   readonly simple: (page: Page, options: PrintOptions) => void;
   readonly fields?: (page: Page, options: PrintOptions) => void;
   readonly json?: (options: PrintOptions) => JsonValue;
-  readonly protobuf?: () => Uint8Array;
+  /** The message, or its consecutive parts. */
+  readonly protobuf?: () => Uint8Array | Iterable<Uint8Array>;
   readonly table?: (options: PrintOptions) => Table;
 };
 
@@ -27,9 +28,8 @@ export function formNamed(name: string): FormName {
   return name as FormName;
 }
 
-/** What is printed of an answer in a form. @throws CommandFailure for a form that the answer does not have. */
-export function formBytes(forms: Forms, name: FormName, options: PrintOptions): Uint8Array {
-  const page = new Page();
+/** Prints an answer in a form. @throws CommandFailure for a form that the answer does not have. */
+export function printForm(page: Page, forms: Forms, name: FormName, options: PrintOptions): void {
   switch (name) {
     case "simple":
       forms.simple(page, options);
@@ -38,16 +38,18 @@ export function formBytes(forms: Forms, name: FormName, options: PrintOptions): 
       (forms.fields ?? unsupported(name))(page, options);
       break;
     case "json":
-      page.line(jsonText((forms.json ?? unsupported(name))(options)));
+      printJson(page, (forms.json ?? unsupported(name))(options));
+      page.line();
       break;
-    case "protobuf":
-      page.bytes((forms.protobuf ?? unsupported(name))());
+    case "protobuf": {
+      const message = (forms.protobuf ?? unsupported(name))();
+      for (const part of message instanceof Uint8Array ? [message] : message) page.bytes(part);
       break;
+    }
     case "table":
       page.text(drawTable((forms.table ?? unsupported(name))(options)));
       break;
   }
-  return page.toBytes();
 }
 
 function unsupported(name: FormName): never {

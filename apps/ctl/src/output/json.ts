@@ -1,4 +1,5 @@
 import { type FieldDescriptor, messages } from "@quorate/proto";
+import { Page } from "./page.js";
 
 /** What JSON can say. `bigint` is written as a number, exactly. */
 export type JsonValue =
@@ -7,21 +8,52 @@ export type JsonValue =
   | bigint
   | boolean
   | null
-  | readonly JsonValue[]
+  | Uint8Array
+  | Iterable<JsonValue>
   | { readonly [name: string]: JsonValue };
 
-/** JSON as Go writes it: no blanks, 64-bit numbers as numbers, and what could be HTML escaped. */
-export function jsonText(value: JsonValue): string {
-  if (typeof value === "bigint") return value.toString();
-  if (typeof value === "string") return jsonString(value);
-  if (value === null || typeof value !== "object") return JSON.stringify(value);
-  if (isList(value)) return `[${value.map(jsonText).join(",")}]`;
-  const members = Object.entries(value).map(([name, one]) => `${jsonString(name)}:${jsonText(one)}`);
-  return `{${members.join(",")}}`;
+/** JSON as Go writes it: no blanks, 64-bit numbers as numbers, bytes in base64, and what could be HTML escaped. */
+export function printJson(page: Page, value: JsonValue): void {
+  if (typeof value === "bigint") page.text(value.toString());
+  else if (typeof value === "string") page.text(jsonString(value));
+  else if (value === null || typeof value !== "object") page.text(JSON.stringify(value));
+  else if (value instanceof Uint8Array)
+    page
+      .text('"')
+      .encoded(value, (slice) => slice.toString("base64"))
+      .text('"');
+  else if (Symbol.iterator in value) {
+    let separator = "";
+    page.text("[");
+    for (const one of value) {
+      printJson(page.text(separator), one);
+      separator = ",";
+    }
+    page.text("]");
+  } else {
+    let separator = "";
+    page.text("{");
+    for (const [name, one] of Object.entries(value)) {
+      printJson(page.text(`${separator}${jsonString(name)}:`), one);
+      separator = ",";
+    }
+    page.text("}");
+  }
 }
 
-function isList(value: readonly JsonValue[] | { readonly [name: string]: JsonValue }): value is readonly JsonValue[] {
-  return Array.isArray(value);
+export function jsonText(value: JsonValue): string {
+  const page = new Page();
+  printJson(page, value);
+  return new TextDecoder().decode(page.toBytes());
+}
+
+/** A list whose elements are converted as they are printed. */
+function jsonList<T>(elements: Iterable<T>, convert: (element: T) => JsonValue): Iterable<JsonValue> {
+  return {
+    *[Symbol.iterator]() {
+      for (const element of elements) yield convert(element);
+    },
+  };
 }
 
 function jsonString(text: string): string {
@@ -55,9 +87,10 @@ export function messageJson(
     }
     const value: unknown = Reflect.get(message, field.jsonName);
     if (isDefault(value)) continue;
-    json[field.name] = Array.isArray(value)
-      ? value.map((one) => fieldJson(field, one, options))
-      : fieldJson(field, value, options);
+    json[field.name] =
+      field.label === "repeated"
+        ? jsonList(value as Iterable<unknown>, (one) => fieldJson(field, one, options))
+        : fieldJson(field, value, options);
   }
   return json;
 }
@@ -66,7 +99,6 @@ const idNames: ReadonlySet<string> = new Set(["ID", "cluster_id", "member_id"]);
 
 function fieldJson(field: FieldDescriptor, value: unknown, options: { isHex?: boolean }): JsonValue {
   if (field.kind === "message") return messageJson(field.type, value as object, options);
-  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
   if (options.isHex === true && typeof value === "bigint" && idNames.has(field.name)) return value.toString(16);
   return value as JsonValue;
 }

@@ -1,23 +1,47 @@
 import { quoteGoBytes } from "@quorate/common";
 
-/** What one printing writes, put together first so that it leaves in one write. */
+/** Output leaves in writes of about this size. */
+const writeBytes = 64 * 1024;
+/** A long value is converted to text in slices of this size, which base64 needs to be a multiple of three. */
+const sliceBytes = 12 * 1024;
+
+/** What one printing writes. Short output leaves in one write, and long output is never in memory as a whole. */
 export class Page {
-  readonly #parts: (string | Uint8Array)[] = [];
+  readonly #write: ((bytes: Uint8Array) => void) | undefined;
+  #parts: (string | Uint8Array)[] = [];
+  #length = 0;
+
+  /** @param write without it, the page keeps everything for `toBytes`. */
+  constructor(write?: (bytes: Uint8Array) => void) {
+    this.#write = write;
+  }
 
   /** Without a line end. */
   text(text: string): this {
-    this.#parts.push(text);
-    return this;
+    const last = this.#parts.at(-1);
+    if (typeof last === "string") this.#parts[this.#parts.length - 1] = last + text;
+    else this.#parts.push(text);
+    return this.#grown(text.length);
   }
 
   line(text = ""): this {
-    this.#parts.push(text, "\n");
-    return this;
+    return this.text(`${text}\n`);
   }
 
   /** Bytes as they are. */
   bytes(bytes: Uint8Array): this {
-    this.#parts.push(bytes);
+    for (let at = 0; at < bytes.length; at += writeBytes) {
+      const slice = bytes.length > writeBytes ? bytes.subarray(at, at + writeBytes) : bytes;
+      this.#parts.push(slice);
+      this.#grown(slice.length);
+    }
+    return this;
+  }
+
+  /** Bytes as text, converted a slice at a time. */
+  encoded(bytes: Uint8Array, encode: (slice: Buffer) => string): this {
+    for (let at = 0; at < bytes.length; at += sliceBytes)
+      this.text(encode(Buffer.from(bytes.buffer, bytes.byteOffset + at, Math.min(sliceBytes, bytes.length - at))));
     return this;
   }
 
@@ -28,10 +52,34 @@ export class Page {
 
   /** `"Name" : "value"` */
   quotedField(name: string, value: Uint8Array | string): this {
-    return this.line(`"${name}" : ${quoteGoBytes(typeof value === "string" ? Buffer.from(value) : value)}`);
+    const bytes = typeof value === "string" ? Buffer.from(value) : value;
+    this.text(`"${name}" : "`);
+    for (let at = 0; at < bytes.length; ) {
+      let end = at + sliceBytes;
+      // A character of UTF-8, which has up to three continuation bytes, stays in one slice.
+      for (let left = 3; left > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80; left--) end++;
+      this.text(quoteGoBytes(bytes.subarray(at, end)).slice(1, -1));
+      at = end;
+    }
+    return this.line('"');
   }
 
+  /** What has not been written yet. */
   toBytes(): Uint8Array {
     return Buffer.concat(this.#parts.map((part) => (typeof part === "string" ? Buffer.from(part) : part)));
+  }
+
+  flush(): void {
+    if (this.#write === undefined) return;
+    const bytes = this.toBytes();
+    this.#parts = [];
+    this.#length = 0;
+    this.#write(bytes);
+  }
+
+  #grown(length: number): this {
+    this.#length += length;
+    if (this.#length >= writeBytes) this.flush();
+    return this;
   }
 }

@@ -10,7 +10,7 @@ export function printPair(page: Page, pair: KeyValue, options: PrintOptions): vo
 
 /** Bytes as a line: as they are, or each as \xNN. */
 export function printBytes(page: Page, bytes: Uint8Array, options: PrintOptions): void {
-  if (options.isHex) page.line(Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join(""));
+  if (options.isHex) page.encoded(bytes, (slice) => slice.toString("hex").replace(/../g, "\\x$&")).line();
   else page.bytes(bytes).line();
 }
 

@@ -1,6 +1,6 @@
 import { containerMemory, readText } from "@quorate/common/internal";
 
-/** The kernel needs this much of a container's limit for page tables and the code that is running. */
+/** For the code that is running, and for what this process and the member allocate between two checks. */
 const reservedBytes = 8 * 1024 * 1024;
 
 let container: ReturnType<typeof containerMemory> | undefined;
@@ -16,6 +16,6 @@ export function spareBytesBesideMember(): number {
   const unusedBytes = container.roomBytes(0);
   const isMember = (pid: number): boolean => isMemberName(readText(`/proc/${pid}/comm`) ?? "");
   return Number.isFinite(unusedBytes) && container.processes().some(isMember)
-    ? unusedBytes - reservedBytes
+    ? unusedBytes - container.overheadBytes() - reservedBytes
     : Number.POSITIVE_INFINITY;
 }

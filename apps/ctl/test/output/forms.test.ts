@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { formBytes, formNamed } from "../../src/output/forms.js";
+import { formNamed, printForm } from "../../src/output/forms.js";
 import { jsonText } from "../../src/output/json.js";
+import { Page } from "../../src/output/page.js";
 import { drawTable } from "../../src/output/table.js";
 
 describe("jsonText", () => {
@@ -38,7 +39,7 @@ describe("drawTable", () => {
 describe("forms", () => {
   it("that a command does not have are refused with exit code 4", () => {
     for (const name of ["fields", "json", "protobuf", "table"] as const) {
-      expect(() => formBytes({ simple: () => {} }, name, { isHex: false })).toThrow(
+      expect(() => printForm(new Page(), { simple: () => {} }, name, { isHex: false })).toThrow(
         expect.objectContaining({ exitCode: 4, message: `${name} not supported as output format` }),
       );
     }

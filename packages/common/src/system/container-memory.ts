@@ -7,6 +7,8 @@ type ContainerMemory = Readonly<{
   limitBytes(): number;
   /** What other processes and files in memory leave of the cgroup's own limit; infinite without one. */
   roomBytes(ownBytes: number): number;
+  /** What else is charged to the cgroup and cannot be reclaimed: kernel memory, socket buffers and locked pages. */
+  overheadBytes(): number;
   /** The IDs of all processes in the cgroup. */
   processes(): number[];
 }>;
@@ -33,6 +35,17 @@ export function containerMemory(read: ReadText = readText, machineBytes = totalm
       // This one includes ancestors that a container cannot see.
       if (own?.isV2 === false) limits.push(field(text(`${own.directory}/memory.stat`), "hierarchical_memory_limit"));
       return Math.min(machineBytes, ...limits.filter((bytes) => bytes > 0));
+    },
+    overheadBytes: () => {
+      if (own === undefined) return 0;
+      const stat = read(`${own.directory}/memory.stat`) ?? "";
+      const sum = (...names: string[]): number => names.reduce((bytes, name) => bytes + field(stat, name), 0);
+      const usage = (kind: string): number => Number(read(`${own.directory}/memory.${kind}.usage_in_bytes`) ?? 0);
+      // Version 1 does not say how much of the kernel's memory is a cache.
+      if (!own.isV2) return sum("total_unevictable") + usage("kmem") + usage("kmem.tcp");
+      // Older kernels report only the parts, which omit pipe buffers.
+      const parts = sum("kernel_stack", "pagetables", "percpu", "vmalloc", "slab_unreclaimable");
+      return sum("unevictable", "sock") + Math.max(parts, sum("kernel") - sum("slab_reclaimable"));
     },
     roomBytes: (ownBytes) => {
       const limitBytes = own === undefined ? 0 : hardLimitOf(own);

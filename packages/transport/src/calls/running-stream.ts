@@ -43,6 +43,8 @@ export interface StreamLine {
   drop(isKnown: boolean): void;
 }
 
+const longMessageBytes = 1024 * 1024;
+
 /** A stream, which may begin before it has a connection. */
 export class RunningStream implements OpenCall, CallStream {
   readonly unsent: Unsent = new Unsent();
@@ -55,6 +57,8 @@ export class RunningStream implements OpenCall, CallStream {
   #waiting: { readonly end: number; readonly taken: () => void }[] = [];
   #written = 0;
   #pieces: Buffer[] = [];
+  /** A long message, of which `#length` bytes have arrived. Joining its pieces at the end would take twice the memory. */
+  #long: Buffer | undefined;
   #length = 0;
   #head: readonly HeaderField[] = [];
   #wasSent = false;
@@ -138,9 +142,16 @@ export class RunningStream implements OpenCall, CallStream {
 
   /** Tells the server by itself when it wants no more. */
   receive(piece: Buffer): true {
-    this.#pieces.push(piece);
+    if (this.#long === undefined) this.#pieces.push(piece);
+    else {
+      const rest = piece.subarray(piece.copy(this.#long, this.#length));
+      if (this.#length + piece.length >= this.#long.length) {
+        this.#pieces = rest.length > 0 ? [this.#long, rest] : [this.#long];
+        this.#long = undefined;
+      }
+    }
     this.#length += piece.length;
-    while (!this.#isOver && this.#length >= prefixBytes) {
+    while (!this.#isOver && this.#long === undefined && this.#length >= prefixBytes) {
       const message = this.#takeMessage();
       if (message === undefined) break;
       this.#events.message(message);
@@ -172,7 +183,14 @@ export class RunningStream implements OpenCall, CallStream {
       return this.#refuse(Code.ResourceExhausted, message);
     }
     const end = prefixBytes + length;
-    if (this.#length < end) return undefined;
+    if (this.#length < end) {
+      if (length >= longMessageBytes) {
+        this.#long = Buffer.allocUnsafe(end);
+        this.#join().copy(this.#long);
+        this.#pieces = [];
+      }
+      return undefined;
+    }
     if (bytes.length < end) bytes = this.#join();
     this.#length -= end;
     if (bytes.length === end) this.#pieces.shift();
@@ -201,6 +219,7 @@ export class RunningStream implements OpenCall, CallStream {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#pieces = [];
+    this.#long = undefined;
     this.#waiting = [];
     this.unsent.clear();
     this.#line?.drop(isKnown);

@@ -1,0 +1,44 @@
+import { rpcs, streamRpcs } from "@quorate/client";
+import { messages, services } from "@quorate/proto";
+import { memoryCheck, spareBytes } from "../frame/shared-container.js";
+import type { World } from "../world.js";
+import type { ResponseGuard } from "./transport-options.js";
+import { wireFields } from "./wire-fields.js";
+
+/** What a decoded field takes, with its share of the objects that are made from it, in bytes. */
+const fieldBytes = 120;
+/** The client library and the command each convert the events of a watch. */
+const watchCopies = 3;
+/** The protobuf format encodes the message again, in a buffer that grows. */
+const encodedCopies = 3;
+const uncheckedBytesMax = 32 * 1024;
+
+/** @returns undefined unless this process shares a memory limit with a member. */
+export function responseGuard(world: World): ResponseGuard | undefined {
+  if (!Number.isFinite(spareBytes(world))) return undefined;
+  return {
+    received: memoryCheck(world),
+    fits(path, message) {
+      // `get` decodes one pair at a time, and other commands read ranges in pages.
+      if (message.length <= uncheckedBytesMax || path === rpcs.range.path || path === streamRpcs.rangeStream.path)
+        return true;
+      const method = services.get(path.split("/")[1] ?? "")?.methods.find((one) => one.path === path);
+      const fields = countFields(method?.response ?? "", message) * (method?.name === "Watch" ? watchCopies : 1);
+      const copies = method?.name === "Snapshot" ? 0 : encodedCopies;
+      return fields * fieldBytes + copies * message.length <= spareBytes(world);
+    },
+  };
+}
+
+function countFields(type: string, bytes: Uint8Array, depth = 0): number {
+  const fields = messages.get(type)?.fields ?? [];
+  let count = 0;
+  for (const { number, contentStart, end } of wireFields(bytes)) {
+    const field = fields.find((one) => one.number === number);
+    count += 1;
+    // The command line sends no nested transactions, so its responses are shallow.
+    if (field?.kind === "message" && depth < 8)
+      count += countFields(field.type, bytes.subarray(contentStart, end), depth + 1);
+  }
+  return count;
+}

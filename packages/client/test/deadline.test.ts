@@ -16,7 +16,7 @@ function clientOfLateMember(afterMs: number): Client {
   };
   const stream = ({ onEnd }: { onEnd(ended: typeof failure): void }) => {
     queueMicrotask(() => onEnd(fail()));
-    return { pause: nothing, resume: nothing, cancel: nothing, send: nothing };
+    return { pause: nothing, resume: nothing, cancel: nothing, send: nothing, endSending: nothing };
   };
   const transport = {
     unary: async () => ({ kind: "failed", failure: fail() }),

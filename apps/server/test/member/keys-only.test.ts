@@ -15,7 +15,7 @@ function put(i: number, round: number) {
   const value = createHash("shake128", { outputLength: i % 10 === 0 ? 4000 : 8 })
     .update(`${i}`)
     .digest("hex");
-  return { request: { kind: "requestPut", value: { key: keyOf(i), value, lease: leases[(i + round) % 3] } } };
+  return { request: { kind: "requestPut", value: { key: keyOf(i), value, lease: leases[(i + round) % 3] ?? 0n } } };
 }
 
 it("returns the lease in every kind of keys-only read, from the write buffer and from the file", async () => {
@@ -25,7 +25,7 @@ it("returns the lease in every kind of keys-only read, from the write buffer and
     await harness.must("KV/Txn", { success: Array.from({ length: 100 }, (_, i) => put(from + i, 0)) });
   const past = 10n;
   await harness.must("KV/Txn", { success: Array.from({ length: 100 }, (_, i) => put(i * 7, 1)) });
-  const requests = [
+  const requests: PlainMessage[] = [
     { key: keyOf(1) },
     { key: keyOf(7), revision: past },
     all,
@@ -35,17 +35,17 @@ it("returns the lease in every kind of keys-only read, from the write buffer and
     ...[0, 1, 2, 3, 4].map((sortTarget) => ({ ...all, sortTarget, sortOrder: 2, limit: 50n })),
   ];
   const kvsOf = (range: unknown) => (range as PlainMessage).kvs as unknown as PlainMessage[];
-  const inTxn = async (request: object, ...before: object[]) => {
+  const inTxn = async (request: PlainMessage, ...before: PlainMessage[]) => {
     const success = [...before, { request: { kind: "requestRange", value: request } }];
     const { responses } = await harness.must("KV/Txn", { success });
     return kvsOf((responses as unknown as { response: { value: unknown } }[]).at(-1)?.response.value);
   };
-  const streamed = async (request: object) => {
+  const streamed = async (request: PlainMessage) => {
     const call = harness.stream(pathOf("KV/RangeStream"), encodeRequest("KV/RangeStream", request));
     await harness.settle();
     return call.take().flatMap((message) => kvsOf(decodeResponse("KV/RangeStream", message).rangeResponse));
   };
-  const withoutValues = async (request: object) =>
+  const withoutValues = async (request: PlainMessage) =>
     kvsOf(await harness.must("KV/Range", request)).map((kv): PlainMessage => ({ ...kv, value: "" }));
   const check = async () => {
     for (const request of requests) {

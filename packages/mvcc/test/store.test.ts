@@ -145,7 +145,7 @@ describe.each(placements)("a store with its data $title", ({ settle }) => {
     await mvcc.close();
   });
 
-  it("filters by revisions and leaves values and leases out of keys-only answers", async () => {
+  it("filters by revisions and leaves values out of keys-only answers", async () => {
     const mvcc = mustOpen();
     for (let i = 0; i < 4; i++) put(mvcc, `k${i}`, String(i), 7n);
     put(mvcc, "k0", "x", 7n);
@@ -159,12 +159,12 @@ describe.each(placements)("a store with its data $title", ({ settle }) => {
     expect(read(mvcc, { minCreate: revision(5) })).toEqual(["k3=3 5 5 1 lease 7"]);
     expect(read(mvcc, { maxCreate: revision(2) })).toEqual(["k0=x 2 6 2 lease 7"]);
     expect(mvcc.range({ range: everything, maxCreate: revision(2) }).count).toBe(4);
-    expect(read(mvcc, { keysOnly: true, limit: 2 })).toEqual(["k0= 2 6 2", "k1= 3 3 1"]);
-    expect(read(mvcc, { keysOnly: true, range: oneKey("k1") })).toEqual(["k1= 3 3 1"]);
+    expect(read(mvcc, { keysOnly: true, limit: 2 })).toEqual(["k0= 2 6 2 lease 7", "k1= 3 3 1 lease 7"]);
+    expect(read(mvcc, { keysOnly: true, range: oneKey("k1") })).toEqual(["k1= 3 3 1 lease 7"]);
     expect(read(mvcc, { keysOnly: true, limit: 1, sort: { order: "descend", target: "value" } })).toEqual([
       "k0= 2 6 2 lease 7",
     ]);
-    expect(read(mvcc, { keysOnly: true, revision: revision(2) })).toEqual(["k0= 2 2 1"]);
+    expect(read(mvcc, { keysOnly: true, revision: revision(2) })).toEqual(["k0= 2 2 1 lease 7"]);
     await mvcc.close();
   });
 

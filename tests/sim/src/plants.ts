@@ -93,7 +93,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "lead-while-stalled": {
     file: "/apps/server/dist/core/availability/decide-leader.js",
-    from: "forStall(facts, office) ??",
+    from: "forStall(view, own) ??",
     to: "",
     why: "a stalled leader keeps leading although a quorum is healthy",
     firstSeed: 99,

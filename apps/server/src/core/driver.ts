@@ -17,12 +17,11 @@ import {
 import type { Wal, WalEntry } from "@quorate/wal";
 import type { Applier } from "./apply/applier.js";
 import type { Availability } from "./availability/availability.js";
+import type { DiskStall } from "./availability/disk-stall.js";
 import { CommitRecord } from "./commit-record.js";
 import type { CoreObserver } from "./contract/core-options.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
-import type { DiskStall } from "./lead/disk-stall.js";
-import type { Failover } from "./lead/failover.js";
 import type { LeaderLease } from "./lead/leader-lease.js";
 import type { ReadGate } from "./lead/read-gate.js";
 import type { VoteDelay } from "./peers/vote-delay.js";
@@ -75,8 +74,7 @@ type DriverParts = Readonly<{
   gate: ReadGate;
   leaderLease: LeaderLease;
   voteDelay: VoteDelay;
-  failover: Failover;
-  availability: Pick<Availability, "noted">;
+  availability: Pick<Availability, "drops" | "stepped" | "noted">;
   forwarded: ForwardedProposals;
   permissions: LeaderPermissions;
   deferred: DeferredProposals;
@@ -132,12 +130,12 @@ export class Driver {
 
   #stepAll(inputs: readonly RaftInput[]): void {
     if (inputs.length > 0) this.#parts.stages.turn();
-    const { spans, voteDelay, failover } = this.#parts;
+    const { spans, voteDelay, availability } = this.#parts;
     spans.stepping(inputs);
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
-      else if (voteDelay.delays(input) || failover.drops(input) || this.#isOverflowing(input)) continue;
+      else if (voteDelay.delays(input) || availability.drops(input) || this.#isOverflowing(input)) continue;
       else this.#step(input);
     }
     if (!this.#parts.deferred.isEmpty && inputs.some(({ kind }) => kind === "applied" || kind === "tick"))
@@ -155,7 +153,7 @@ export class Driver {
   #step(input: RaftInput, sinceMs?: number): void {
     if (this.#parts.forwarded.isOutdated(input) || this.#returns(input)) return;
     const fault = this.#raft.step(input);
-    this.#parts.failover.stepped(input);
+    this.#parts.availability.stepped(input);
     if (fault === undefined) this.#parts.forwarded.stepped(input);
     else if (isRetryable(fault)) this.#parts.proposals.hold([input as HeldInput]);
     else if (fault.code === "raft/proposal-dropped" && fault.reason === "uncommitted-limit")
@@ -283,7 +281,6 @@ export class Driver {
       return; // It comes with every write, so it is not logged.
     }
     if (event.kind === "transfer-started") this.#parts.leaderLease.transferStarted();
-    this.#parts.failover.noted(event);
     this.#parts.availability.noted(event);
     this.#eventLog.write(event);
   }

@@ -5,7 +5,9 @@ import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
 import type { Wal } from "@quorate/wal";
-import { Availability } from "./availability/availability.js";
+import { Availability, settingsOf } from "./availability/availability.js";
+import type { DiskStall } from "./availability/disk-stall.js";
+import { AvailabilityMachine } from "./availability/machine.js";
 import { ChangeWitness } from "./condition/change-witness.js";
 import { MemberConditions } from "./condition/member-condition.js";
 import { AnswerHeaders } from "./contract/answer-headers.js";
@@ -14,9 +16,6 @@ import { type CoreOptions, type CorePorts, schedulingOf } from "./contract/core-
 import { Inbox } from "./contract/inbox.js";
 import { Progress } from "./contract/progress.js";
 import { Requests } from "./contract/requests.js";
-import { DiskStall } from "./lead/disk-stall.js";
-import { Failover } from "./lead/failover.js";
-import { FirstElection } from "./lead/first-election.js";
 import { FrontReport } from "./lead/front-report.js";
 import { HeartbeatWatch } from "./lead/heartbeat-watch.js";
 import { LeaderLease } from "./lead/leader-lease.js";
@@ -83,10 +82,8 @@ export type Kernel = CoreParts &
     leadership: Leadership;
     leaderLease: LeaderLease;
     voteDelay: VoteDelay;
-    failover: Failover;
     stall: DiskStall;
     heartbeats: HeartbeatWatch;
-    firstElection: FirstElection;
     proposals: Proposals;
     forwarded: ForwardedProposals;
     questions: PeerQuestions;
@@ -141,7 +138,6 @@ export function openKernel(
   const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
   const questions = new PeerQuestions();
   const voteDelay = new VoteDelay({ raft, inbox, questions }, options.raft, ports);
-  const failover = new Failover({ raft, log, inbox, voteDelay }, options.raft, ports);
   const forwarded: ForwardedProposals = new ForwardedProposals(
     {
       raft,
@@ -153,11 +149,11 @@ export function openKernel(
     options,
     ports,
   );
-  const stall = new DiskStall({ progress }, options.raft, ports);
+  const machine = new AvailabilityMachine(settingsOf(member, options, ports));
+  const { stall } = machine;
   const heartbeats = new HeartbeatWatch(options.raft, ports);
-  const firstElection = new FirstElection({ state, raft, inbox, leadership }, options.raft, ports);
   const report = new FrontReport(
-    { state, progress, leadership, stall, emit, service: () => availability.service },
+    { state, progress, leadership, availability: machine, emit },
     { quotaBytes: options.store.quotaBytes },
     ports,
   );
@@ -176,14 +172,14 @@ export function openKernel(
     ports,
   );
   const witness = new ChangeWitness({ raft, gate }, ports);
-  const conditions = new MemberConditions(
-    { state, progress, leadership, stall, stages, questions, others, hub },
+  const conditions: MemberConditions = new MemberConditions(
+    { state, progress, leadership, stall, stages, questions, others, hub, linkTo: (id) => availability.linkTo(id) },
     options,
     ports,
   );
+  const stallChanged = (): void => leaseExpiry.stallChanged(stall);
   const availability = new Availability(
-    { raft, inbox, progress, stall, leadership, failover, conditions },
-    options,
+    { machine, raft, log, inbox, progress, gate, leadership, voteDelay, others, conditions, stallChanged },
     ports,
   );
 
@@ -207,10 +203,8 @@ export function openKernel(
     leadership,
     leaderLease,
     voteDelay,
-    failover,
     stall,
     heartbeats,
-    firstElection,
     proposals,
     forwarded,
     questions,

@@ -30,8 +30,8 @@ export type LogParts = Readonly<{
 /** Builds what replicates and applies the log. The driver, which empties the inbox, comes last. */
 export function openLogParts(kernel: Kernel, served: RequestParts, roles: Features, features: FeatureSet): LogParts {
   const { state, raft, log, wal, hub, ids, markedIndex, options, ports, inbox, progress, requests, spans } = kernel;
-  const { stages, report, gate, leadership, leaderLease, voteDelay, failover, stall, heartbeats } = kernel;
-  const { firstElection, proposals, forwarded, questions, publishMember, leaseExpiry, availability } = kernel;
+  const { stages, report, gate, leadership, leaderLease, voteDelay, stall, heartbeats } = kernel;
+  const { proposals, forwarded, questions, publishMember, leaseExpiry, availability } = kernel;
   const { responses, logins, spaceAlarm, watches, changeMembers, leaveCluster, clusterVersion } = served;
   const { origins, logGuard, changes } = roles;
 
@@ -60,8 +60,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       spans,
       heartbeats,
       forwarded,
-      links: availability.links,
-      failover,
+      links: availability,
       snapshotSender,
       snapshotReceiver,
     },
@@ -77,11 +76,8 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       gate,
       leadership,
       leaderLease,
-      stall,
       availability,
-      failover,
       heartbeats,
-      firstElection,
       report,
       proposals,
       writes: served.writes,
@@ -117,7 +113,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       watches,
       spaceAlarm,
       logins,
-      firstElection,
+      availability,
       peers,
       changeMembers,
       leaveCluster,
@@ -144,7 +140,6 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       gate,
       leaderLease,
       voteDelay,
-      failover,
       forwarded,
       availability,
       permissions: new LeaderPermissions({ raft, log }),

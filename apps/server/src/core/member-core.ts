@@ -1,13 +1,13 @@
 import { assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import { EntryField, fieldOf } from "@quorate/state-machine";
 import { type CoreLoad, coreLoad } from "./condition/core-load.js";
-import type { LinkState } from "./condition/link-history.js";
+import type { LinkState } from "./contract/link-state.js";
 import type { CoreLink, ToCore } from "./contract/core-link.js";
 import { electionTimeoutMs } from "./contract/core-options.js";
 import { FeatureSet } from "./contract/feature-set.js";
 import type { Features } from "./contract/feature.js";
 import type { Kernel } from "./kernel.js";
-import type { StallCause } from "./lead/disk-stall.js";
+import type { StallCause } from "./contract/stall.js";
 import { type LogParts, openLogParts } from "./log-parts.js";
 import type { LeaveCluster } from "./members/leave-cluster.js";
 import type { WriteRequest } from "./propose/write-queue.js";
@@ -78,13 +78,13 @@ export class MemberCore implements CoreLink {
     return this.#kernel.stall.cause;
   }
 
-  /** Whether this member takes requests, and how its links are. */
-  get availability(): Pick<Kernel["availability"], "service" | "peers"> {
+  /** Whether this member takes requests. */
+  get availability(): Pick<Kernel["availability"], "service"> {
     return this.#kernel.availability;
   }
 
   linkState(peer: MemberId): LinkState | undefined {
-    return this.#kernel.conditions.links.get(peer)?.state;
+    return this.#kernel.availability.linkTo(peer)?.state;
   }
 
   /** Where this member stands, for metrics and pages. */
@@ -122,7 +122,7 @@ export class MemberCore implements CoreLink {
     this.#isTicking = true;
     this.#logParts.peers.membersChanged();
     this.#tick();
-    this.#kernel.firstElection.start();
+    this.#kernel.availability.start();
     this.#served.downgrade.start();
     this.#kernel.witness.start();
     this.#features.start();
@@ -261,7 +261,7 @@ export class MemberCore implements CoreLink {
       parts.leadership,
       parts.witness,
       parts.leaderLease,
-      parts.failover,
+      parts.availability,
       parts.forwarded,
       parts.gate,
       parts.reads,
@@ -269,7 +269,6 @@ export class MemberCore implements CoreLink {
       parts.leaseForwarding,
       parts.leaseKeys,
       parts.progress,
-      parts.firstElection,
       parts.peers,
       parts.snapshotSender,
       parts.snapshotReceiver,

@@ -3,15 +3,12 @@ import { type RaftOptions, electionTimeoutMs } from "./contract/core-options.js"
 import type { FeatureSet } from "./contract/feature-set.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
-import type { DiskStall } from "./lead/disk-stall.js";
-import type { FirstElection } from "./lead/first-election.js";
 import type { FrontReport } from "./lead/front-report.js";
 import type { HeartbeatWatch } from "./lead/heartbeat-watch.js";
 import type { LeaderLease } from "./lead/leader-lease.js";
 import type { Leadership } from "./lead/leadership.js";
 import type { ReadGate } from "./lead/read-gate.js";
 import type { Availability } from "./availability/availability.js";
-import type { Failover } from "./lead/failover.js";
 import type { LeaseExpiry } from "./lease/lease-expiry.js";
 import type { LeaseMemory } from "./lease/lease-memory.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
@@ -31,11 +28,8 @@ type MilestoneParts = Readonly<{
   gate: ReadGate;
   leadership: Leadership;
   leaderLease: LeaderLease;
-  stall: DiskStall;
   availability: Availability;
-  failover: Failover;
   heartbeats: HeartbeatWatch;
-  firstElection: FirstElection;
   report: FrontReport;
   proposals: Proposals;
   writes: WriteQueue;
@@ -68,15 +62,8 @@ export class Milestones {
 
   /** A heartbeat interval has passed. @returns whether the consensus core gets its tick next. */
   ticked(): boolean {
-    const { inbox, stall, availability, failover, forwarded, leaderLease, leaseExpiry, gate } = this.#parts;
-    if (stall.ticked()) {
-      inbox.push({ kind: "stalled", isStalled: stall.isStalled, canPersist: stall.cause === "database" });
-      leaseExpiry.stallChanged(stall);
-    }
-    if (stall.isProlonged) gate.stalled();
-    availability.ticked();
-    const isCounted = !failover.excusesTick();
-    if (isCounted) failover.ticked(stall);
+    const { availability, forwarded, leaderLease } = this.#parts;
+    const isCounted = availability.ticked();
     forwarded.ticked();
     leaderLease.ticked();
     if (this.#isUpToDate()) this.#parts.features.upToDate();
@@ -119,9 +106,9 @@ export class Milestones {
 
   /** A run of entries is applied. @param entry the last of them. */
   applied(entry: Entry): void {
-    const { inbox, firstElection, logCompaction } = this.#parts;
+    const { inbox, availability, logCompaction } = this.#parts;
     inbox.push({ kind: "applied", index: entry.index });
-    firstElection.applied();
+    availability.applied();
     this.#parts.features.applied();
     logCompaction.applied(entry.index);
     this.#goOn();

@@ -1,7 +1,7 @@
 import { databaseBytesOf } from "@quorate/state-machine";
 import type { FamilySpec, GaugeCell, Family, Metrics } from "@quorate/telemetry";
 import type { PeerLoad } from "../core/condition/core-load.js";
-import { linkFaults } from "../core/condition/link-history.js";
+import { linkFaults } from "../core/contract/link-state.js";
 import { serviceCauses } from "../core/contract/service-level.js";
 import type { Member } from "../member/member.js";
 

@@ -22,7 +22,7 @@ import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { ChangeRecorder, LogGuard } from "../contract/feature.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
-import type { FirstElection } from "../lead/first-election.js";
+import type { Availability } from "../availability/availability.js";
 import type { LeaseKeyLists } from "../lease/lease-key-lists.js";
 import type { ChangeMembers } from "../members/change-members.js";
 import type { LeaveCluster } from "../members/leave-cluster.js";
@@ -84,7 +84,7 @@ type ApplierParts = Readonly<{
   watches: WatchStreams;
   spaceAlarm: SpaceAlarm;
   logins: Logins;
-  firstElection: FirstElection;
+  availability: Pick<Availability, "membersChanged">;
   peers: Peers;
   changeMembers: ChangeMembers;
   leaveCluster: LeaveCluster;
@@ -194,7 +194,7 @@ export class Applier {
 
   #applyConfChange(entry: Entry, ruling: EtcdRuling | undefined): void {
     const { index, term } = entry;
-    const { state, raft, ids, firstElection, peers, changeMembers, leaveCluster } = this.#parts;
+    const { state, raft, ids, availability, peers, changeMembers, leaveCluster } = this.#parts;
     const { change, id } = readConfChange(decodeConfChange(entry.kind, entry.data));
     const isAwaited = id !== undefined && ids.mayBeAwaited(id);
     const nowMs = this.#ports.clock.monotonicMs();
@@ -202,7 +202,7 @@ export class Applier {
     const span = this.#parts.spans.applying(index, isAwaited ? id.serial : undefined);
     const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, ruling);
     span?.end(outcome.kind === "refused" ? { fault: outcome.fault.code } : { committed: undefined });
-    firstElection.membersChanged();
+    availability.membersChanged();
     peers.membersChanged();
     changeMembers.applied(change, outcome, isAwaited ? id.serial : undefined);
     leaveCluster.membersChanged();

@@ -1,251 +1,308 @@
-import { formatGoDuration, type MemberId } from "@quorate/common";
-import type { RaftEvent, RaftNode } from "@quorate/raft";
+import { assertNever, formatGoDuration, type MemberId, type Timer } from "@quorate/common";
+import type { MemoryLog, RaftEvent, RaftInput, RaftNode } from "@quorate/raft";
 import { throttledPercentMin } from "../condition/disk-speed.js";
 import type { MemberConditions } from "../condition/member-condition.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
+import type { LinkSummary } from "../contract/link-state.js";
+import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Progress } from "../contract/progress.js";
-import { fullService, type Service, ServiceLevel } from "../contract/service-level.js";
-import type { DiskStall } from "../lead/disk-stall.js";
-import type { Failover } from "../lead/failover.js";
+import { type Service, ServiceLevel } from "../contract/service-level.js";
 import type { Leadership } from "../lead/leadership.js";
-import { ApplyLag } from "./apply-lag.js";
-import type { LeaderChange } from "./decide-leader.js";
-import { decide } from "./decide.js";
-import type { Facts, LinkFacts, Office } from "./facts.js";
-import { Links } from "./links.js";
-import { membersWith, TermOfOffice } from "./term-of-office.js";
-import { type Timing, timingOf } from "./timing.js";
-
-/** Periods for which a member is no successor after it has ended a term because of links. Each time doubles it. */
-const restPeriods = { first: 10, max: 640 };
-/** A leader that was elected later than `startMs` after its start leads for `leadsMs` before it leaves a slow disk. */
-const slowDisk = { startMs: 15_000, leadsMs: 600_000 };
+import type { ReadGate } from "../lead/read-gate.js";
+import type { LinkObserver } from "../peers/link-observer.js";
+import type { OtherMembers } from "../peers/other-members.js";
+import { PeerQuestion } from "../peers/peer-questions.js";
+import type { VoteDelay } from "../peers/vote-delay.js";
+import type { Action, TimerName } from "./action.js";
+import type { Facts, Settings } from "./facts.js";
+import { decodeReport, encodeReport } from "./link-report.js";
+import type { AvailabilityMachine } from "./machine.js";
+import { timingOf } from "./timing.js";
 
 type Parts = Readonly<{
+  machine: AvailabilityMachine;
   raft: RaftNode;
-  inbox: Pick<Inbox, "push">;
+  log: Pick<MemoryLog, "lastIndex" | "term">;
+  inbox: Pick<Inbox, "push" | "pushAll" | "stepNow">;
   progress: Progress;
-  stall: DiskStall;
+  gate: Pick<ReadGate, "stalled">;
   leadership: Pick<Leadership, "move">;
-  failover: Pick<Failover, "giveUp" | "abstains" | "isLeaderThrottled" | "isLeaderDeaf" | "areVotersDistant">;
-  conditions: Pick<MemberConditions, "all" | "links" | "leaders">;
+  voteDelay: Pick<VoteDelay, "remainingMs">;
+  others: Pick<OtherMembers, "ask">;
+  conditions: Pick<MemberConditions, "all" | "leaders">;
+  stallChanged(): void;
 }>;
+type ActionOf<Kind> = Extract<Action, { kind: Kind }>;
 
-/** Collects the facts for `decide` with each tick, and carries out the decision. */
-export class Availability {
-  readonly links: Links;
-  /** As of the last tick. */
-  service: Service = fullService;
-  peers: readonly LinkFacts[] = [];
+export function settingsOf(self: MemberId, options: CoreOptions, { network }: CorePorts): Settings {
+  return {
+    self,
+    timing: timingOf(options),
+    isMasking: options.raft.masksFaults !== false,
+    isPreVoteOn: options.raft.isPreVoteOn,
+    advancesFirstElection: options.raft.advancesFirstElection === true && network !== undefined,
+    leavesSlowDisk: options.maintenance?.leavesSlowDisk === true,
+  };
+}
+
+/** Connects the machine to its member: gives it the facts and events, and carries out its actions. It decides nothing. */
+export class Availability implements LinkObserver {
   readonly #parts: Parts;
-  readonly #options: CoreOptions;
+  readonly #machine: AvailabilityMachine;
   readonly #ports: CorePorts;
-  readonly #timing: Timing;
-  readonly #lag = new ApplyLag();
-  /** The time that ticks have counted. */
-  #nowMs = 0;
-  #lagMs = 0;
-  #leaderlessMs = 0;
-  #unavailableMs = 0;
-  #givingUpMs = 0;
-  #wasRefusing = false;
-  #office: TermOfOffice | undefined;
-  #transferTerm = 0;
-  #resignedTerm = 0;
-  #endedTerm = 0;
-  #handedOverAtMs = Number.NEGATIVE_INFINITY;
-  #rest = { untilMs: Number.NEGATIVE_INFINITY, periods: 0 };
+  readonly #timers = new Map<TimerName, Timer>();
+  #send: ((to: MemberId, report: Uint8Array) => void) | undefined;
+  #hasMembersChanged = false;
+  #isStopped = false;
 
-  constructor(parts: Parts, options: CoreOptions, ports: CorePorts) {
+  constructor(parts: Parts, ports: CorePorts) {
     this.#parts = parts;
-    this.#options = options;
+    this.#machine = parts.machine;
     this.#ports = ports;
-    this.#timing = timingOf(options);
-    this.links = new Links(parts.raft.id, this.#timing, ports);
   }
 
-  noted(event: RaftEvent): void {
-    this.#parts.conditions.leaders.noted(event);
-    if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
+  get service(): Service {
+    return this.#machine.service;
   }
 
-  ticked(): void {
-    const { raft, progress, failover } = this.#parts;
-    const { heartbeatMs } = this.#timing;
-    const { leader } = raft;
-    this.#nowMs += heartbeatMs;
-    this.#leaderlessMs = leader === undefined ? this.#leaderlessMs + heartbeatMs : 0;
-    this.#followOffice();
-    const ids = this.#peerIds();
-    const status = this.#office && ids.length > 0 ? raft.status() : undefined;
-    const isLoaded = status?.progress.some(({ state }) => state === "snapshot") === true;
-    this.peers = this.links.ticked(ids, leader, { isLoaded });
-    this.#lagMs = this.#lag.measure(this.#nowMs, progress.applied.index, this.#furthestPeerIndex());
-
-    const disk = this.#disk();
-    const facts = this.#facts(disk, status && this.#office?.ticked(this.#nowMs, status, disk, this.peers));
-    const { service, leaderChange, givesUpLeader, isLeaderDeaf, abstains, isHealthy, isFit } = decide(facts);
-    this.#serve(service);
-    failover.abstains = abstains;
-    failover.isLeaderThrottled = this.peers.some(({ id, standing }) => id === leader && standing?.isThrottled === true);
-    failover.isLeaderDeaf = isLeaderDeaf;
-    failover.areVotersDistant = facts.links.every(
-      (link) => link.id === leader || (link.roundTripMs ?? 0) > 2 * heartbeatMs,
-    );
-    if (service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
-    const wanted = status?.transferee === undefined || leaderChange?.to === undefined ? leaderChange : undefined;
-    if (this.#office?.isDue(wanted, this.#nowMs) === true) this.#handOver(wanted as LeaderChange);
-    this.#followOrGiveUp(givesUpLeader);
-    const standing = {
-      isHealthy: isHealthy && progress.halt === undefined,
-      isFit: isFit && progress.halt === undefined,
-      isResting: facts.isResting,
-      isThrottled: ids.length > 0 && 100 * (this.#ports.cpuLimit?.throttledShare() ?? 0) >= throttledPercentMin,
-      appliedIndex: progress.applied.index,
-      endedTerm: this.#endedTerm,
-      links: new Map(this.peers.map(({ id, grade }) => [id, grade])),
-    };
-    this.#parts.conditions.links.ticked(this.peers, this.#timing);
-    this.#parts.conditions.leaders.ticked(raft, this.#parts.conditions.links.isRefusing);
-    this.links.publish(standing, leader);
+  linkTo(peer: MemberId): LinkSummary | undefined {
+    return this.#machine.peers.find(({ id }) => id === peer);
   }
 
-  /** There is a new leader, or entries have been applied. A member that can serve again does not wait for its tick. */
+  start(): void {
+    this.#machine.election.started(this.#facts());
+    this.#carryOut();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const timer of this.#timers.values()) timer.cancel();
+  }
+
+  /** @returns whether Raft gets this tick. */
+  ticked(): boolean {
+    const { raft, inbox, conditions } = this.#parts;
+    if (!raft.isLeader) inbox.stepNow(); // A leader whose message has just arrived is not silent.
+    const isCounted = this.#machine.ticked(this.#facts());
+    conditions.leaders.ticked(raft, (id) => this.linkTo(id)?.isRefusing === true);
+    this.#carryOut();
+    return isCounted;
+  }
+
+  /** There is a new leader, or entries have been applied. */
   advanced(): void {
-    const { raft, progress } = this.#parts;
-    if (this.service.level < ServiceLevel.unavailable || raft.leader === undefined) return;
-    this.#leaderlessMs = 0;
-    this.peers = this.links.facts(this.#peerIds());
-    this.#lagMs = this.#lag.measure(this.#nowMs, progress.applied.index, this.#furthestPeerIndex());
-    this.#serve(decide(this.#facts(this.#disk(), undefined)).service);
+    if (this.service.level < ServiceLevel.unavailable) return;
+    this.#machine.advanced(this.#facts());
+    this.#carryOut();
+  }
+
+  /** A change of the members is being applied. A member does not campaign before the whole run of entries is. */
+  membersChanged(): void {
+    this.#hasMembersChanged = true;
+  }
+
+  /** A run of entries is applied. */
+  applied(): void {
+    if (!this.#hasMembersChanged) return;
+    this.#hasMembersChanged = false;
+    this.#machine.election.leadIfAlone(this.#facts());
+    this.#carryOut();
   }
 
   /** The voter that should lead when this member stops. */
   successor(): MemberId | undefined {
-    const status = this.#parts.raft.status();
-    const current = membersWith(status, status.commit);
-    const office = { current, conditions: undefined, tried: [], isAppointed: false, mayLeaveSlowDisk: false };
-    this.peers = this.links.facts(this.#peerIds());
-    return decide(this.#facts(this.#disk(), { ...office, isStopping: true })).leaderChange?.to;
+    return this.#machine.successor(this.#facts());
   }
 
-  #peerIds(): MemberId[] {
-    const { id, confState } = this.#parts.raft;
-    return [...confState.voters, ...confState.learners].filter((other) => other !== id);
+  /** Whether Raft is not to get this input. */
+  drops(input: RaftInput): boolean {
+    const { election } = this.#machine;
+    if (!election.isFiltering) return false;
+    return election.drops(input, { nowMs: this.#nowMs, term: this.#parts.raft.term, lastEntry: this.#lastEntry() });
   }
 
-  #disk(): Facts["disk"] {
-    const { cause, waitMs } = this.#parts.stall;
-    return { stall: cause, waitMs, isFull: this.#ports.hasRoom?.() === false };
+  /** Raft has accepted an input. */
+  stepped(input: RaftInput): void {
+    if (input.kind !== "message") return;
+    const { message, from } = input;
+    const isFromLeader = message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshot";
+    if (isFromLeader && message.term === this.#parts.raft.term) this.#machine.election.leaderHeard(from, message.term);
   }
 
-  #facts(disk: Facts["disk"], office: Office | undefined): Facts {
-    const { id: self, leader, term, confState } = this.#parts.raft;
+  noted(event: RaftEvent): void {
+    this.#parts.conditions.leaders.noted(event);
+    this.#machine.noted(event, this.#nowMs);
+    this.#carryOut();
+  }
+
+  attach(send: (to: MemberId, report: Uint8Array) => void): void {
+    this.#send = send;
+  }
+
+  reported(peer: MemberId, bytes: Uint8Array, isForThisProcess: boolean): void {
+    const report = decodeReport(bytes);
+    if (report === undefined) return;
+    const own = isForThisProcess ? report : { ...report, echo: { ...report.echo, acknowledged: 0 } };
+    this.#machine.links.reported(peer, own, this.#nowMs);
+    this.#carryOut();
+  }
+
+  restarted(peer: MemberId): void {
+    this.#machine.links.restarted(peer);
+  }
+
+  entriesSent(peer: MemberId, bytes: number): void {
+    this.#machine.links.entriesSent(peer, bytes);
+  }
+
+  entriesReceived(peer: MemberId, bytes: number): void {
+    this.#machine.links.entriesReceived(peer, bytes);
+  }
+
+  entriesAcknowledged(peer: MemberId, index: number): void {
+    this.#machine.links.entriesAcknowledged(peer, index);
+  }
+
+  connectionRefused(peer: MemberId): void {
+    this.#parts.inbox.stepNow(); // The leader's last messages would otherwise make this member follow it again.
+    this.#machine.connectionRefused(peer, this.#facts());
+    this.#carryOut();
+  }
+
+  get #nowMs(): number {
+    return this.#ports.clock.monotonicMs();
+  }
+
+  #lastEntry(): Facts["lastEntry"] {
+    const { log } = this.#parts;
+    return { index: log.lastIndex, term: log.term(log.lastIndex) ?? 0 };
+  }
+
+  #facts(): Facts {
+    const { raft, progress, voteDelay } = this.#parts;
+    const { network, cpuLimit, hasRoom } = this.#ports;
+    const { term, leader, confState } = raft;
+    const { applied, steps, backlog, halt } = progress;
+    const peers = [...confState.voters, ...confState.learners].filter((id) => id !== raft.id);
     return {
-      timing: this.#timing,
-      isMasking: this.#options.raft.masksFaults !== false,
-      self,
-      voters: confState.voters,
-      links: this.peers.filter(({ id }) => confState.voters.includes(id)),
+      nowMs: this.#nowMs,
+      term,
       leader,
-      leaderlessMs: this.#leaderlessMs,
-      unavailableMs: this.#unavailableMs,
-      lagMs: this.#lagMs,
-      disk,
-      isResting: this.#nowMs < this.#rest.untilMs,
-      hasResigned: this.#resignedTerm === term && this.#nowMs < this.#rest.untilMs,
-      office,
+      confState,
+      lastEntry: this.#lastEntry(),
+      replication: raft.isLeader && peers.length > 0 ? raft.status() : undefined,
+      peers,
+      connected: peers.filter((id) => reachableSinceMs(network, id) !== undefined),
+      voteDelayMs: voteDelay.remainingMs,
+      apply: { index: applied.index, steps, backlog, isHalted: halt !== undefined },
+      isDiskFull: hasRoom?.() === false,
+      cpu: {
+        isThrottled: cpuLimit?.isThrottled === true,
+        isOftenThrottled: 100 * (cpuLimit?.throttledShare() ?? 0) >= throttledPercentMin,
+      },
     };
   }
 
-  #furthestPeerIndex(): number | undefined {
-    let furthest: number | undefined;
-    for (const { standing, ageMs } of this.peers)
-      if (standing !== undefined && ageMs <= 2 * this.#timing.heartbeatMs)
-        furthest = Math.max(furthest ?? 0, standing.appliedIndex);
-    // Beside a leader that sends no reports, the gaps between the other followers' are no lag.
-    const { leader } = this.#parts.raft;
-    return furthest ?? (this.peers.some(({ id, grade }) => id === leader && grade === "unknown") ? 0 : undefined);
+  #carryOut(): void {
+    for (const action of this.#machine.takeActions()) this.#perform(action);
   }
 
-  #followOffice(): void {
-    const { raft, conditions } = this.#parts;
-    const nowMs = this.#nowMs;
-    if (this.#office !== undefined && (!raft.isLeader || raft.term !== this.#office.term)) {
-      this.#resignedTerm = this.#office.term;
-      this.#endedTerm = this.#office.term;
-      this.#office = undefined;
-      if (nowMs - this.#handedOverAtMs <= 2 * this.#timing.periodMs) this.#beginRest();
+  #perform(action: Action): void {
+    const { inbox, gate, conditions } = this.#parts;
+    switch (action.kind) {
+      case "hand-over":
+        return this.#handOver(action);
+      case "forget-leader":
+        return this.#forgetLeader(action);
+      case "campaign":
+        return action.isUrgent ? inbox.stepNow({ kind: "campaign" }) : inbox.push({ kind: "campaign" });
+      case "skip-ticks":
+        return inbox.pushAll(Array.from({ length: action.ticks }, () => ({ kind: "tick" })));
+      case "set-timer":
+        return this.#setTimer(action);
+      case "diverting":
+        return this.#logService(action.service);
+      case "stall-changed":
+        return this.#stallChanged(action);
+      case "fail-waiting-reads":
+        return gate.stalled();
+      case "send-report":
+        return this.#send?.(action.to, encodeReport(action.report));
+      case "suspect":
+        return this.#ports.network?.suspect?.(action.peer);
+      case "probe-small":
+        return void this.#probe(action).then((passed) => this.#machine.links.smallProbeEnded(action.peer, passed));
+      case "poll-conditions":
+        return void conditions.all().then((all) => this.#machine.conditionsPolled(action.term, all));
+      default:
+        return assertNever(action, "action of the availability machine");
     }
-    if (!raft.isLeader || this.#office !== undefined) return;
-    const fromMs = nowMs < slowDisk.startMs ? slowDisk.startMs : nowMs + slowDisk.leadsMs;
-    const start = {
-      term: raft.term,
-      isByTransfer: raft.term === this.#transferTerm,
-      slowDiskFromMs: this.#options.maintenance?.leavesSlowDisk === true ? fromMs : Number.POSITIVE_INFINITY,
-      poll: () => conditions.all(),
-    };
-    this.#office = new TermOfOffice(start, this.#timing);
   }
 
-  /** Followers pass the end of a term on to each other, because an election needs a quorum of them at the same time. */
-  #followOrGiveUp(givesUpLeader: boolean): void {
-    const { raft, failover } = this.#parts;
-    const { leader, term } = raft;
-    // A backlog that has just been released looks like a trickle for a moment.
-    this.#givingUpMs = givesUpLeader ? this.#givingUpMs + this.#timing.heartbeatMs : 0;
-    const isGivenUp = this.#givingUpMs > this.#timing.periodMs / 2;
-    const isNews = this.#endedTerm !== term;
-    const hasEnded = this.peers.some(({ id, standing }) => standing?.endedTerm === term && (isNews || id === leader));
-    if (raft.isLeader || !(isGivenUp || hasEnded)) return;
-    if (isGivenUp) this.#beginRest();
-    this.#endedTerm = term;
-    if (leader !== undefined) failover.giveUp(leader);
-  }
-
-  #beginRest(): void {
-    const { periodMs } = this.#timing;
-    const isRepeated = this.#nowMs - this.#rest.untilMs < restPeriods.max * periodMs;
-    const periods = isRepeated ? Math.min(2 * this.#rest.periods, restPeriods.max) : restPeriods.first;
-    this.#rest = { untilMs: this.#nowMs + periods * periodMs, periods };
-  }
-
-  #serve(service: Service): void {
+  #handOver({ to, reason }: ActionOf<"hand-over">): void {
+    const { leadership, inbox, conditions } = this.#parts;
+    const { stall } = this.#machine;
     const { logger } = this.#ports;
-    this.service = service;
-    const { level, cause } = service;
-    if (level < ServiceLevel.unavailable) this.#unavailableMs = 0;
-    const isRefusing = level !== ServiceLevel.serving && this.#hasHadLeader;
-    if (isRefusing === this.#wasRefusing) return;
-    this.#wasRefusing = isRefusing;
-    if (isRefusing) logger.warn("sending clients to other members", { cause, links: this.#describeLinks() });
-    else logger.info("serving all clients");
-  }
-
-  /** A member that waits for its peers at the start has no clients to send away. */
-  get #hasHadLeader(): boolean {
-    return this.#leaderlessMs < this.#nowMs;
-  }
-
-  #handOver({ to, reason }: LeaderChange): void {
-    const { leadership, inbox, stall } = this.#parts;
-    const { logger } = this.#ports;
-    this.#parts.conditions.leaders.resigning(reason);
+    conditions.leaders.resigning(reason);
     const fields = { reason, "transferee-member-id": to?.toString(16) ?? "" };
     if (reason === "disk-stalled") {
       const wait = { "waiting-for": stall.cause ?? "", waited: formatGoDuration(stall.waitMs) };
       logger.warn("transferring leadership because the disk is stalled or full", { ...fields, ...wait });
     } else if (reason === "slow-disk") logger.warn("hands leadership to a member with a faster disk", fields);
-    else {
-      this.#handedOverAtMs = this.#nowMs;
+    else
       logger.warn("giving up leadership because of this member's links", { ...fields, links: this.#describeLinks() });
-    }
     if (to === undefined) inbox.push({ kind: "step-down" });
     else leadership.move(to, () => {}); // A later tick tries again while the reason lasts.
   }
 
+  #forgetLeader({ leader, reason }: ActionOf<"forget-leader">): void {
+    if (reason === "refuses-connections")
+      this.#ports.logger.info("leader refuses connections; not waiting for the election timeout", {
+        "local-member-id": this.#parts.raft.id.toString(16),
+        "raft.leader": leader.toString(16),
+      });
+    this.#parts.inbox.stepNow({ kind: "forget-leader" });
+  }
+
+  #setTimer({ name, delayMs }: ActionOf<"set-timer">): void {
+    if (this.#isStopped) return;
+    this.#timers.get(name)?.cancel();
+    const timer = this.#ports.clock.after(delayMs, () => {
+      this.#parts.inbox.stepNow(); // A heartbeat or another member's campaign may have just arrived.
+      if (this.#timers.get(name) !== timer) return;
+      this.#machine.timerFired(name, this.#facts());
+      this.#carryOut();
+    });
+    this.#timers.set(name, timer);
+  }
+
+  #stallChanged({ cause, previous, waitMs }: ActionOf<"stall-changed">): void {
+    const { logger } = this.#ports;
+    const waited = formatGoDuration(waitMs);
+    if (cause === undefined) logger.info("disk stall ended", { took: waited });
+    else if (previous === undefined)
+      logger.warn("disk is stalled or full; this member cannot persist or apply", { "waiting-for": cause, waited });
+    this.#parts.inbox.push({ kind: "stalled", isStalled: cause !== undefined, canPersist: cause === "database" });
+    this.#parts.stallChanged();
+  }
+
+  async #probe({ peer, timeoutMs }: ActionOf<"probe-small">): Promise<boolean> {
+    const { network } = this.#ports;
+    // On real TCP, a large packet soon blocks the connection for questions too.
+    if (network?.passesSmallPackets !== undefined) return network.passesSmallPackets(peer, timeoutMs);
+    const options = { members: [peer], timeoutMs };
+    const ignored = { decode: () => true };
+    return (await this.#parts.others.ask(PeerQuestion.serverVersion, new Uint8Array(0), ignored, options)).length > 0;
+  }
+
+  #logService({ level, cause }: Service): void {
+    const { logger } = this.#ports;
+    if (level === ServiceLevel.serving) logger.info("serving all clients");
+    else logger.warn("sending clients to other members", { cause, links: this.#describeLinks() });
+  }
+
   #describeLinks(): string {
-    return this.peers.map(({ id, grade }) => `${id.toString(16)}=${grade}`).join(",");
+    return this.#machine.peers.map(({ id, grade }) => `${id.toString(16)}=${grade}`).join(",");
   }
 }

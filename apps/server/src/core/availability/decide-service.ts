@@ -1,96 +1,86 @@
 import { type Service, type ServiceCause, ServiceLevel } from "../contract/service-level.js";
 import { thresholds } from "../contract/thresholds.js";
-import { type Facts, isConnected, isQuorum, isUsable, type LinkFacts, ownReach, reachOf } from "./facts.js";
+import type { LinkGrade } from "./link-report.js";
+import type { LinkView } from "./link.js";
+import {
+  isConnected,
+  isQuorum,
+  isUsable,
+  leaderLink,
+  mayOthersBeQuorum,
+  reachesQuorum,
+  reachOf,
+  type View,
+} from "./view.js";
 
-/** In periods. */
-const times = {
-  /** A report this recent was sent after the silence of a cut link began. */
-  freshReport: 0.2,
-  recentReport: 2,
-  /** The news of a new leader, and a whole election, take less than this. */
-  leaderNews: 0.3,
-  election: 1.5,
-  /** A member is behind from the first lag, and has caught up at the second. */
-  behind: 2,
-  caughtUp: 0.5,
-};
-/** In election timeouts: when streams that require a leader end. The first is etcd's. */
-const leaderStreams = { leaderless: 3, stalled: 5 };
+const { service, time } = thresholds;
 
 /** Whether this member should take requests. It sends clients away only if another member may serve them better. */
-export function decideService(facts: Facts): Service {
-  const { timing, disk, leaderlessMs, links } = facts;
-  const cause = facts.isMasking && links.length > 0 ? findCause(facts) : "none";
-  const level = levelOf(facts, cause);
+export function decideService(view: View): Service {
+  const { timing, stall, leaderlessMs, links } = view;
+  const cause = view.isMasking && links.length > 0 ? findCause(view) : "none";
   const endsLeaderStreams =
-    leaderlessMs >= leaderStreams.leaderless * timing.electionMs ||
-    (links.length > 0 && disk.stall !== undefined && disk.waitMs >= leaderStreams.stalled * timing.electionMs);
-  return { level, cause, endsLeaderStreams };
+    leaderlessMs >= service.noLeader * timing.electionMs || (links.length > 0 && stall.stage === 3);
+  return { level: levelOf(view, cause), cause, endsLeaderStreams };
 }
 
-export function isFit({ disk, lagMs, timing }: Facts): boolean {
-  return !disk.isFull && disk.waitMs < timing.electionMs / 2 && lagMs <= times.caughtUp * timing.periodMs;
+/** Whether this member's disk and log allow it to lead. */
+export function canLead({ stall, isDiskFull, lagMs, timing }: View): boolean {
+  return !isDiskFull && stall.waitMs < time.brief * timing.electionMs && lagMs <= time.brief * timing.periodMs;
 }
 
 /** Stricter than having no cause to refuse, so that members with the same problem do not send clients to each other. */
-export function isHealthy(facts: Facts): boolean {
-  const isPrompt = (link: LinkFacts): boolean => isUsable(link.grade) && link.isPrompt;
-  if (!isFit(facts)) return false;
-  if (facts.leader === facts.self)
-    return isQuorum(
-      facts,
-      ownReach(facts, (_, link) => isPrompt(link)),
-    );
-  const link = leaderLink(facts);
-  return link !== undefined && isPrompt(link) && isQuorum(facts, reachOf(facts, link, isUsable));
+export function isHealthy(view: View): boolean {
+  const isPrompt = (grade: LinkGrade, link: LinkView): boolean => isUsable(grade) && link.isPrompt;
+  if (!canLead(view)) return false;
+  if (view.leader === view.self) return reachesQuorum(view, isPrompt);
+  const link = leaderLink(view);
+  return link !== undefined && isPrompt(link.grade, link) && isQuorum(view, reachOf(view, link, isUsable));
 }
 
-function findCause(facts: Facts): ServiceCause {
-  const { disk, lagMs, unavailableMs, timing } = facts;
-  if (!hasWorkingLeader(facts)) return findCauseWithoutLeader(facts);
-  if (!hasHealthyPeer(facts, times.recentReport)) return "none";
-  if (disk.stall !== undefined && hasHealthyPeer(facts, times.freshReport)) return "disk-stalled";
-  if (lagMs > (unavailableMs > 0 ? times.caughtUp : times.behind) * timing.periodMs) return "catching-up";
-  if (leaderLink(facts)?.grade === "slow") return "slow-link";
-  return disk.isFull ? "disk-full" : "none";
+function findCause(view: View): ServiceCause {
+  const { stall, lagMs, unavailableMs, timing } = view;
+  if (!hasWorkingLeader(view)) return findCauseWithoutLeader(view);
+  if (!hasHealthyPeer(view, thresholds.link.idleProbe)) return "none";
+  if (stall.cause !== undefined && hasHealthyPeer(view, thresholds.link.cut)) return "disk-stalled";
+  if (lagMs > (unavailableMs > 0 ? time.brief : time.pause) * timing.periodMs) return "catching-up";
+  if (leaderLink(view)?.grade === "slow") return "slow-link";
+  return view.isDiskFull ? "disk-full" : "none";
 }
 
-function hasWorkingLeader(facts: Facts): boolean {
-  if (facts.leader === facts.self) return isQuorum(facts, ownReach(facts, isConnected));
-  const link = leaderLink(facts);
+function hasWorkingLeader(view: View): boolean {
+  if (view.leader === view.self) return reachesQuorum(view, isConnected);
+  const link = leaderLink(view);
   // The leader is not among the voters while a membership change is on its way.
-  if (link === undefined) return facts.leader !== undefined;
-  return isConnected(link.grade) && isQuorum(facts, reachOf(facts, link, isConnected));
+  if (link === undefined) return view.leader !== undefined;
+  return isConnected(link.grade) && isQuorum(view, reachOf(view, link, isConnected));
 }
 
 /** Members that reach a quorum keep their requests, because they are about to elect a leader. */
-function findCauseWithoutLeader(facts: Facts): ServiceCause {
-  const { leader, leaderlessMs, unavailableMs, voters, timing } = facts;
-  if (!isQuorum(facts, voters.length - 1)) return "none";
-  if (!isQuorum(facts, ownReach(facts, isConnected))) return "no-quorum";
-  if (unavailableMs > 0 || leaderlessMs > times.election * timing.periodMs) return "no-leader";
-  const isLeftOut = leader !== undefined || leaderlessMs > times.leaderNews * timing.periodMs;
-  return isLeftOut && hasHealthyPeer(facts, times.freshReport) ? "no-leader" : "none";
+function findCauseWithoutLeader(view: View): ServiceCause {
+  const { leader, leaderlessMs, unavailableMs, voters, timing } = view;
+  if (!isQuorum(view, voters.length - 1)) return "none";
+  if (!reachesQuorum(view, isConnected)) return "no-quorum";
+  if (unavailableMs > 0 || leaderlessMs > service.outage * timing.periodMs) return "no-leader";
+  const isLeftOut = leader !== undefined || leaderlessMs > thresholds.leader.election * timing.periodMs;
+  // A report this recent was sent after the silence of a cut link began.
+  return isLeftOut && hasHealthyPeer(view, thresholds.link.cut) ? "no-leader" : "none";
 }
 
-function levelOf(facts: Facts, cause: ServiceCause): ServiceLevel {
-  const { unavailableMs, timing, links } = facts;
+function levelOf(view: View, cause: ServiceCause): ServiceLevel {
+  const { unavailableMs, timing } = view;
   if (cause === "none") return ServiceLevel.serving;
-  const isMerelySlow = cause === "slow-link" && leaderLink(facts)?.isTooSlow !== true;
+  const isMerelySlow = cause === "slow-link" && leaderLink(view)?.isTooSlow !== true;
   if (isMerelySlow || cause === "disk-full") return ServiceLevel.degraded;
-  if (unavailableMs < thresholds.service.outage * timing.periodMs) return ServiceLevel.unavailable;
-  if (unavailableMs < thresholds.service.moveWatches * timing.periodMs) return ServiceLevel.movingKeepAlives;
-  const mayOthersServe = isQuorum(facts, links.filter(({ isRefusing }) => !isRefusing).length);
-  return mayOthersServe && unavailableMs >= timing.requestTimeoutMs
+  if (unavailableMs < service.outage * timing.periodMs) return ServiceLevel.unavailable;
+  if (unavailableMs < service.moveWatches * timing.periodMs) return ServiceLevel.movingKeepAlives;
+  return mayOthersBeQuorum(view) && unavailableMs >= timing.requestTimeoutMs
     ? ServiceLevel.refusingAll
     : ServiceLevel.movingWatches;
 }
 
-function hasHealthyPeer({ links, timing }: Facts, periods: number): boolean {
-  const ageMsMax = Math.max(periods * timing.periodMs, 1.5 * timing.heartbeatMs);
-  return links.some(({ standing, ageMs }) => standing?.isHealthy === true && ageMs <= ageMsMax);
-}
-
-function leaderLink({ links, leader }: Facts): LinkFacts | undefined {
-  return links.find(({ id }) => id === leader);
+/** @param periods the age of the oldest report that counts. The one of the last tick always does. */
+function hasHealthyPeer({ links, timing }: View, periods: number): boolean {
+  const ageMsMax = Math.max(periods * timing.periodMs, timing.heartbeatMs + time.jitter * timing.periodMs);
+  return links.some(({ status, ageMs }) => status?.isHealthy === true && ageMs <= ageMsMax);
 }

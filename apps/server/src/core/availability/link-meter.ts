@@ -1,23 +1,8 @@
+import { thresholds } from "../contract/thresholds.js";
 import type { Echo, LinkGrade } from "./link-report.js";
 import type { Timing } from "./timing.js";
 
-/** In periods, beyond the link's usual round trip. A retransmission by TCP takes at least 200 ms. */
-const lateAfter = 0.15;
-const cutAfter = 0.25;
-/** A CPU limit can pause a healthy member for over a second. */
-const throttledCutAfter = 2;
-/** A link is slow from this many late ticks within `periods`, until it has had none for `recovery` periods. */
-const slow = { ticks: 5, periods: 5, recovery: 4 };
-/** A slow link is severely so if it has had those ticks within `periods`, or has been overdue for this share of about that time. */
-const severe = { periods: 2.5, overdueShare: 0.2 };
-/** A good link has had no late tick within `slow.periods`, or within `recovery` if it was late repeatedly. */
-const repeated = { ticks: 3, periods: 30, recovery: 8 };
-/** A delay that has lasted for this many periods, or twice as many, is the link's distance. */
-const baselinePeriods = 3600;
-/** Entries ahead of a report excuse the delay that they would cause at 1 MB/s. */
-const bytesPerMs = 1000;
-/** A link that is far behind is still of use if it carries this much. */
-const trickleBytesPerMs = 100;
+const { link: limits, time } = thresholds;
 /** Further unacknowledged reports are not timed. */
 const pendingMax = 256;
 
@@ -47,6 +32,10 @@ export class LinkMeter {
   #baseline = { current: Number.POSITIVE_INFINITY, previous: Number.POSITIVE_INFINITY, sinceMs: 0 };
   /** The last late ticks, newest first. */
   #lateAtMs: number[] = [];
+  /** When the last stalls began, newest first. A stall is a run of late round trips. */
+  #stallsAtMs: number[] = [];
+  #slowAtMs = Number.NEGATIVE_INFINITY;
+  #isLate = false;
   #isSlow = false;
   #isTooSlow = false;
 
@@ -57,14 +46,21 @@ export class LinkMeter {
   get grade(): Exclude<LinkGrade, "unknown"> {
     if (this.#isSilent) return "cut";
     if (this.#isSlow || this.#isTooSlow) return "slow";
-    const isRepeated = this.#wasLate(repeated.ticks, repeated.periods);
-    const isUnsteady = this.isOverdue || this.#wasLate(1, isRepeated ? repeated.recovery : slow.periods);
-    return isUnsteady ? "unsteady" : "good";
+    return this.isOverdue || this.#wasLate(1, time.window) || this.#stallsRepeatedly ? "unsteady" : "good";
+  }
+
+  /**
+   * What has made the link slow. Through TCP, loss appears as stalls between normal round trips, and a delay makes
+   * every round trip long.
+   */
+  get slowness(): "lossy" | "slow" | undefined {
+    if (this.#stallsRepeatedly && this.#isWithin(this.#slowAtMs, limits.lossyStalls * time.window)) return "lossy";
+    return this.#isLate && (this.#isSlow || this.#isTooSlow) ? "slow" : undefined;
   }
 
   /** An acknowledgement should have arrived by now. */
   get isOverdue(): boolean {
-    return this.#overdueMs > 0.05 * this.#timing.periodMs;
+    return this.#overdueMs > time.jitter * this.#timing.periodMs;
   }
 
   /** Nothing is overdue, or has been late in the last period. */
@@ -74,7 +70,7 @@ export class LinkMeter {
 
   /** It is slow, but neither late in quick succession nor stalled for long. */
   get isSlightlySlow(): boolean {
-    const isSevere = this.#wasLate(slow.ticks, severe.periods) || this.#overdueShare > severe.overdueShare;
+    const isSevere = this.#wasLate(limits.slowTicks, time.window / 2) || this.#overdueShare > limits.severeShare;
     return this.grade === "slow" && !this.#isTooSlow && !isSevere;
   }
 
@@ -84,8 +80,8 @@ export class LinkMeter {
   }
 
   /** The peer has acknowledged nothing for over a period, and neither entries nor a CPU limit explain that. */
-  get isDeaf(): boolean {
-    const arrivingMs = (this.receivedBytes - this.#acknowledged.receivedBytes) / trickleBytesPerMs;
+  get isUnresponsive(): boolean {
+    const arrivingMs = (this.receivedBytes - this.#acknowledged.receivedBytes) / limits.usableBytesPerMs;
     return this.#isSilent && this.#silentMs - arrivingMs > this.#timing.periodMs;
   }
 
@@ -93,21 +89,16 @@ export class LinkMeter {
     return this.#silentMs;
   }
 
-  /** The shortest recent round trip. */
-  get baselineMs(): number {
-    const ms = Math.min(this.#baseline.current, this.#baseline.previous);
-    return Number.isFinite(ms) ? ms : 0;
-  }
-
   /** @param isLeader the peer leads, so it reports with each heartbeat. */
   ticked({ isLeader }: { isLeader: boolean }): void {
     const { heartbeatMs, periodMs } = this.#timing;
     this.#tickedMs += heartbeatMs;
     if (isLeader || this.#lastProbe > this.#acknowledged.number) this.#silentMs += heartbeatMs;
-    this.#overdueShare += ((Number(this.isOverdue) - this.#overdueShare) * heartbeatMs) / (severe.periods * periodMs);
-    if (!this.#wasLate(1, slow.recovery)) this.#isSlow = false;
+    const weight = heartbeatMs / ((time.window / 2) * periodMs);
+    this.#overdueShare += (Number(this.isOverdue) - this.#overdueShare) * weight;
+    if (!this.#wasLate(1, time.window)) this.#isSlow = false;
     const { current, sinceMs } = this.#baseline;
-    if (this.#tickedMs - sinceMs >= baselinePeriods * periodMs)
+    if (this.#tickedMs - sinceMs >= limits.distance * periodMs)
       this.#baseline = { current: Number.POSITIVE_INFINITY, previous: current, sinceMs: this.#tickedMs };
   }
 
@@ -157,33 +148,51 @@ export class LinkMeter {
     this.roundTripMs = roundTripMs;
     this.#baseline.current = Math.min(this.#baseline.current, roundTripMs);
     const queuedBytes = sent.sentBytes + this.receivedBytes - sent.bytesBefore;
-    const excessMs = isBusy ? 0 : roundTripMs - this.baselineMs;
-    this.#isTooSlow = excessMs - queuedBytes / trickleBytesPerMs > periodMs;
-    if (excessMs - queuedBytes / bytesPerMs > lateAfter * periodMs) this.#late();
+    const excessMs = isBusy ? 0 : roundTripMs - this.#baselineMs;
+    this.#isTooSlow = excessMs - queuedBytes / limits.usableBytesPerMs > periodMs;
+    if (excessMs - queuedBytes / limits.bytesPerMs > limits.late * periodMs) this.#late();
+    // An excused delay neither begins a stall nor ends one.
+    else if (roundTripMs - this.#baselineMs <= limits.late * periodMs) this.#isLate = false;
   }
 
   #late(): void {
-    if (this.#lateAtMs[0] === this.#tickedMs) return;
-    this.#lateAtMs = [this.#tickedMs, ...this.#lateAtMs.slice(0, slow.ticks - 1)];
-    if (this.#wasLate(slow.ticks, slow.periods)) this.#isSlow = true;
+    const nowMs = this.#tickedMs;
+    if (!this.#isLate) this.#stallsAtMs = [nowMs, ...this.#stallsAtMs.slice(0, limits.lossyStalls - 1)];
+    this.#isLate = true;
+    if (this.#lateAtMs[0] !== nowMs) this.#lateAtMs = [nowMs, ...this.#lateAtMs.slice(0, limits.slowTicks - 1)];
+    if (this.#wasLate(limits.slowTicks, time.window)) this.#isSlow = true;
+    if (this.#isSlow || this.#isTooSlow) this.#slowAtMs = nowMs;
   }
 
   #wasLate(ticks: number, periods: number): boolean {
-    if (this.#lateAtMs.length < ticks) return false;
-    return this.#tickedMs - (this.#lateAtMs[ticks - 1] as number) < periods * this.#timing.periodMs;
+    return this.#isWithin(this.#lateAtMs[ticks - 1], periods);
+  }
+
+  #isWithin(atMs: number | undefined, periods: number): boolean {
+    return atMs !== undefined && this.#tickedMs - atMs < periods * this.#timing.periodMs;
+  }
+
+  get #stallsRepeatedly(): boolean {
+    return this.#isWithin(this.#stallsAtMs[limits.lossyStalls - 1], limits.lossyStalls * time.window);
+  }
+
+  /** The shortest recent round trip. */
+  get #baselineMs(): number {
+    const ms = Math.min(this.#baseline.current, this.#baseline.previous);
+    return Number.isFinite(ms) ? ms : 0;
   }
 
   get #isSilent(): boolean {
-    return this.#overdueMs > (this.isThrottled ? throttledCutAfter : cutAfter) * this.#timing.periodMs;
+    return this.#overdueMs > (this.isThrottled ? time.pause : limits.cut) * this.#timing.periodMs;
   }
 
   get #overdueMs(): number {
     const { heartbeatMs, periodMs } = this.#timing;
     if (this.#silentMs <= heartbeatMs) return 0;
     const { sentBytes, receivedBytes } = this.#acknowledged;
-    const aheadMs = ((this.#pending[0]?.sentBytes ?? sentBytes) - sentBytes) / bytesPerMs;
+    const aheadMs = ((this.#pending[0]?.sentBytes ?? sentBytes) - sentBytes) / limits.bytesPerMs;
     // Entries keep arriving over a link that works in one direction only.
-    const arrivingMs = Math.min((this.receivedBytes - receivedBytes) / bytesPerMs, periodMs);
-    return this.#silentMs - heartbeatMs - this.baselineMs - aheadMs - arrivingMs;
+    const arrivingMs = Math.min((this.receivedBytes - receivedBytes) / limits.bytesPerMs, periodMs);
+    return this.#silentMs - heartbeatMs - this.#baselineMs - aheadMs - arrivingMs;
   }
 }

@@ -9,15 +9,15 @@ export const linkGrades = ["good", "unsteady", "unknown", "slow", "cut"] as cons
 export type LinkGrade = (typeof linkGrades)[number];
 
 /** What a member tells all its peers about itself. */
-export type Standing = Readonly<{
+export type MemberStatus = Readonly<{
   /** It serves promptly right now, so clients can be sent there. */
   isHealthy: boolean;
   /** Its disk and its log allow it to lead. */
-  isFit: boolean;
-  /** It has recently given up the leadership because of its links. */
-  isResting: boolean;
+  canLead: boolean;
+  /** It has recently given up the leadership. */
+  isBackingOff: boolean;
   /** Its CPU limit pauses it often. */
-  isThrottled?: boolean;
+  isThrottled: boolean;
   appliedIndex: number;
   /** The last term whose leader it knows to have stepped down, or has given up; 0 if none. */
   endedTerm: number;
@@ -34,36 +34,36 @@ export type Echo = Readonly<{
 
 export type LinkReport = Readonly<{
   echo: Echo;
-  standing: Standing;
+  status: MemberStatus;
   wantsReply: boolean;
   /** The sender's own load explains a delay. */
   isBusy: boolean;
   paddingBytes: number;
 }>;
 
-const flag = { wantsReply: 1, busy: 2, healthy: 4, fit: 8, resting: 16, throttled: 32 };
+const flag = { wantsReply: 1, busy: 2, healthy: 4, canLead: 8, backingOff: 16, throttled: 32 };
 const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
 const numberBytes = 6;
 const linkBytes = 9;
 
 /** The padding is zeros, so a later release can add fields after the links. */
-export function encodeReport({ echo, standing, wantsReply, isBusy, paddingBytes }: LinkReport): Uint8Array {
-  const out = Buffer.allocUnsafe(at.links + standing.links.size * linkBytes + paddingBytes).fill(0);
+export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }: LinkReport): Uint8Array {
+  const out = Buffer.allocUnsafe(at.links + status.links.size * linkBytes + paddingBytes).fill(0);
   out[at.flags] =
     (wantsReply ? flag.wantsReply : 0) |
     (isBusy ? flag.busy : 0) |
-    (standing.isHealthy ? flag.healthy : 0) |
-    (standing.isThrottled === true ? flag.throttled : 0) |
-    (standing.isFit ? flag.fit : 0) |
-    (standing.isResting ? flag.resting : 0);
-  out.writeUInt16BE(standing.links.size, at.count);
+    (status.isHealthy ? flag.healthy : 0) |
+    (status.isThrottled ? flag.throttled : 0) |
+    (status.canLead ? flag.canLead : 0) |
+    (status.isBackingOff ? flag.backingOff : 0);
+  out.writeUInt16BE(status.links.size, at.count);
   out.writeUIntBE(echo.number, at.number, numberBytes);
   out.writeUIntBE(echo.acknowledged, at.acknowledged, numberBytes);
   out.writeFloatBE(echo.heldMs, at.held);
-  out.writeUIntBE(standing.appliedIndex % 2 ** 48, at.applied, numberBytes);
-  out.writeUIntBE(standing.endedTerm % 2 ** 48, at.ended, numberBytes);
+  out.writeUIntBE(status.appliedIndex % 2 ** 48, at.applied, numberBytes);
+  out.writeUIntBE(status.endedTerm % 2 ** 48, at.ended, numberBytes);
   let next = at.links;
-  for (const [member, grade] of standing.links)
+  for (const [member, grade] of status.links)
     next = out.writeUInt8(linkGrades.indexOf(grade), out.writeBigUInt64BE(member, next));
   return out;
 }
@@ -84,10 +84,10 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
       acknowledged: bytes.readUIntBE(at.acknowledged, numberBytes),
       heldMs: bytes.readFloatBE(at.held),
     },
-    standing: {
+    status: {
       isHealthy: (flags & flag.healthy) !== 0,
-      isFit: (flags & flag.fit) !== 0,
-      isResting: (flags & flag.resting) !== 0,
+      canLead: (flags & flag.canLead) !== 0,
+      isBackingOff: (flags & flag.backingOff) !== 0,
       isThrottled: (flags & flag.throttled) !== 0,
       appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
       endedTerm: bytes.readUIntBE(at.ended, numberBytes),

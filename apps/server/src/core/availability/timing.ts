@@ -4,6 +4,7 @@ import { thresholds } from "../contract/thresholds.js";
 /** All times of this folder derive from these. */
 export type Timing = Readonly<{
   heartbeatMs: number;
+  electionTicks: number;
   electionMs: number;
   /** The election timeout, but at least a second. */
   periodMs: number;
@@ -13,5 +14,6 @@ export type Timing = Readonly<{
 export function timingOf({ raft, limits }: Pick<CoreOptions, "raft" | "limits">): Timing {
   const electionMs = electionTimeoutMs(raft);
   const periodMs = Math.max(electionMs, thresholds.periodMsMin);
-  return { heartbeatMs: raft.heartbeatMs, electionMs, periodMs, requestTimeoutMs: limits.requestTimeoutMs };
+  const { heartbeatMs, electionTicks } = raft;
+  return { heartbeatMs, electionTicks, electionMs, periodMs, requestTimeoutMs: limits.requestTimeoutMs };
 }

@@ -1,18 +1,18 @@
-import type { Clock, PeerNetwork } from "@quorate/common";
+import type { Clock, MemberId, PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto";
 import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { buildVersion } from "../../ports/build-version.js";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
+import type { LinkSummary } from "../contract/link-state.js";
 import type { Progress } from "../contract/progress.js";
-import type { DiskStall } from "../lead/disk-stall.js";
+import type { Stall } from "../contract/stall.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import { microseconds } from "../tracing/microseconds.js";
 import type { Stages } from "../tracing/stages.js";
 import { LeaderHistory } from "./leader-history.js";
-import { LinkHistories } from "./link-histories.js";
 import { TickDelays } from "./tick-delays.js";
 
 /** The longest delay is kept for each of these pieces of the last minute. */
@@ -25,11 +25,12 @@ type ConditionParts = Readonly<{
   state: MemberState;
   progress: Progress;
   leadership: Leadership;
-  stall: Pick<DiskStall, "waitMs" | "longestWaitMs">;
+  stall: Pick<Stall, "waitMs" | "longestWaitMs">;
   stages: Stages;
   questions: PeerQuestions;
   others: OtherMembers;
   hub: { stats(): WatchStats };
+  linkTo(peer: MemberId): LinkSummary | undefined;
 }>;
 type ConditionPorts = Readonly<{
   clock: Clock;
@@ -40,7 +41,6 @@ type ConditionPorts = Readonly<{
 
 /** Knows how this member is, and asks the others how they are. */
 export class MemberConditions {
-  readonly links: LinkHistories;
   readonly leaders: LeaderHistory;
   readonly #parts: ConditionParts;
   readonly #ports: ConditionPorts;
@@ -53,7 +53,6 @@ export class MemberConditions {
   constructor(parts: ConditionParts, options: { store: { quotaBytes: number | undefined } }, ports: ConditionPorts) {
     this.#parts = parts;
     this.#ports = ports;
-    this.links = new LinkHistories(parts.others, ports.network);
     this.leaders = new LeaderHistory(parts.state.member, ports);
     this.#quotaBytes = options.store.quotaBytes ?? 0;
     parts.questions.register(PeerQuestion.condition, async () => MemberCondition.encode(this.own()));
@@ -114,7 +113,7 @@ export class MemberConditions {
       ...Object.assign({}, ...this.#included.map((fields) => fields())),
       peers: others.ids.map((id) => {
         const status = this.#ports.network?.status(id);
-        const link = this.links.get(id);
+        const link = this.#parts.linkTo(id);
         return PeerCondition.create({
           memberId: id,
           connected: status?.isConnected === true,

@@ -7,10 +7,78 @@ export const thresholds = {
   /** Shorter delays come from TCP and the scheduler on any healthy host. */
   periodMsMin: 1000,
 
+  time: {
+    /** A tick or a response that is at most this late is on time. */
+    jitter: 0.05,
+    /** A disk wait, an apply lag, a backlog or a busy spell that ends within this time is normal. */
+    brief: 0.5,
+    /** One garbage collection under a CPU limit can pause a healthy member for this long. */
+    pause: 2,
+    /** How long evidence of a fault counts. */
+    window: 5,
+  },
+
+  link: {
+    /** A round trip is late from this much beyond the shortest one. A retransmission by TCP takes at least 200 ms. */
+    late: 0.15,
+    /** A link is cut when a response is overdue for this long. */
+    cut: 0.25,
+    /** A link is slow from this many ticks with a late round trip within the window. */
+    slowTicks: 5,
+    /** A slow link is severely so if a response has been overdue for this share of the time. */
+    severeShare: 0.2,
+    /** A link loses packets if it has stalled this many times within as many windows. */
+    lossyStalls: 3,
+    /** A delay that has lasted this long, or twice as long, is the link's distance. */
+    distance: 3600,
+    /** Entries ahead of a report excuse the delay that they cause at this rate. */
+    bytesPerMs: 1000,
+    /** A link that is far behind is still of use at this rate. */
+    usableBytesPerMs: 100,
+    /** The time between two probes of a link between followers while nothing is wrong. */
+    idleProbe: 2,
+    /** Busy followers share about this many probes a tick. With more, their overload would last. */
+    busyProbes: 9,
+    /** This many small probes must pass a cut link to show that it drops large packets. One can pass as a cut ends. */
+    smallProbes: 2,
+  },
+
+  leader: {
+    /** An election among healthy members takes less than this. */
+    election: 0.3,
+    /** How long the evidence must last for a transfer that clients can do without. */
+    optionalTransfer: 3,
+    /** A member that has given up the leadership is no successor for this long. */
+    backoff: 10,
+    /** That time, and the pause between failed transfers, double up to this factor. */
+    backoffFactorMax: 60,
+    /** In election timeouts: the silence after which a leader that has long acknowledged nothing is replaced. */
+    unresponsiveSilence: 0.6,
+    /** In heartbeat intervals: the time between the early campaigns of two members. */
+    campaignSlot: 0.2,
+    /** In heartbeat intervals: the time that a vote gets before the next campaign. One of them is for disk syncs. */
+    vote: 3,
+  },
+
+  disk: {
+    /** In election timeouts: a stall is in its last stage. */
+    lastStage: 5,
+    /** Before that stage, a stall must be this many times the successor's longest recent wait. */
+    stallFactor: 2,
+    /** In election timeouts: the longest wait is remembered for this long, or twice as long. */
+    memory: 30,
+    /** The share of a wait that counts while the process is throttled, and its writer probably waits for the CPU. */
+    throttledShare: 1 / 8,
+    /** In milliseconds: how long a disk must be slower than another for `--move-leader-from-slow-disk`. */
+    slowMs: 45_000,
+  },
+
   service: {
-    /** Opening a stream again costs more than repeating a request, so streams outlast a change of the leader. */
+    /** An outage that lasts this long is more than a change of the leader. Keep-alive streams then move. */
     outage: 1.5,
     /** Watches move later than keep-alive streams, because no lease depends on them. */
     moveWatches: 2.5,
+    /** In election timeouts, as in etcd: a member without a leader, or a stalled one, fails calls that require a leader. */
+    noLeader: 3,
   },
 } as const;

@@ -3,7 +3,6 @@ import { type FromCore, type FrontState, isSameState } from "../contract/core-li
 import type { Progress } from "../contract/progress.js";
 import { quotaUsage } from "../contract/quota-usage.js";
 import type { Service } from "../contract/service-level.js";
-import type { DiskStall } from "./disk-stall.js";
 import type { Leadership } from "./leadership.js";
 import type { MemoryGauge } from "../contract/core-options.js";
 
@@ -11,8 +10,7 @@ type ReportParts = Readonly<{
   state: MemberState;
   progress: Progress;
   leadership: Leadership;
-  stall: Pick<DiskStall, "isProlonged">;
-  service(): Service;
+  availability: Readonly<{ service: Service; hidesLeader: boolean }>;
   emit(message: FromCore): void;
 }>;
 
@@ -38,12 +36,10 @@ export class FrontReport {
   }
 
   tell(): void {
-    const { progress, leadership, stall } = this.#parts;
+    const { progress, leadership, availability } = this.#parts;
     const { membership, member, mvcc, auth } = this.#parts.state;
     const state: FrontState = {
-      // A stalled member delivers no events. Clients that require a leader are to leave it, as they
-      // leave a partitioned one.
-      leader: stall.isProlonged && membership.list().length > 1 ? undefined : leadership.leader,
+      leader: availability.hidesLeader ? undefined : leadership.leader,
       isLearner: membership.get(member)?.isLearner ?? false,
       needsCallers: auth.isEnabled,
       databaseBytes: quotaUsage(mvcc, progress),
@@ -51,7 +47,7 @@ export class FrontReport {
       applyBacklog: progress.backlog,
       hasRoom: this.#hasRoom(),
       hasMemory: this.#memory?.pressure() !== "critical",
-      service: this.#parts.service(),
+      service: availability.service,
       compactedRevision: mvcc.compactedRevision ?? 0,
       hasPressure: (this.#memory?.pressure() ?? "none") !== "none",
     };

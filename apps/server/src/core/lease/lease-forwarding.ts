@@ -14,7 +14,7 @@ import type { Caller } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
-import type { DiskStall } from "../lead/disk-stall.js";
+import type { Stall } from "../contract/stall.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Leadership } from "../lead/leadership.js";
 import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
@@ -74,7 +74,7 @@ type ForwardingParts = Readonly<{
   raft: Pick<RaftNode, "furthestCommit" | "term" | "loneReadIndex">;
   leadership: Leadership;
   leaderLease: LeaderLease;
-  stall: Pick<DiskStall, "isStalled">;
+  stall: Pick<Stall, "isStalled">;
   revocations: UnappliedRevocations;
   leaseExpiry: LeaseExpiry;
   leaseKeys: LeaseKeyLists;

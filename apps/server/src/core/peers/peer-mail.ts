@@ -20,7 +20,6 @@ import {
 } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 import type { Inbox } from "../contract/inbox.js";
-import type { Failover } from "../lead/failover.js";
 import type { Binding, ClientProposal, ForwardedProposals, ProposeMessage } from "../propose/forwarded-proposals.js";
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
@@ -69,7 +68,6 @@ export type MailParts = Readonly<{
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
-  failover?: Pick<Failover, "connectionRefused">;
   origins?: OriginJudge;
   spans: Pick<ProposalSpans, "raft" | "isQuiet" | "leaving" | "arrived" | "returned">;
   snapshotSender: {
@@ -263,8 +261,7 @@ export class PeerMail implements PeerReceiver {
   }
 
   connectionRefused(member: MemberId): void {
-    this.#parts.links?.connectionRefused(member);
-    if (!this.#isStopped) this.#parts.failover?.connectionRefused(member);
+    if (!this.#isStopped) this.#parts.links?.connectionRefused(member);
   }
 
   snapshot(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {

@@ -1,5 +1,5 @@
 import type { ClusterLink, Finding, MemberCondition } from "@quorate/proto";
-import { isLinkFault } from "../../core/condition/link-history.js";
+import { isLinkFault } from "../../core/contract/link-state.js";
 import type { ServiceCause } from "../../core/contract/service-level.js";
 import { isAway, nameOf } from "./find-absent.js";
 import { mergeLeaderChanges } from "./merge-views.js";

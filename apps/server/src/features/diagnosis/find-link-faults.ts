@@ -1,6 +1,6 @@
 import { type ClusterLink, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
-import { isLinkFault, type LinkFault } from "../../core/condition/link-history.js";
+import { isLinkFault, type LinkFault } from "../../core/contract/link-state.js";
 import { duration } from "./explain-request.js";
 import { nameOf } from "./find-absent.js";
 

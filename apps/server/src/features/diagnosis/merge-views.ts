@@ -1,5 +1,5 @@
 import { ClusterLink, type LeaderChange, type MemberCondition, type PeerCondition } from "@quorate/proto";
-import { type LinkState, linkFaults } from "../../core/condition/link-history.js";
+import { type LinkState, linkFaults } from "../../core/contract/link-state.js";
 import { isAway, viewOf } from "./find-absent.js";
 import { isRoundTripCpuBound } from "./find-cpu-shortage.js";
 

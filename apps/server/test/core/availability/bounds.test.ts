@@ -6,7 +6,13 @@ import { decodeReport, encodeReport } from "../../../src/core/availability/link-
 import { RefusedConnection } from "../../../src/front/failover/refused-connection.js";
 
 function link() {
-  const meter = new LinkMeter({ heartbeatMs: 100, electionMs: 1000, periodMs: 1000, requestTimeoutMs: 7000 });
+  const meter = new LinkMeter({
+    heartbeatMs: 100,
+    electionTicks: 10,
+    electionMs: 1000,
+    periodMs: 1000,
+    requestTimeoutMs: 7000,
+  });
   return (ticks: number, roundTripMs: number | undefined, isBusy = false) => {
     for (let tick = 0; tick < ticks; tick++) {
       meter.ticked({ isLeader: false });
@@ -50,17 +56,17 @@ it("accepts the requests that it could not recognize when they return", () => {
 
 it("decodes a report, and none that is cut short", () => {
   const links = new Map([[(2n ** 64n - 1n) as MemberId, "slow" as const]]);
-  const standing = {
+  const status = {
     isHealthy: true,
-    isFit: false,
-    isResting: true,
+    canLead: false,
+    isBackingOff: true,
     isThrottled: true,
     appliedIndex: 2 ** 40,
     endedTerm: 7,
     links,
   };
   const echo = { number: 9, acknowledged: 8, heldMs: 1.5 };
-  const report = { echo, standing, wantsReply: true, isBusy: false, paddingBytes: 0 };
+  const report = { echo, status, wantsReply: true, isBusy: false, paddingBytes: 0 };
   const bytes = encodeReport(report);
   expect(decodeReport(bytes)).toEqual(report);
   for (let end = 0; end < bytes.length; end++) expect(decodeReport(bytes.subarray(0, end))).toBeUndefined();

@@ -1,0 +1,33 @@
+import type { MemberId } from "@quorate/common";
+import type { Service } from "../contract/service-level.js";
+import type { StallCause } from "../contract/stall.js";
+import type { LinkReport } from "./link-report.js";
+
+export type LeaderChangeReason = "disk-stalled" | "slow-disk" | "cut-link" | "slow-link" | "no-quorum";
+export type TimerName = "first-election" | "campaign";
+
+/** What the machine asks its member to do, in this order. */
+export type Action = Readonly<
+  // Leadership. Without a successor, the leader steps down and the others hold an election.
+  | { kind: "hand-over"; to: MemberId | undefined; reason: LeaderChangeReason }
+  | { kind: "forget-leader"; leader: MemberId; reason: "refuses-connections" | "silent" | "given-up" }
+  /** `isUrgent`: it has its own time slot, so it does not wait for the end of the event loop's iteration. */
+  | { kind: "campaign"; isUrgent: boolean }
+  | { kind: "skip-ticks"; ticks: number }
+  /** Replaces the timer of that name. The result goes to `timerFired`. */
+  | { kind: "set-timer"; name: TimerName; delayMs: number }
+  // Clients. `diverting` marks the beginning and the end of a time in which they are sent away.
+  | { kind: "diverting"; service: Service }
+  | { kind: "stall-changed"; cause: StallCause | undefined; previous: StallCause | undefined; waitMs: number }
+  | { kind: "fail-waiting-reads" }
+  // Measurements.
+  | { kind: "send-report"; to: MemberId; report: LinkReport }
+  /** The transport should try new connections to a silent peer. */
+  | { kind: "suspect"; peer: MemberId }
+  /** Exchanges a small message on another connection. The result goes to `Links.smallProbeEnded`. */
+  | { kind: "probe-small"; peer: MemberId; timeoutMs: number }
+  /** Asks all members for their condition. The result goes to `conditionsPolled`. */
+  | { kind: "poll-conditions"; term: number }
+>;
+
+export type Emit = (action: Action) => void;

@@ -1,0 +1,111 @@
+import type { MemberId } from "@quorate/common";
+import type { LinkState, LinkSummary } from "../contract/link-state.js";
+import { thresholds } from "../contract/thresholds.js";
+import type { Emit } from "./action.js";
+import { LinkMeter } from "./link-meter.js";
+import type { LinkGrade, MemberStatus } from "./link-report.js";
+import type { Timing } from "./timing.js";
+
+const { link: limits, time } = thresholds;
+
+/** A peer and the link to it. Decisions use `grade`. Metrics and diagnoses use `state`, which names its cause. */
+export type LinkView = LinkSummary &
+  Pick<LinkMeter, "isPrompt" | "isSlightlySlow" | "isTooSlow" | "isUnresponsive"> &
+  Readonly<{
+    id: MemberId;
+    grade: LinkGrade;
+    /** The peer's last report, and how long ago that arrived. */
+    status: MemberStatus | undefined;
+    ageMs: number;
+  }>;
+
+/** All that is known about the link to one peer, and its classification. */
+export class Link {
+  readonly meter: LinkMeter;
+  /** Undefined until this process of the peer has sent a report. */
+  status: MemberStatus | undefined;
+  reportedAtMs = Number.NEGATIVE_INFINITY;
+  probedAtMs = Number.NEGATIVE_INFINITY;
+  acknowledgedIndex = 0;
+  isRefusing = false;
+  readonly #id: MemberId;
+  readonly #timing: Timing;
+  #isConnected = false;
+  /** How long the link has been cut without a break, while the peer did not refuse connections. */
+  #cutMs = 0;
+  #smallProbes = { passed: 0, dueAtCutMs: 0, isPending: false };
+
+  constructor(id: MemberId, timing: Timing) {
+    this.#id = id;
+    this.#timing = timing;
+    this.meter = new LinkMeter(timing);
+  }
+
+  view(nowMs: number): LinkView {
+    const { meter, status } = this;
+    const isMeasured = status !== undefined;
+    const ageMs = nowMs - this.reportedAtMs;
+    return {
+      id: this.#id,
+      grade: this.#grade,
+      state: this.#state,
+      isPrompt: !isMeasured || meter.isPrompt,
+      isSlightlySlow: isMeasured && meter.isSlightlySlow,
+      isTooSlow: isMeasured && meter.isTooSlow,
+      isUnresponsive: isMeasured && meter.isUnresponsive,
+      roundTripMs: meter.roundTripMs,
+      isReceiving: ageMs < this.#timing.periodMs,
+      isRefusing: this.isRefusing,
+      status,
+      ageMs,
+    };
+  }
+
+  ticked(given: { isLeader: boolean; isConnected: boolean; isThrottled: boolean }, emit: Emit): void {
+    const { heartbeatMs, periodMs } = this.#timing;
+    const probes = this.#smallProbes;
+    this.#isConnected = given.isConnected;
+    this.meter.isThrottled = given.isThrottled || this.status?.isThrottled === true;
+    if (this.#grade !== "cut" || this.isRefusing) this.#cutMs = 0;
+    this.meter.ticked(given);
+    if (this.#grade === "cut" && !this.isRefusing) this.#cutMs += heartbeatMs;
+    if (this.#cutMs < periodMs) {
+      probes.passed = 0;
+      probes.dueAtCutMs = 0;
+    } else if (!probes.isPending && probes.passed < limits.smallProbes && this.#cutMs >= probes.dueAtCutMs) {
+      // A packet that is too large blocks its own connection, but no other.
+      probes.isPending = true;
+      emit({ kind: "probe-small", peer: this.#id, timeoutMs: (1 + time.pause) * periodMs });
+    }
+  }
+
+  smallProbeEnded(hasPassed: boolean): void {
+    const probes = this.#smallProbes;
+    probes.isPending = false;
+    probes.dueAtCutMs = this.#cutMs + time.brief * this.#timing.periodMs;
+    if (hasPassed) probes.passed++;
+  }
+
+  restarted(): void {
+    this.meter.restarted();
+    this.status = undefined;
+    this.isRefusing = false;
+    this.probedAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  get #grade(): LinkGrade {
+    if (this.status !== undefined) return this.meter.grade;
+    return this.#isConnected ? "unknown" : "cut";
+  }
+
+  get #state(): LinkState {
+    const grade = this.#grade;
+    if (grade === "unknown") return grade;
+    if (grade === "cut" && this.isRefusing) return "down";
+    const { slowness } = this.meter;
+    // Retransmissions explain a short silence, and on a lossy link a longer one.
+    if (this.#cutMs >= (time.pause + (slowness === "lossy" ? time.window : 0)) * this.#timing.periodMs)
+      return this.#smallProbes.passed >= limits.smallProbes ? "drops-large-packets" : "cut";
+    return slowness ?? (grade === "good" ? grade : "unsteady");
+  }
+}

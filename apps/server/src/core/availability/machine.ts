@@ -1,0 +1,223 @@
+import type { MemberId } from "@quorate/common";
+import type { MemberCondition } from "@quorate/proto";
+import type { RaftEvent } from "@quorate/raft";
+import { fullService, type Service, ServiceLevel } from "../contract/service-level.js";
+import { thresholds } from "../contract/thresholds.js";
+import type { Action, Emit, TimerName } from "./action.js";
+import { ApplyLag } from "./apply-lag.js";
+import { decideSuccessor, isLeaderUnusable } from "./decide-leader.js";
+import { canLead, decideService, isHealthy } from "./decide-service.js";
+import { DiskStall } from "./disk-stall.js";
+import { ElectionTimer } from "./election-timer.js";
+import type { Facts, Settings } from "./facts.js";
+import { LeaderTerm, membersWith } from "./leader-term.js";
+import type { MemberStatus } from "./link-report.js";
+import type { LinkView } from "./link.js";
+import { Links } from "./links.js";
+import type { View } from "./view.js";
+
+const { leader: limits, time } = thresholds;
+const noActions: readonly Action[] = [];
+
+/**
+ * Decides whether this member takes requests, who should lead, and when to campaign. It has no clock, timer or socket:
+ * it takes facts and events, and queues actions. A wrong decision costs time, never safety.
+ * @see docs/decisions/0067-fault-masking.md
+ */
+export class AvailabilityMachine {
+  /** These three take the events of the peer network, of the disk and of Raft's messages. */
+  readonly links: Links;
+  readonly stall: DiskStall;
+  readonly election: ElectionTimer;
+  readonly #settings: Settings;
+  readonly #lag = new ApplyLag();
+  readonly #emit: Emit = (action) => void this.#actions.push(action);
+  #actions: Action[] = [];
+  #service: Service = fullService;
+  #peers: readonly LinkView[] = [];
+  #isDiverting = false;
+  /** The time that ticks have counted. The following times are on this clock. */
+  #tickedMs = 0;
+  #leaderlessMs = 0;
+  #unavailableMs = 0;
+  #leaderUnusableMs = 0;
+  #handedOverAtMs = Number.NEGATIVE_INFINITY;
+  #backoff = { untilMs: Number.NEGATIVE_INFINITY, factor: 0 };
+  #leaderTerm: LeaderTerm | undefined;
+  /** The last terms in which this member campaigned at the leader's request, and in which it led. */
+  #transferTerm = 0;
+  #ledTerm = 0;
+  /** The last term whose leader it knows to have stepped down, or has given up. */
+  #endedTerm = 0;
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+    this.links = new Links(settings, this.#emit);
+    this.stall = new DiskStall(settings.timing, this.#emit);
+    this.election = new ElectionTimer(settings, this.#emit);
+  }
+
+  get service(): Service {
+    return this.#service;
+  }
+
+  /** The links as of the last decision. */
+  get peers(): readonly LinkView[] {
+    return this.#peers;
+  }
+
+  /** A stalled member delivers no events. Clients that require a leader are to leave it, as they leave a partitioned one. */
+  get hidesLeader(): boolean {
+    return this.stall.stage >= 2 && this.#peers.length > 0;
+  }
+
+  takeActions(): readonly Action[] {
+    return this.#actions.length === 0 ? noActions : this.#actions.splice(0);
+  }
+
+  /** A heartbeat interval has passed. @returns whether Raft gets this tick. */
+  ticked(facts: Facts): boolean {
+    const { heartbeatMs } = this.#settings.timing;
+    this.#tickedMs += heartbeatMs;
+    this.#leaderlessMs = facts.leader === undefined ? this.#leaderlessMs + heartbeatMs : 0;
+    this.stall.ticked(facts);
+    this.links.ticked(facts);
+    this.#followRole(facts);
+    const view = this.#observe(facts);
+    this.#serve(decideService(view));
+    if (this.#service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
+    this.#lead(view, facts);
+    this.#follow(view, facts);
+    this.links.publish(this.#status(view, facts), facts);
+    return this.election.ticked(view, facts, { hasResigned: this.#ledTerm === facts.term && view.isBackingOff });
+  }
+
+  /** There is a new leader, or entries have been applied. A member that can serve again does not wait for its tick. */
+  advanced(facts: Facts): void {
+    if (this.#service.level < ServiceLevel.unavailable || facts.leader === undefined) return;
+    this.#leaderlessMs = 0;
+    this.#serve(decideService(this.#observe(facts)));
+  }
+
+  noted(event: RaftEvent, nowMs: number): void {
+    if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
+    this.election.noted(event, nowMs);
+  }
+
+  connectionRefused(peer: MemberId, facts: Facts): void {
+    this.links.connectionRefused(peer);
+    this.election.connectionRefused(peer, facts);
+  }
+
+  timerFired(name: TimerName, facts: Facts): void {
+    if (name === "campaign") this.election.campaignIsDue(facts.nowMs);
+    else this.election.lookForPeers(facts);
+  }
+
+  conditionsPolled(term: number, conditions: readonly MemberCondition[]): void {
+    if (this.#leaderTerm?.term === term) this.#leaderTerm.conditionsPolled(conditions);
+  }
+
+  /** The voter that should lead when this member stops. */
+  successor(facts: Facts): MemberId | undefined {
+    const { replication } = facts;
+    return decideSuccessor(this.#observe(facts), replication ? membersWith(replication, replication.commit) : []);
+  }
+
+  #observe(facts: Facts): View {
+    const { self, timing, isMasking } = this.#settings;
+    const { confState, leader, apply, isDiskFull } = facts;
+    this.#peers = this.links.views(facts);
+    return {
+      self,
+      timing,
+      isMasking,
+      voters: confState.voters,
+      links: this.#peers.filter(({ id }) => confState.voters.includes(id)),
+      leader,
+      leaderlessMs: this.#leaderlessMs,
+      unavailableMs: this.#unavailableMs,
+      lagMs: this.#lag.measure(this.#tickedMs, apply.index, this.#furthestPeerIndex(leader)),
+      stall: this.stall,
+      isDiskFull,
+      isBackingOff: this.#tickedMs < this.#backoff.untilMs,
+    };
+  }
+
+  #furthestPeerIndex(leader: MemberId | undefined): number | undefined {
+    let furthest: number | undefined;
+    for (const { status, ageMs } of this.#peers)
+      if (status !== undefined && ageMs <= 2 * this.#settings.timing.heartbeatMs)
+        furthest = Math.max(furthest ?? 0, status.appliedIndex);
+    // Beside a leader that sends no reports, the gaps between the other followers' are no lag.
+    return furthest ?? (this.#peers.some(({ id, grade }) => id === leader && grade === "unknown") ? 0 : undefined);
+  }
+
+  #status(view: View, { apply, cpu }: Facts): MemberStatus {
+    return {
+      isHealthy: isHealthy(view) && !apply.isHalted,
+      canLead: canLead(view) && !apply.isHalted,
+      isBackingOff: view.isBackingOff,
+      isThrottled: cpu.isOftenThrottled,
+      appliedIndex: apply.index,
+      endedTerm: this.#endedTerm,
+      links: new Map(this.#peers.map(({ id, grade }) => [id, grade])),
+    };
+  }
+
+  #serve(service: Service): void {
+    this.#service = service;
+    if (service.level < ServiceLevel.unavailable) this.#unavailableMs = 0;
+    // A member that waits for its peers at the start has no clients to send away.
+    const isDiverting = service.level !== ServiceLevel.serving && this.#leaderlessMs < this.#tickedMs;
+    if (isDiverting !== this.#isDiverting) this.#emit({ kind: "diverting", service });
+    this.#isDiverting = isDiverting;
+  }
+
+  /** Notices the beginning and the end of a term in which this member leads. */
+  #followRole({ term, leader }: Facts): void {
+    const { self, timing } = this.#settings;
+    const nowMs = this.#tickedMs;
+    if (this.#leaderTerm !== undefined && (leader !== self || term !== this.#leaderTerm.term)) {
+      this.#ledTerm = this.#leaderTerm.term;
+      this.#endedTerm = this.#ledTerm;
+      this.#leaderTerm = undefined;
+      if (nowMs - this.#handedOverAtMs <= time.pause * timing.periodMs) this.#backOff();
+    }
+    if (leader !== self || this.#leaderTerm !== undefined) return;
+    const start = { term, nowMs, isByTransfer: term === this.#transferTerm };
+    this.#leaderTerm = new LeaderTerm(start, this.#settings, this.#emit);
+  }
+
+  #lead(view: View, facts: Facts): void {
+    const change = this.#leaderTerm?.ticked(this.#tickedMs, view, facts);
+    if (change === undefined) return;
+    const { to, reason } = change;
+    if (reason !== "disk-stalled" && reason !== "slow-disk") this.#handedOverAtMs = this.#tickedMs;
+    this.#emit({ kind: "hand-over", to, reason });
+  }
+
+  /** Followers pass the end of a term on to each other, because an election needs a quorum of them at the same time. */
+  #follow(view: View, facts: Facts): void {
+    const { self, timing } = this.#settings;
+    const { leader, term } = facts;
+    // A backlog that has just been released looks like a trickle for a moment.
+    this.#leaderUnusableMs = isLeaderUnusable(view) ? this.#leaderUnusableMs + timing.heartbeatMs : 0;
+    const isGivenUp = this.#leaderUnusableMs > time.brief * timing.periodMs;
+    const isNews = this.#endedTerm !== term;
+    const hasEnded = this.#peers.some(({ id, status }) => status?.endedTerm === term && (isNews || id === leader));
+    if (leader === self || !(isGivenUp || hasEnded)) return;
+    if (isGivenUp) this.#backOff();
+    this.#endedTerm = term;
+    this.election.giveUp(facts);
+  }
+
+  /** The backoff doubles, unless the last one has been over for as long as the longest. */
+  #backOff(): void {
+    const { untilMs, factor: last } = this.#backoff;
+    const firstMs = limits.backoff * this.#settings.timing.periodMs;
+    const isRepeated = this.#tickedMs - untilMs < limits.backoffFactorMax * firstMs;
+    const factor = isRepeated ? Math.min(2 * last, limits.backoffFactorMax) : 1;
+    this.#backoff = { untilMs: this.#tickedMs + factor * firstMs, factor };
+  }
+}

@@ -1,0 +1,60 @@
+import type { MemberId } from "@quorate/common";
+import type { DiskStall } from "./disk-stall.js";
+import type { Settings } from "./facts.js";
+import type { LinkGrade } from "./link-report.js";
+import type { LinkView } from "./link.js";
+
+/** The facts and the evidence that the rules look at. Durations count ticks, so a pause of the process adds nothing. */
+export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
+  Readonly<{
+    voters: readonly MemberId[];
+    /** The links to the other voters. */
+    links: readonly LinkView[];
+    leader: MemberId | undefined;
+    leaderlessMs: number;
+    /** How long the service level has been `unavailable` or worse. */
+    unavailableMs: number;
+    /** How long ago a peer had applied what this member still has not. */
+    lagMs: number;
+    stall: Pick<DiskStall, "cause" | "stage" | "waitMs">;
+    isDiskFull: boolean;
+    /** It has recently given up the leadership, or a leader. */
+    isBackingOff: boolean;
+  }>;
+
+type Passes = (grade: LinkGrade) => boolean;
+
+export const isConnected: Passes = (grade) => grade !== "cut";
+export const isUsable: Passes = (grade) => grade !== "cut" && grade !== "slow";
+export const isGood: Passes = (grade) => grade === "good";
+
+export function isQuorum({ voters }: View, count: number): boolean {
+  return count > voters.length / 2;
+}
+
+/** The voters that this member reaches over links that pass the test, including itself. */
+export function ownReach({ links, voters, self }: View, passes: (grade: LinkGrade, link: LinkView) => boolean): number {
+  let count = voters.includes(self) ? 1 : 0;
+  for (const link of links) if (passes(link.grade, link)) count++;
+  return count;
+}
+
+export function reachesQuorum(view: View, passes: (grade: LinkGrade, link: LinkView) => boolean): boolean {
+  return isQuorum(view, ownReach(view, passes));
+}
+
+/** The voters that a peer reaches by its own report, including itself. */
+export function reachOf({ voters }: Pick<View, "voters">, { id, status }: LinkView, passes: Passes): number {
+  let count = 0;
+  for (const voter of voters) if (voter === id || passes(status?.links.get(voter) ?? "unknown")) count++;
+  return count;
+}
+
+/** Whether the other voters that may be running are a quorum. */
+export function mayOthersBeQuorum(view: View): boolean {
+  return isQuorum(view, view.links.filter(({ isRefusing }) => !isRefusing).length);
+}
+
+export function leaderLink({ links, leader }: View): LinkView | undefined {
+  return links.find(({ id }) => id === leader);
+}

@@ -1,0 +1,20 @@
+/** The names appear in metrics and diagnoses. Where the two ends of a link disagree, the earlier name holds. */
+export const linkFaults = ["drops-large-packets", "lossy", "cut", "slow"] as const;
+export type LinkFault = (typeof linkFaults)[number];
+/** `down`: the peer refuses connections. `unknown`: it sends no reports, like etcd and releases up to 0.4. */
+export type LinkState = LinkFault | "down" | "unsteady" | "good" | "unknown";
+
+/** What operators are told about a link. */
+export type LinkSummary = Readonly<{
+  state: LinkState;
+  /** The last measured round trip. */
+  roundTripMs: number | undefined;
+  /** The peer's reports arrive, whether or not it gets this member's. */
+  isReceiving: boolean;
+  /** The peer refuses connections, so its process has probably ended. */
+  isRefusing: boolean;
+}>;
+
+export function isLinkFault(state: string | undefined): state is LinkFault {
+  return linkFaults.includes(state as LinkFault);
+}

@@ -1,5 +1,6 @@
 import { fsync, openSync } from "node:fs";
 import type { ClusterId } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 import {
   createListener,
   createPeerNetwork,
@@ -21,6 +22,7 @@ export class SnapshotDisk extends RealDisk {
   override open(path: string, mode: "create" | "read" | "write"): RealDiskFile {
     if (mode !== "create") return super.open(path, mode);
     const descriptor = openSync(path, "wx+", 0o600);
+    inheritOwner(path);
     const file = new RealDiskFile(descriptor);
     file.sync = (done) => fsync(descriptor, (error) => done(error ?? undefined));
     return file;

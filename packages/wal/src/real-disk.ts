@@ -17,6 +17,7 @@ import {
 } from "node:fs";
 import { constants } from "node:os";
 import { type Disk, type DiskFile, withCode } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 
 const flags = { create: "wx+", read: "r", write: "r+" } as const;
 
@@ -41,7 +42,9 @@ export class RealDisk implements Disk {
   }
 
   open(path: string, mode: "create" | "read" | "write"): RealDiskFile {
-    return new RealDiskFile(openSync(path, flags[mode], 0o600));
+    const descriptor = openSync(path, flags[mode], 0o600);
+    if (mode === "create") inheritOwner(path);
+    return new RealDiskFile(descriptor);
   }
 
   rename(from: string, to: string): void {

@@ -1,6 +1,7 @@
-import { chmodSync, chownSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { formatGoBytes, formatGoDuration, type Logger, silentMeter } from "@quorate/common";
+import { copyOwnerAndMode } from "@quorate/common/internal";
 import { memberPaths, openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
 import { MvccError, openMvcc } from "@quorate/mvcc";
 import { RealDisk } from "@quorate/wal";
@@ -79,10 +80,7 @@ async function shrinkEtcds(path: string, world: World, log: Logger): Promise<voi
       } finally {
         database.close();
       }
-      // Run as root, this must leave a file that the member's own user can open.
-      const { uid, gid, mode } = statSync(path);
-      if (process.getuid?.() === 0) chownSync(part, uid, gid);
-      chmodSync(part, mode & 0o777);
+      copyOwnerAndMode(part, path);
       renameSync(part, path);
       new RealDisk().syncDirectory(dirname(path));
     });

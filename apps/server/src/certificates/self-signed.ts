@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Clock, Logger, Random } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 
 /** A certificate that a member makes for itself, and where it is kept. */
 export type OwnCertificate = Readonly<{ directory: string; hosts: readonly string[]; validYears: number }>;
@@ -31,8 +32,11 @@ export async function ensureOwnCertificate(
   const { makeCertificate } = await import("./make-certificate.js");
   const { cert, key } = await makeCertificate(wish);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
+  for (const path of [dirname(directory), directory]) inheritOwner(path);
   writeFileSync(certFile, cert);
+  inheritOwner(certFile);
   logger.info("created cert file", { path: certFile });
   writeFileSync(keyFile, key, { mode: 0o600 });
+  inheritOwner(keyFile);
   logger.info("created key file", { path: keyFile });
 }

@@ -1,6 +1,7 @@
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { formatGoBytes, formatGoDuration, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { inheritOwnerInBackground } from "@quorate/common/internal";
 import { checkFreeSpaceAsync, convertInThread, DatadirError } from "@quorate/datadir";
 import type { RaftpbMessage } from "@quorate/proto";
 import { ascending } from "@quorate/raft";
@@ -86,6 +87,7 @@ function readMessage({ term = 0n, snapshot }: RaftpbMessage, self: MemberId): Sn
 /** The upload is not synced: only the converted file has to survive a crash. @returns its size. */
 async function store(file: AsyncIterable<Uint8Array>, path: string): Promise<number> {
   const handle = await open(path, "wx", 0o600);
+  await inheritOwnerInBackground(path);
   try {
     let [bytes, checkedBytes] = [0, 0];
     for await (const piece of file) {

@@ -1,5 +1,6 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, statSync } from "node:fs";
 import { appendFile, rename } from "node:fs/promises";
+import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal";
 
 /** A file for notes that nothing depends on. All of it may fail. */
 export interface NoteFile {
@@ -27,6 +28,7 @@ export function openNoteFile(path: string): NoteFile {
       }
       bytes += block.length;
       await appendFile(path, block, { mode: 0o600 });
+      await inheritOwnerInBackground(path);
     },
     appendNow(block) {
       if (isFull(block)) {
@@ -35,6 +37,7 @@ export function openNoteFile(path: string): NoteFile {
       }
       bytes += block.length;
       appendFileSync(path, block, { mode: 0o600 });
+      inheritOwner(path);
     },
     read: () => [before, path].filter((file) => existsSync(file)).map((file) => readFileSync(file)),
   };

@@ -1,6 +1,7 @@
 import { randomFillSync } from "node:crypto";
 import { rm, stat, statfs, writeFile } from "node:fs/promises";
 import { freeBytesOf, isNoSpace } from "@quorate/common";
+import { inheritOwnerInBackground } from "@quorate/common/internal";
 
 /** What finding and reserving free space needs of the file system. Nothing blocks the thread, and nothing rejects. */
 export interface SpaceFiles {
@@ -22,6 +23,7 @@ export const realSpaceFiles: SpaceFiles = {
     try {
       // A network file system may report a full disk only at the sync.
       await writeFile(path, randomPieces(bytes), { mode: 0o600, flush: isSynced });
+      await inheritOwnerInBackground(path);
       return "written";
     } catch (error) {
       return isNoSpace(error) ? "no-space" : "failed";

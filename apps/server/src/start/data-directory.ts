@@ -1,6 +1,7 @@
 import { accessSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isNoSpace } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 import { type Directories, unfinishedRestoreIn } from "@quorate/datadir";
 import type { LogLine } from "../config/log-line.js";
 import { repairPath } from "../failure/advice.js";
@@ -63,18 +64,18 @@ function begin(path: string, isEmpty: boolean, before: readonly LogLine[]): Data
 export function prepareDirectories(directories: Directories): readonly LogLine[] | StartFailure {
   const lines: LogLine[] = [];
   const wanted = [
-    [directories.data, "cannot access data directory"],
-    [directories.member, "cannot access member directory"],
-    [directories.snapshots, "failed to create snapshot directory"],
+    [directories.data, directories.data, "cannot access data directory"],
+    [directories.member, directories.data, "cannot access member directory"],
+    [directories.snapshots, directories.member, "failed to create snapshot directory"],
   ] as const;
-  for (const [path, what] of wanted) {
-    const result = touchDirectory(path);
+  for (const [path, model, what] of wanted) {
+    const result = touchDirectory(path, model);
     lines.push(...result.lines);
     if (result.error !== undefined) {
       return withAdvice(bootstrapFailed(`${what}: ${result.error}`, lines), repairPath(path, result.error));
     }
   }
-  const log = touchDirectory(directories.log);
+  const log = touchDirectory(directories.log, directories.member);
   lines.push(...log.lines);
   return log.error === undefined ? lines : logDirectoryFailed(directories.log, log.error, lines);
 }
@@ -85,11 +86,12 @@ function logDirectoryFailed(path: string, error: string, before: readonly LogLin
   return withAdvice(panic("failed to create WAL", { error }, [...before, line]), repairPath(path, error));
 }
 
-function touchDirectory(path: string): { lines: readonly LogLine[]; error: string | undefined } {
+/** @param model the directory whose owner gets what is created. */
+function touchDirectory(path: string, model: string): { lines: readonly LogLine[]; error: string | undefined } {
   const lines: LogLine[] = [];
   try {
     if (existsSync(path)) lines.push(...permissionLines(path));
-    else makeDirectories(path);
+    else makeDirectories(path, model);
     const probe = join(path, ".touch");
     attempt(`open ${probe}`, () => writeFileSync(probe, "", { mode: fileMode }));
     rmSync(probe, { force: true });
@@ -114,13 +116,14 @@ function attempt(operation: string, run: () => void): void {
 }
 
 /** Makes a directory and its parents, one after the other, so that the one that fails is named. */
-function makeDirectories(path: string): void {
+function makeDirectories(path: string, model: string): void {
   const parent = dirname(path);
-  if (parent !== path && !existsSync(parent)) makeDirectories(parent);
+  if (parent !== path && !existsSync(parent)) makeDirectories(parent, model);
   attempt(`mkdir ${path}`, () => {
     mkdirSync(path, { mode: privateMode });
     accessSync(path);
   });
+  inheritOwner(path, model);
 }
 
 function permissionLines(path: string): readonly LogLine[] {

@@ -1,7 +1,8 @@
 import { randomUUID } from "node:crypto";
-import { type FileHandle, lchown, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import { invalidArgument } from "@quorate/common";
+import { inheritOwnerInBackground } from "@quorate/common/internal";
 import { CallSlots } from "./call-slots.js";
 import type { ObjectInfo, ObjectStore } from "./object-store.js";
 import { StoreError } from "./store-error.js";
@@ -17,8 +18,6 @@ const abandonedAfterMs = 3_600_000;
 const temporaryPrefix = ".upload-";
 
 type Call = <T>(call: () => Promise<T>) => Promise<T>;
-
-type Owner = Readonly<{ uid: number; gid: number }>;
 
 const isMissing = (error: unknown): boolean => (error as { code?: unknown }).code === "ENOENT";
 
@@ -99,13 +98,12 @@ export class DirectoryStore implements ObjectStore {
     const path = join(this.#root, name);
     const call = this.#caller("write", path, signal);
     const folder = dirname(path);
-    const owner = await this.#otherOwner(name, call);
-    await this.#makeFolder(folder, owner, call);
+    await this.#makeFolder(folder, call);
     if (!(body instanceof Uint8Array) || !this.#swept.has(folder)) await this.#removeAbandoned(folder, call);
     const temporary = join(folder, temporaryPrefix + randomUUID());
     const file = await call(() => open(temporary, "wx", 0o600));
     try {
-      if (owner !== undefined) await call(() => file.chown(owner.uid, owner.gid));
+      await call(() => inheritOwnerInBackground(temporary));
       await write(file, body instanceof Uint8Array ? [body] : body, call);
       await call(() => file.close());
       await call(() => rename(temporary, path));
@@ -117,18 +115,13 @@ export class DirectoryStore implements ObjectStore {
     await call(() => syncFolder(folder));
   }
 
-  /** What root adds to another user's objects, as under sudo, must stay readable for that user. */
-  async #otherOwner(name: string, call: Call): Promise<Owner | undefined> {
-    if (process.geteuid?.() !== 0 || !name.includes("/")) return undefined;
-    const top = await call(() => stat(join(this.#root, name.slice(0, name.indexOf("/")))).catch(unlessMissing));
-    return top?.uid === 0 ? undefined : top;
-  }
-
-  async #makeFolder(folder: string, owner: Owner | undefined, call: Call): Promise<void> {
+  async #makeFolder(folder: string, call: Call): Promise<void> {
     const first = await call(() => mkdir(folder, { recursive: true, mode: 0o700 }));
     if (first === undefined) return;
-    for (let made = folder; made.length >= first.length; made = dirname(made)) {
-      if (owner !== undefined) await call(() => lchown(made, owner.uid, owner.gid));
+    const created: string[] = [];
+    for (let made = folder; made.length >= first.length; made = dirname(made)) created.unshift(made);
+    for (const made of created) {
+      if (resolve(made).length > resolve(this.#root).length) await call(() => inheritOwnerInBackground(made));
       await call(() => syncFolder(dirname(made)));
     }
   }

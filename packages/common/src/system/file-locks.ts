@@ -1,5 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, statSync } from "node:fs";
 import process from "node:process";
+import { inheritOwner } from "./ownership.js";
 import { isUnavailable, loadSystemCalls } from "./system-calls.js";
 
 /** Releases a lock. It does nothing the second time. */
@@ -98,6 +99,7 @@ function hold(path: string, flags: number, mode: Mode, setLock: SetLock): Unlock
   let descriptor: number | undefined;
   try {
     descriptor = openSync(path, flags, 0o600);
+    if ((flags & O_CREAT) !== 0) inheritOwner(path);
     setLock(descriptor, mode);
   } catch (error) {
     if (descriptor !== undefined) closeSync(descriptor);

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Clock, type Logger, quotaForConverted } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
 import { lockEtcd, lockFile } from "../member-locks.js";
@@ -187,6 +188,7 @@ class Swap {
   #create(directory: string): void {
     this.#ports.beforeChange?.();
     mkdirSync(directory, { mode: 0o700 });
+    inheritOwner(directory);
     this.#disk.syncDirectory(dirname(directory));
   }
 

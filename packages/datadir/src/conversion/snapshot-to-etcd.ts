@@ -1,6 +1,7 @@
 import { statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { MemberId } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 import { membershipOf } from "../build-own-database.js";
 import { type BucketEntry, type EtcdDatabase, parseRecordKey, readMeta } from "../etcd-database.js";
 import { v2StoreJson } from "./v2-store-json.js";
@@ -43,6 +44,7 @@ export function snapshotToEtcd({ from, to, release, mislistedLearners = [] }: Ow
     const clusterMinor = minorOf(clusterVersion) ?? minorOf(release) ?? 4;
     const minor = Math.min(clusterMinor, minorOf(release) ?? clusterMinor);
     writeFileSync(to, "", { flag: "wx", mode: 0o600 });
+    inheritOwner(to);
     const listed = listingAsVoters(own, mislistedLearners);
     writeEtcdFile(viewFor(listed, minor, keepsLastDeletion(release ?? `3.${minor}.0`)), to);
     return v2StoreJson({ ...membershipOf(listed, from), clusterVersion });

@@ -1,6 +1,7 @@
 import { open, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Disk } from "@quorate/common";
+import { inheritOwnerInBackground } from "@quorate/common/internal";
 
 /** One operation of a durable write. */
 export type WriteStep = Readonly<
@@ -59,7 +60,8 @@ export async function runInBackground(step: WriteStep): Promise<void> {
     case "remove":
       return rm(step.path, { force: true });
     case "create":
-      return writeFile(step.path, step.text, { flag: "wx", mode: 0o600, flush: true });
+      await writeFile(step.path, step.text, { flag: "wx", mode: 0o600, flush: true });
+      return inheritOwnerInBackground(step.path);
     case "rename":
       return rename(step.path, step.to);
     case "syncDirectory": {

@@ -1,5 +1,6 @@
 import { basename, dirname, join } from "node:path";
 import { assert, type Disk } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 import { RealDisk } from "@quorate/wal";
 import { readText, runInBackground, runNow, runOnDisk, stepsToWrite } from "./durable-write.js";
 import { damagedPath, databaseFilesOf, type Directories, type StateFile, stageName, stateFiles } from "./layout.js";
@@ -115,7 +116,7 @@ export class MemberFiles {
     const { snapshots, log, database } = this.places;
     assert(log !== undefined, "the log is on this disk");
     const disk = this.#disk;
-    const segments = disk.list(log).filter((name) => name.endsWith(".wal"));
+    const segments = (disk.exists(log) ? disk.list(log) : []).filter((name) => name.endsWith(".wal"));
     if (segments.length === 0 && !disk.exists(database) && !this.has("logOutdated") && !this.isHalfMoved) return [];
     const staying = (Object.keys(stateFiles) as StateFile[])
       .filter((file) => stateFiles[file].describes === "disk")
@@ -136,6 +137,7 @@ export class MemberFiles {
   #makeStage(directory: string): string {
     const stage = join(directory, stageName);
     this.#disk.makeDirectory(stage);
+    if (this.#disk instanceof RealDisk) inheritOwner(stage);
     this.#disk.syncDirectory(directory);
     return stage;
   }

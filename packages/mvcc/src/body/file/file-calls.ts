@@ -3,6 +3,7 @@ import { open as openHandle, readdir, rename, rm, statfs } from "node:fs/promise
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { freeBytesOf, withCode } from "@quorate/common";
+import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal";
 
 /** The file operations of the thread that owns the store. */
 export type FileCalls = Readonly<{
@@ -27,7 +28,11 @@ const ignore = (): undefined => undefined;
 
 /** They run in Node's thread pool. */
 export const backgroundCalls: FileCalls = {
-  open: (path, flags) => open(path, flags, 0o600),
+  async open(path, flags) {
+    const file = await open(path, flags, 0o600);
+    if (flags.startsWith("w")) await inheritOwnerInBackground(path);
+    return file;
+  },
   read: async (file, into, position) => (await read(file, into, 0, into.length, position)).bytesRead,
   write: async (file, parts, position) => (await write(file, parts, position)).bytesWritten,
   sync: promisify(fs.fdatasync),
@@ -44,7 +49,11 @@ export const backgroundCalls: FileCalls = {
 
 /** Each is complete when it returns, so that a simulation decides the order of everything. */
 export const blockingCalls: FileCalls = {
-  open: async (path, flags) => fs.openSync(path, flags, 0o600),
+  async open(path, flags) {
+    const file = fs.openSync(path, flags, 0o600);
+    if (flags.startsWith("w")) inheritOwner(path);
+    return file;
+  },
   read: async (file, into, position) => fs.readSync(file, into, 0, into.length, position),
   write: async (file, parts, position) => fs.writevSync(file, parts, position),
   sync: async (file) => fs.fdatasyncSync(file),

@@ -1,8 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
 import { freeBytesOf, type Logger, withCode } from "@quorate/common";
 import {
-  chmodSync,
-  chownSync,
   close,
   closeSync,
   linkSync,
@@ -21,6 +19,7 @@ import {
 import { constants } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import process from "node:process";
+import { copyOwnerAndMode, inheritOwner } from "@quorate/common/internal";
 import { type FileCalls, openScratch, SharedFile, syncPath } from "./file-calls.js";
 import { exemptLogIndexFromCopyOnWrite } from "./log-index.js";
 
@@ -36,6 +35,7 @@ import { exemptLogIndexFromCopyOnWrite } from "./log-index.js";
 export function createPrivateFile(path: string): void {
   try {
     closeSync(openSync(path, "wx", 0o600));
+    inheritOwner(path);
   } catch (error) {
     if ((error as { code?: unknown }).code !== "EEXIST") throw error;
   }
@@ -43,15 +43,9 @@ export function createPrivateFile(path: string): void {
 
 /** Makes an empty file with the mode and, as far as this process may, the owner of `model`, in the place of whatever has its name. */
 export function createFileLike(path: string, model: string): void {
-  const { uid, gid, mode } = statSync(model);
   removeFile(path);
   createPrivateFile(path);
-  try {
-    chownSync(path, uid, gid);
-    chmodSync(path, mode & 0o777);
-  } catch (error) {
-    if (!["EPERM", "EINVAL", "ENOSYS", "ENOTSUP"].includes(String((error as { code?: unknown }).code))) throw error;
-  }
+  copyOwnerAndMode(path, model);
 }
 
 /** The file that SQLite opens for a path: it follows symbolic links. */

@@ -1,6 +1,6 @@
 import { closeSync, fdatasyncSync, openSync, readSync, writeFileSync, writeSync } from "node:fs";
 import { withCode } from "@quorate/common";
-import { ifAvailable, loadSystemCalls, type SystemCall } from "@quorate/common/internal";
+import { ifAvailable, inheritOwner, loadSystemCalls, type SystemCall } from "@quorate/common/internal";
 
 /** SYNC_FILE_RANGE_WRITE, and that with SYNC_FILE_RANGE_WAIT_BEFORE and SYNC_FILE_RANGE_WAIT_AFTER. */
 const modes = { start: 2, complete: 7 } as const;
@@ -16,6 +16,7 @@ export class WrittenFile {
 
   constructor(path: string, flags = "r+") {
     this.descriptor = openSync(path, flags, 0o600);
+    if (flags.startsWith("w")) inheritOwner(path);
   }
 
   /** For work that can do without, for example while the process has no descriptor left. */

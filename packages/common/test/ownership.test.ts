@@ -1,0 +1,70 @@
+import {
+  chmodSync,
+  chownSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { copyOwnerAndMode, inheritOwner, inheritOwnerInBackground } from "../src/internal.js";
+
+const self = process.getuid?.() ?? 0;
+/** Only root can create a directory of another user. For anyone else, these tests show that nothing changes. */
+const owner = self || 4321;
+const ownerOf = (path: string): number => lstatSync(path).uid;
+
+function prepare() {
+  const top = mkdtempSync(join(tmpdir(), "ownership-"));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  const directory = join(top, "data");
+  mkdirSync(directory);
+  chownSync(directory, owner, -1);
+  const create = (name: string, home = directory): string => {
+    writeFileSync(join(home, name), "", { mode: 0o600 });
+    return join(home, name);
+  };
+  return { top, directory, create };
+}
+
+describe.each([inheritOwner, inheritOwnerInBackground])("%o", (inherit) => {
+  it("gives a file and a directory to the directory's owner, also through a link to it", async () => {
+    const { top, directory, create } = prepare();
+    symlinkSync(directory, join(top, "link"));
+    mkdirSync(join(directory, "folder"));
+    const paths = [create("file"), join(directory, "folder"), create("other", join(top, "link"))];
+    for (const path of paths) await inherit(path);
+    expect(paths.map(ownerOf)).toEqual([owner, owner, owner]);
+  });
+
+  it.each([symlinkSync, linkSync])("leaves alone the target of %o", async (link) => {
+    const { top, directory, create } = prepare();
+    const target = create("elsewhere", top);
+    link(target, join(directory, "file"));
+    await inherit(join(directory, "file"));
+    expect(ownerOf(target)).toBe(self);
+  });
+
+  it("leaves alone a file in a shared directory, and accepts one that is gone", async () => {
+    const { directory, create } = prepare();
+    chmodSync(directory, 0o1777);
+    const path = create("file");
+    await inherit(path);
+    await inherit(join(directory, "gone"));
+    expect(ownerOf(path)).toBe(self);
+  });
+});
+
+it("gives a replacement the owner and the mode of the file that it replaces", () => {
+  const { top, create } = prepare();
+  const [replaced, replacement] = [create("old", top), create("new", top)];
+  chownSync(replaced, owner, -1);
+  chmodSync(replaced, 0o640);
+  copyOwnerAndMode(replacement, replaced);
+  expect([ownerOf(replacement), lstatSync(replacement).mode & 0o777]).toEqual([owner, 0o640]);
+});

@@ -53,6 +53,8 @@ export interface PeerNetwork {
 /** What is known of a peer. `activeSinceMs` is monotonic, undefined while there is no link; the two probe results are of the last probe. */
 export type PeerStatus = Readonly<{
   isConnected: boolean;
+  /** Present while the peer responds, but refuses this member. */
+  isTurnedAway?: boolean | undefined;
   activeSinceMs: number | undefined;
   /** Since when the peer's own connection to this member carries messages, questions and snapshots to it. They need no link then. */
   inboundSinceMs?: number | undefined;

@@ -3,6 +3,9 @@ import { ConnectionError, defaultFrameBytes, ErrorCode, frameHeaderBytes } from 
 /** Gets each frame. `payload` is a view of what was read. */
 export type FrameHandler = (type: number, flags: number, id: number, payload: Buffer) => void;
 
+/** The response to HTTP/2's preface is an HTTP/1 status line, which reads as the header of a huge frame. */
+export class Http1Response extends ConnectionError {}
+
 const nothing = Buffer.alloc(0);
 
 /** Cuts what a server sends into frames, whatever pieces it comes in. */
@@ -21,7 +24,10 @@ export class FrameCutter {
     let at = 0;
     while (bytes.length - at >= frameHeaderBytes) {
       const length = bytes.readUIntBE(at, 3);
-      if (length > defaultFrameBytes) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "frame too large");
+      if (length > defaultFrameBytes) {
+        const Failure = bytes.toString("latin1", at, at + 7) === "HTTP/1." ? Http1Response : ConnectionError;
+        throw new Failure(ErrorCode.FRAME_SIZE_ERROR, "frame too large");
+      }
       const start = at + frameHeaderBytes;
       if (start + length > bytes.length) break;
       const id = bytes.readUInt32BE(at + 5) & 0x7fffffff;

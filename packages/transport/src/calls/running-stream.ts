@@ -12,7 +12,7 @@ export type CallStreamEvents = Readonly<{
   begun?: () => void;
   /** A message, which is the receiver's to keep. */
   message: (bytes: Buffer) => void;
-  ended: (status: Status) => void;
+  ended: (status: Status, trailers?: readonly HeaderField[]) => void;
 }>;
 
 /** A call in which both sides send as many messages as they like. */
@@ -163,7 +163,7 @@ export class RunningStream implements OpenCall, CallStream {
     const status = statusOf(fields, this.#head);
     const isCut = status.code === Code.OK && this.#length > 0;
     const cut = { code: Code.Internal, message: "the answer ends in the middle of a message" };
-    this.#finish(isCut ? cut : status);
+    this.#finish(isCut ? cut : status, fields);
   }
 
   fail({ status, message, wasSent }: CallFailure): void {
@@ -209,10 +209,10 @@ export class RunningStream implements OpenCall, CallStream {
     this.#events.ended({ code, message });
   }
 
-  #finish(status: Status): void {
+  #finish(status: Status, trailers?: readonly HeaderField[]): void {
     if (this.#isOver) return;
     this.#close(true);
-    this.#events.ended(status);
+    this.#events.ended(status, trailers);
   }
 
   #close(isKnown: boolean): void {

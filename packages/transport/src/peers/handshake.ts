@@ -26,16 +26,6 @@ const words: Readonly<Record<Refusal, string>> = {
   origin: "data origin mismatch",
 };
 
-/** What is logged here. */
-const lines: Readonly<Record<Refusal, string>> = {
-  malformed: "rejected stream from remote peer because its headers are malformed",
-  version: "failed to check version compatibility",
-  cluster: "request cluster ID mismatch",
-  member: "ignored streaming request; ID mismatch",
-  removed: "rejected stream from remote peer because it was removed",
-  origin: "rejected stream from remote peer because its data differs",
-};
-
 const name = {
   cluster: "quorate-cluster-id",
   from: "quorate-from",
@@ -61,6 +51,9 @@ export function callHeaders(
   ];
 }
 
+/** The trailer with which a member that refuses a call names its own cluster. */
+export const clusterTrailer: string = name.cluster;
+
 /** The header that names the caller. */
 export function callerHeader(from: MemberId): readonly [string, string] {
   return [name.from, hex(from)];
@@ -69,7 +62,7 @@ export function callerHeader(from: MemberId): readonly [string, string] {
 /** A caller that may go on, or why it may not: what it is told, and what is to be logged. */
 export type Admission =
   | Readonly<{ kind: "admitted"; from: MemberId }>
-  | Readonly<{ kind: "refused"; refusal: Refusal; status: Status; line: string; fields: LogFields; from: string }>;
+  | Readonly<{ kind: "refused"; refusal: Refusal; status: Status; fields: LogFields; from: string }>;
 
 /** Looks at the metadata of a call. */
 export function admit(
@@ -101,7 +94,6 @@ export function admit(
     kind: "refused",
     refusal: why,
     status: { code: Code.FailedPrecondition, message: words[why] },
-    line: lines[why],
     from: given.from.slice(0, 16),
     fields: {
       "local-member-id": hex(identity.self),

@@ -1,6 +1,6 @@
 import type { CallChannel } from "../calls/call-channel.js";
 import type { CallStream } from "../calls/running-stream.js";
-import { type Refusal, refusalIn } from "./handshake.js";
+import { clusterTrailer, type Refusal, refusalIn } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 
 /** The methods of peers. */
@@ -16,7 +16,7 @@ export const peerMethods = {
 export const laneHeader = "quorate-lane";
 
 /** Why a stream is over. */
-export type StreamEnd = Readonly<{ refusal: Refusal | undefined; reason: string }>;
+export type StreamEnd = Readonly<{ refusal: Refusal | undefined; reason: string; peerCluster?: string | undefined }>;
 
 /** What happens on a stream. After `ended`, and after `close`, nothing more does. */
 export interface LaneEvents {
@@ -56,9 +56,10 @@ export class LaneStream {
           events.up();
         },
         message: (bytes) => events.batch(bytes),
-        ended: (status) => {
+        ended: (status, trailers) => {
           this.close();
-          events.ended({ refusal: refusalIn(status), reason: status.message });
+          const peerCluster = trailers?.find(({ name }) => name === clusterTrailer)?.value;
+          events.ended({ refusal: refusalIn(status), reason: status.message, peerCluster });
         },
       },
     );

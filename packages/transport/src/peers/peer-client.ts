@@ -13,6 +13,7 @@ import {
   withCode,
 } from "@quorate/common";
 import { type CallChannel, createCallChannel } from "../calls/call-channel.js";
+import { Http1Response } from "../calls/frame-cutter.js";
 import type { DialTarget } from "../calls/http-get.js";
 import { describeLoss, isRejected } from "../calls/lost-connection.js";
 import { type ClientTls, openSocket } from "../calls/open-socket.js";
@@ -30,6 +31,8 @@ export type PeerTls = Readonly<{
   /** A last look at a peer's certificate, after its chain and its host have been verified. An error refuses it. */
   checkServer?: (certificate: PeerCertificate) => Error | undefined;
 }>;
+
+const http1Cause = "the peer URL responds in HTTP/1.1 instead of HTTP/2, as an HTTP proxy or etcd does";
 
 /**
  * Makes a client with connections of its own to a base URL; it connects with the first call.
@@ -52,7 +55,8 @@ export function openPeerClient(
       pings: { everyMs: limits.keepAliveIntervalMs, timeoutMs: limits.keepAliveTimeoutMs },
       describe: (lost) => {
         if (isRejected(lost)) onRejected?.();
-        return describeLoss(lost);
+        const isHttp1 = lost.kind === "failed" && lost.error instanceof Http1Response;
+        return isHttp1 ? `${describeLoss(lost)}: ${http1Cause}` : describeLoss(lost);
       },
     },
     ports,

@@ -40,7 +40,7 @@ export interface LinkHost {
   receiver(): PeerReceiver | undefined;
   readonly serve: ReverseHost["serve"];
   linkLost(member: MemberId): void;
-  refused(by: MemberId, refusal: Refusal): void;
+  refused(by: MemberId, refusal: Refusal, peerCluster: string | undefined): void;
   /** A connection to or from that member has ended or failed. */
   disconnected(member: MemberId): void;
 }
@@ -194,6 +194,7 @@ export class PeerLink {
     const { last } = this.prober;
     return {
       isConnected: this.isUp,
+      ...(this.isTurnedAway ? { isTurnedAway: true } : {}),
       activeSinceMs: this.activeSinceMs,
       roundTripMs: last?.roundTripMs,
       clockDifferenceMs: last?.clockDifferenceMs,
@@ -321,7 +322,7 @@ export class PeerLink {
   }
 
   /** An attempt has failed, or the link has broken. */
-  private ended({ refusal, reason }: StreamEnd): void {
+  private ended({ refusal, reason, peerCluster }: StreamEnd): void {
     const { clock, limits, random } = this.host;
     const upMs = this.activeSinceMs === undefined ? 0 : clock.monotonicMs() - this.activeSinceMs;
     if (upMs > limits.reconnectMaxMs) this.failures = 0;
@@ -331,7 +332,7 @@ export class PeerLink {
     this.isTurnedAway = refusal !== undefined;
     this.hasFailedPromptly = clock.monotonicMs() - this.attemptAtMs < limits.connectMs / 2;
     this.down(reason);
-    if (refusal !== undefined) this.host.refused(this.member, refusal);
+    if (refusal !== undefined) this.host.refused(this.member, refusal, peerCluster);
     this.host.disconnected(this.member);
     if (this.isClosed) return; // closed by whoever heard of it
     this.urlPlace = (this.urlPlace + 1) % Math.max(1, this.urls.length);

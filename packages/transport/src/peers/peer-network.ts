@@ -31,6 +31,7 @@ import { type LinkHost, PeerLink } from "./peer-link.js";
 import { PeerMetrics } from "./peer-metrics.js";
 import { PeerService } from "./peer-service.js";
 import type { ServiceHost } from "./service-host.js";
+import { logRefused } from "./refusal-lines.js";
 import { SnapshotSender } from "./snapshot-sender.js";
 import { TurnEnd } from "../turn-end.js";
 
@@ -281,24 +282,9 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     this.links.get(member)?.wake();
   }
 
-  refused(by: MemberId, refusal: Refusal): void {
-    this.logger.warn(refusedLines[refusal], {
-      "local-member-id": hex(this.identity.self),
-      "local-member-cluster-id": hex(this.identity.cluster),
-      "remote-peer-id": hex(by),
-      // Bitnami's entry point looks for this field.
-      ...(refusal === "cluster" ? { error: "cluster ID mismatch" } : {}),
-    });
+  refused(by: MemberId, refusal: Refusal, peerCluster?: string): void {
+    const { self, cluster } = this.identity;
+    logRefused(this.logger, refusal, { self: hex(self), cluster: hex(cluster), peer: hex(by), peerCluster });
     if (refusal === "removed" && !this.isStopped) this.options.onRemoved?.(by);
   }
 }
-
-/** What the side that was refused logs. */
-const refusedLines: Readonly<Record<Refusal, string>> = {
-  malformed: "request sent was ignored by remote peer due to malformed headers",
-  version: "request sent was ignored by remote peer due to server version incompatibility",
-  cluster: "request sent was ignored by remote peer due to cluster ID mismatch",
-  member: "request sent was ignored by remote peer due to member ID mismatch",
-  removed: "request sent was ignored by remote peer because this member was removed",
-  origin: "request sent was ignored by remote peer because its data differs; its log names the cause and the next step",
-};

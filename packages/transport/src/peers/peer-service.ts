@@ -1,12 +1,14 @@
 import { AssertionError, type MemberId, type MessageUrgency } from "@quorate/common";
 import type { StreamCall } from "../grpc/call.js";
 import type { GrpcServices } from "../grpc/registry.js";
+import { toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";
 import { batchHeadBytes, framedBytes, readFrames, sealBatch, writeFrame } from "./batch.js";
-import { admit, hex } from "./handshake.js";
+import { admit, clusterTrailer, hex } from "./handshake.js";
 import { laneHeader, peerMethods } from "./lane-stream.js";
 import type { IncomingCall, IncomingStream, IncomingUnary } from "./peer-calls.js";
 import { probeAnswer } from "./prober.js";
+import { refusingLines } from "./refusal-lines.js";
 import { ReverseChannel } from "./reverse-channel.js";
 import type { ServiceHost } from "./service-host.js";
 import { SnapshotReceivers } from "./snapshot-receiver.js";
@@ -99,9 +101,9 @@ export class PeerService {
     if (nowMs - (this.refused.get(key) ?? Number.NEGATIVE_INFINITY) >= logEveryMs) {
       if (this.refused.size >= refusedMax) this.refused.clear();
       this.refused.set(key, nowMs);
-      logger.warn(admission.line, admission.fields);
+      for (const line of refusingLines[admission.refusal]) logger.warn(line, admission.fields);
     }
-    call.fail(admission.status);
+    call.fail(admission.status, toMetadata({ [clusterTrailer]: hex(identity.cluster) }));
     return undefined;
   }
 

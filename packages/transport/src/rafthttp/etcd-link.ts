@@ -9,6 +9,7 @@ import {
   parseJsonText,
 } from "@quorate/common";
 import { hex } from "../peers/handshake.js";
+import { logRefused } from "../peers/refusal-lines.js";
 import { logLinkLost, logLinkUp } from "../peers/link-log.js";
 import { Prober, probeAnswer } from "../peers/prober.js";
 import { AppendCutter } from "./append-frames.js";
@@ -199,10 +200,24 @@ export class EtcdLink {
     if (statusCode === 200 && isOwnCluster) return response;
     if (statusCode === 410 && isOwnCluster && !this.isClosed) this.host.owner.wasRemoved(this.member);
     const isMismatch = cluster !== undefined && !isOwnCluster;
+    const isIncompatible = statusCode === 412 && (await this.reasonIn(response)) === "incompatible version";
+    if ((isMismatch || isIncompatible) && !this.isClosed) {
+      const own = { self: hex(this.host.self), cluster: hex(this.host.cluster) };
+      const parties = { ...own, peer: hex(this.member), peerCluster: cluster?.toString() };
+      logRefused(this.host, isIncompatible ? "version" : "cluster", parties);
+    }
     throw withCode(
       "transport/unexpected-status",
       new Error(isMismatch ? "cluster ID mismatch" : `the stream was refused with status ${statusCode}`),
     );
+  }
+
+  /** etcd sends the reason for a refusal as one short line. */
+  private async reasonIn(response: IncomingMessage): Promise<string> {
+    for await (const chunk of withoutStalls(response, this.host.limits.connectMs, this.host.clock)) {
+      return Buffer.from(chunk).toString().trim();
+    }
+    return "";
   }
 
   private async read<Frame>(

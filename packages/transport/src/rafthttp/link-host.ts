@@ -45,6 +45,8 @@ export type LinkHost = Readonly<{
   headers(): Readonly<Record<string, string>>;
   /** Logs a warning, but each message only every few seconds. */
   warn(message: string, fields: Readonly<Record<string, string>>): void;
+  /** The same for an error. */
+  error(message: string, fields: Readonly<Record<string, string>>): void;
   /** Hands a message to the owner, and counts it. @returns why it was refused, if it was. */
   deliver(from: MemberId, message: Uint8Array, way: MessageWay): string | undefined;
 }>;

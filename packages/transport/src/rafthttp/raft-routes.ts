@@ -1,5 +1,6 @@
 import { AssertionError, type MemberId, withCode } from "@quorate/common";
 import { hex } from "../peers/handshake.js";
+import { refusingLines } from "../peers/refusal-lines.js";
 import { type BodyWait, readWhole, withoutStalls } from "./bodies.js";
 import type { EtcdLink, StreamKind } from "./etcd-link.js";
 import { FrameCutter } from "./frames.js";
@@ -30,6 +31,16 @@ class Refusal extends Error {
     this.status = status;
   }
 }
+
+/** What etcd logs when it refuses a request with these words. */
+const etcdLines: Readonly<Record<string, readonly string[]>> = {
+  "incompatible version": refusingLines.version,
+  "cluster ID mismatch": refusingLines.cluster,
+  "to field mismatch": refusingLines.member,
+  "removed member": refusingLines.removed,
+  "cannot process message from removed member": refusingLines.removed,
+  "error sender not found": ["failed to find remote peer in cluster"],
+};
 
 const streamPath = /^\/raft\/stream\/(message|msgapp)\/([^/]*)$/;
 
@@ -73,11 +84,16 @@ export class RaftRoutes {
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       const { status, message } = error;
-      this.host.warn("rejected a request in etcd's peer protocol", {
+      const fields = {
+        "local-member-id": hex(this.host.self),
+        "local-member-cluster-id": hex(this.host.cluster),
         "remote-peer-id": (call.headers.get("x-server-from") ?? "").slice(0, 16),
+        "remote-peer-cluster-id": (call.headers.get("x-etcd-cluster-id") ?? "").slice(0, 16),
         "url.path": call.path.slice(0, 64),
         error: message,
-      });
+      };
+      for (const line of ["rejected a request in etcd's peer protocol", ...(etcdLines[message] ?? [])])
+        this.host.warn(line, fields);
       // Closing also frees a connection whose body has stalled.
       const headers = { ...this.headers(), "content-type": "text/plain; charset=utf-8", connection: "close" };
       return new Response(`${message}\n`, { status, headers });

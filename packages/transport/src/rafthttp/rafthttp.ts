@@ -36,12 +36,15 @@ export class Rafthttp {
     const { self, cluster, tls } = options;
     const metrics = new PeerMetrics(meter);
     const warnedMs = new Map<string, number>();
-    const warn: LinkHost["warn"] = (message, fields) => {
-      const nowMs = clock.monotonicMs();
-      if (nowMs - (warnedMs.get(message) ?? Number.NEGATIVE_INFINITY) < warnEveryMs) return;
-      warnedMs.set(message, nowMs);
-      logger.warn(message, fields);
-    };
+    const limited =
+      (level: "warn" | "error"): LinkHost["warn"] =>
+      (message, fields) => {
+        const nowMs = clock.monotonicMs();
+        if (nowMs - (warnedMs.get(message) ?? Number.NEGATIVE_INFINITY) < warnEveryMs) return;
+        warnedMs.set(message, nowMs);
+        logger[level](message, fields);
+      };
+    const warn = limited("warn");
     this.host = {
       self,
       cluster,
@@ -52,6 +55,7 @@ export class Rafthttp {
       clock,
       logger,
       warn,
+      error: limited("error"),
       headers: () => ({
         "x-server-from": hex(self),
         "x-server-version": owner.version(),

@@ -46,7 +46,7 @@ const warnings = (peer: TestPeer): string[] =>
   peer.lines.filter(({ level }) => level === "warn").map(({ message }) => message);
 
 describe("a peer that is not what it should be", () => {
-  const cases: readonly (readonly [string, Record<string, string>, string, string])[] = [
+  const cases: readonly (readonly [string, Record<string, string>, string, ...string[]])[] = [
     ["another cluster", { "quorate-cluster-id": "c2" }, "cluster ID mismatch", "request cluster ID mismatch"],
     [
       "another member",
@@ -65,12 +65,14 @@ describe("a peer that is not what it should be", () => {
       { "quorate-server-version": "2.3.8" },
       "incompatible version",
       "failed to check version compatibility",
+      "failed version compatibility check",
     ],
     [
       "a version that needs newer ones",
       { "quorate-min-cluster-version": "4.0.0" },
       "incompatible version",
       "failed to check version compatibility",
+      "failed version compatibility check",
     ],
     [
       "nobody",
@@ -79,14 +81,14 @@ describe("a peer that is not what it should be", () => {
       "rejected stream from remote peer because its headers are malformed",
     ],
   ];
-  for (const [title, change, told, logged] of cases) {
+  for (const [title, change, told, ...logged] of cases) {
     it(`is refused when it means or is ${title}`, async () => {
       const b = await startPeer(2);
       for (const method of ["Messages", "Snapshot"]) {
         const status = await speak(b, method, [], headersOf(1n, 2n, change));
         expect([status.code, status.details]).toEqual([Code.FailedPrecondition, told]);
       }
-      expect(warnings(b)).toEqual([logged]); // once in a while, not for each call
+      expect(warnings(b)).toEqual(logged); // once in a while, not for each call
     });
   }
 
@@ -105,6 +107,18 @@ describe("a peer that is not what it should be", () => {
       return relay.taken > before;
     });
     expect(clock.monotonicMs()).toBeGreaterThanOrEqual(1_002_000);
+  });
+
+  it.each([
+    [{ cluster: 0xc2n as ClusterId }, "request sent was ignored due to cluster ID mismatch"],
+    [{ version: { server: "4.0.0", minCluster: "4.0.0" } }, "request sent was ignored by peer"],
+  ])("logs etcd's error when it is refused for %o", async (identity, message) => {
+    const [a, b] = [await startPeer(1, identity), await startPeer(2)];
+    introduce(a, b);
+    await until(() => a.lines.some(({ level }) => level === "error"));
+    const fields = { "remote-peer-id": "2", "remote-peer-cluster-id": "c1" };
+    expect(a.lines.find(({ level }) => level === "error")).toMatchObject({ message, fields });
+    expect(a.network.status(two)).toMatchObject({ isConnected: false, isTurnedAway: true });
   });
 
   it("is told that it was removed", async () => {

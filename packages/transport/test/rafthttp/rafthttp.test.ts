@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { MemberId } from "@quorate/common";
+import { type MemberId, silentLogger } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { createListener, loadRafthttp, type RafthttpOwner } from "../../src/index.js";
 import { FrameCutter, lengthPrefix } from "../../src/rafthttp/frames.js";
@@ -49,7 +49,13 @@ async function start(handle: (request: IncomingMessage, response: ServerResponse
     linkLost: () => void events.push("lost"),
   };
   const limits = { messageBytesMax: 1000, reconnectMinMs: 5, ...more };
-  const wire = new (await loadRafthttp())({ self, cluster, peerUrls: [], limits }, owner, realPorts());
+  const lines: string[] = [];
+  const logger = {
+    ...silentLogger,
+    warn: (text: string) => lines.push(`warn ${text}`),
+    error: (text: string) => lines.push(`error ${text}`),
+  };
+  const wire = new (await loadRafthttp())({ self, cluster, peerUrls: [], limits }, owner, { ...realPorts(), logger });
   wire.setPeers([{ member: peer, urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] }]);
   const listener = createListener(
     {
@@ -70,7 +76,7 @@ async function start(handle: (request: IncomingMessage, response: ServerResponse
       headers: { ...etcdHeaders, ...headers },
       ...(body === undefined ? {} : { method: "POST", body: Buffer.from(body) }),
     });
-  return { wire, events, ask, remote };
+  return { wire, events, ask, remote, lines };
 }
 
 describe("etcd's peer protocol", () => {
@@ -163,6 +169,29 @@ describe("etcd's peer protocol", () => {
       500,
       ["snapshot new:"],
     ]);
+  });
+
+  it.each([
+    ["cluster ID mismatch", "c2", "error request sent was ignored due to cluster ID mismatch"],
+    ["incompatible version", "c1", "error request sent was ignored by peer"],
+  ])("logs etcd's lines when it is refused with %s", async (reason, theirs, line) => {
+    const { lines } = await start((_, response) =>
+      response.writeHead(412, { "x-etcd-cluster-id": theirs }).end(`${reason}\n`),
+    );
+    await until(() => lines.includes(line));
+    expect(lines[0]).toMatch(/^warn request sent was ignored by remote peer due to /);
+  });
+
+  it.each([
+    ["2", { "x-etcd-cluster-id": "c2" }, "request cluster ID mismatch"],
+    ["2", { "x-server-version": "2.3.0" }, "failed version compatibility check"],
+    ["2", { "x-raft-to": "3" }, "ignored streaming request; ID mismatch"],
+    ["7", {}, "failed to find remote peer in cluster"],
+    ["dead", {}, "rejected stream from remote peer because it was removed"],
+  ])("logs etcd's line when it refuses member %s with %j", async (from, headers, line) => {
+    const { ask, lines } = await start();
+    await ask(`/raft/stream/message/${from}`, headers);
+    expect(lines).toContain(`warn ${line}`);
   });
 
   it("opens a stream to an unlisted member once that has posted a message", async () => {

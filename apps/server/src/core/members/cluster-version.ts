@@ -112,7 +112,10 @@ export class ClusterVersion {
       const answer = await this.#network?.ask(member, question, { timeoutMs: askMs });
       return answer === undefined ? undefined : Buffer.from(answer).toString();
     } catch (error) {
-      this.#logger.warn("failed to get version", { "remote-member-id": hex(member), error: String(error) });
+      const fields = { "remote-member-id": hex(member), error: String(error) };
+      const url = this.#parts.state.membership.get(member)?.peerURLs[0];
+      this.#logger.warn("failed to reach the peer URL", { ...(url && { address: `${url}/version` }), ...fields });
+      this.#logger.warn("failed to get version", fields);
       return undefined;
     }
   }

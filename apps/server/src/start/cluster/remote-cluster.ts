@@ -39,6 +39,10 @@ export async function fetchCluster(
     const address = `${url}/members`;
     try {
       const answer = await ask(address);
+      if (!isJson(answer.body)) {
+        const fields = { address, error: "the response is not JSON" };
+        lines.push({ level: "warn", message: "failed to unmarshal cluster response", fields });
+      }
       const id = answer.header("x-etcd-cluster-id") ?? "";
       if (!/^[0-9a-f]{1,16}$/.test(id)) {
         const fields = { address, header: id };
@@ -106,8 +110,10 @@ export const hasFormat2 = (told: readonly RemoteVersion[]): boolean =>
 export function isCompatible(told: readonly RemoteVersion[], lines: LogLine[]): boolean {
   for (const { member, cluster } of told) {
     const rank = rankOf(cluster);
-    if (rank === undefined || (rank >= versions.min && rank <= versions.max)) continue;
     const fields = { "remote-member-id": member.toString(16), "remote-member-cluster-version": cluster };
+    if (rank === undefined)
+      lines.push({ level: "warn", message: "failed to parse cluster version of remote member", fields });
+    if (rank === undefined || (rank >= versions.min && rank <= versions.max)) continue;
     const message = `cluster version of remote member is not compatible; too ${rank < versions.min ? "low" : "high"}`;
     lines.push({ level: "warn", message, fields });
     return false;
@@ -132,10 +138,20 @@ async function fetchVersion(
       return { member: member.id, url, ...versions, isQuorate, isMigrating };
     } catch (error) {
       const fields = { address, "remote-member-id": member.id.toString(16), error: textOf(error) };
-      lines.push({ level: "warn", message: "failed to get version", fields });
+      const cause = error instanceof SyntaxError ? "failed to unmarshal response" : "failed to reach the peer URL";
+      for (const message of [cause, "failed to get version"]) lines.push({ level: "warn", message, fields });
     }
   }
   return undefined;
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function rankOf(version: string | undefined): number | undefined {

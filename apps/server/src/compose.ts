@@ -46,7 +46,8 @@ import { realRuntime } from "./process/real-runtime.js";
 import { Runtime } from "./process/runtime.js";
 import { hasLog, type Prepared } from "./start/prepare-start.js";
 import { DaemonHost } from "./process/start-host.js";
-import { watchForEtcd } from "./start/cluster/watch-for-etcd.js";
+import { askPeer } from "./start/cluster/ask-peer.js";
+import { watchUnreachablePeers } from "./start/cluster/watch-unreachable-peers.js";
 import type { PeerRepair } from "./start/peer-repair.js";
 import { failureOfStart } from "./start/explain-refusal.js";
 import { firstContactMs } from "./start/first-contact.js";
@@ -79,10 +80,10 @@ export function memberStarter(ports: ComposePorts): StartMember {
     try {
       const failure = await serving.start();
       if (failure === undefined) return serving;
-      await serving.close();
+      await serving.close({ hasFailedToStart: true });
       return failure;
     } catch (error) {
-      await serving.close();
+      await serving.close({ hasFailedToStart: true });
       throw error;
     }
   };
@@ -141,6 +142,7 @@ class ServingMember implements RunningMember {
       files: this.#files,
       instance: this.#listeners.instance,
       lock: () => this.#lock(),
+      createLogDirectory: () => this.#prepared?.firstStart.createLogDirectory(),
       repair: (repair) => this.#serveRepair(repair),
     });
     this.ready = new Promise((resolve) => {
@@ -228,6 +230,7 @@ class ServingMember implements RunningMember {
     if (prepared.kind === "failure") throw new FailedStart(prepared);
     this.#prepared = prepared;
     await this.#room.start();
+    prepared.firstStart.postponeLogDirectory();
     life.starting(prepared.directories, prepared.isInitialised);
     if (config.migrateFromEtcd) this.#mix = await (await import("./etcd-peers/mixed-network.js")).loadMixedNetwork();
   }
@@ -421,7 +424,10 @@ class ServingMember implements RunningMember {
     const ports = { ...this.#ports, logger, meter: createMeter(metrics) };
     const own = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);
     if (state.compatibility.isMigrating) this.#mixed = this.#mix?.({ own, options, state, config }, ports);
-    else this.#etcdWatch = watchForEtcd({ state, network: own, tls: options.tls, found: etcdRefusalLog(ports) }, ports);
+    else {
+      const ask = (url: string) => askPeer(url, { timeoutMs: 2000, tls: options.tls });
+      this.#etcdWatch = watchUnreachablePeers({ state, network: own, ask, foundEtcd: etcdRefusalLog(ports) }, ports);
+    }
     const network = this.#mixed ?? own;
     network.register(this.#listeners.peerServices);
     this.#network = network;
@@ -450,7 +456,7 @@ class ServingMember implements RunningMember {
   }
 
   /** Closes whatever is open, in the reverse order of the start. */
-  async close(): Promise<void> {
+  async close({ hasFailedToStart = false } = {}): Promise<void> {
     this.#isEnding = true;
     this.#quorumTimer?.cancel();
     this.#etcdWatch?.cancel();
@@ -463,7 +469,15 @@ class ServingMember implements RunningMember {
     await this.#member?.stop();
     this.#resident?.stop();
     await this.#network?.stop();
+    if (hasFailedToStart) this.#discardFirstStart();
     this.#prepared?.lock.release();
     await this.#listeners.stopOthers();
+  }
+
+  #discardFirstStart(): void {
+    const { config, logger } = this.#context;
+    const { isNewCluster, registry } = config.bootstrap;
+    const isAlone = isNewCluster && this.#member?.state.membership.known().length === 1;
+    this.#prepared?.firstStart.discard({ isAlone, isRegistered: registry !== undefined }, logger);
   }
 }

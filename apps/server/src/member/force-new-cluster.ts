@@ -22,6 +22,7 @@ import {
 } from "@quorate/state-machine";
 import type { Recovered, Wal } from "@quorate/wal";
 import { readConfChange } from "../core/wire/conf-change-id.js";
+import { readOutdated } from "./outdated-log.js";
 import type { MemberPorts } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
 
@@ -51,6 +52,12 @@ export async function forceNewCluster(
   const { member, cluster } = survivor;
   const state = recovered.state === undefined ? undefined : decodeHardState(recovered.state);
   const term = state?.term ?? mark?.term;
+  // A peer's call can stop a new member before its first write. The operator has answered that, so it bootstraps on purpose.
+  if (term === undefined && readOutdated(ports.files)?.isSecondStore === true) {
+    await ports.confirmForce?.({ cluster, others: [] });
+    await ports.files.ensure("recovered", "");
+    return recovered;
+  }
   if (term === undefined) {
     ports.logger.warn("--force-new-cluster has no effect: the data directory holds no data of a cluster");
     await ports.files.ensure("forced", leftOverMark);

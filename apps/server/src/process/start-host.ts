@@ -16,7 +16,7 @@ const askBaseMs = 1000;
 
 const neverAsk: AskUrl = () => Promise.reject(new Error("a member with a log asks nobody"));
 
-type Parts = Pick<StartHost, "lock" | "repair"> &
+type Parts = Pick<StartHost, "lock" | "createLogDirectory" | "repair"> &
   Readonly<{
     files: MemberFiles;
     /** What this process answers on its peer port. */
@@ -30,6 +30,7 @@ export class DaemonHost implements StartHost {
   readonly histories: StartHost["histories"];
   readonly clusterState: StartHost["clusterState"];
   readonly lock: StartHost["lock"];
+  readonly createLogDirectory: StartHost["createLogDirectory"];
   readonly repair: StartHost["repair"];
   readonly confirmForce: ConfirmForce;
   /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
@@ -39,7 +40,7 @@ export class DaemonHost implements StartHost {
   readonly #context: StartContext;
   #tls: PeerTls | undefined;
 
-  constructor(context: StartContext, { files, instance, lock, repair }: Parts) {
+  constructor(context: StartContext, { files, instance, lock, createLogDirectory, repair }: Parts) {
     const { config, logger, world } = context;
     const { join, advertisedPeerUrls } = config.bootstrap;
     const ask = this.#askAs(undefined);
@@ -52,6 +53,7 @@ export class DaemonHost implements StartHost {
       },
     };
     this.lock = lock;
+    this.createLogDirectory = createLogDirectory;
     this.repair = repair;
     this.confirmForce = guardRepeatedForce(files, { logger, ask });
     this.etcd = {

@@ -10,7 +10,7 @@ import { findOrigin, restoredFingerprint } from "../member/load-origin.js";
 import type { MemberSettings } from "../member/member-options.js";
 import type { StartHost } from "./host.js";
 import { storedMembers } from "./inspect.js";
-import { type OutdatedLog, readOutdated } from "./outdated-log.js";
+import { type OutdatedLog, readOutdated } from "../member/outdated-log.js";
 import type { Answer } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 

@@ -37,6 +37,8 @@ export interface StartHost {
   readonly clusterState: "new" | "existing";
   /** Opens the ports, then makes and locks the directories. */
   lock(): Promise<void>;
+  /** Runs when the member has an ID for a new log. Absent: opening the log creates its directory. */
+  readonly createLogDirectory?: (() => void) | undefined;
   /** Derives the member's identity from its settings. A member with a log asks no peer. */
   identify(options: Readonly<{ hasLog: boolean }>): Promise<Identified>;
   /** Runs a repair on a peer network. Absent: there is none. */

@@ -7,7 +7,7 @@ import { RecoverError } from "../member/recover-error.js";
 import type { Failure } from "./database-steps.js";
 import { formerCluster } from "./inspect.js";
 import { type Identified, type Join, StartRefused } from "./host.js";
-import { markOutdated } from "./outdated-log.js";
+import { markOutdated } from "../member/outdated-log.js";
 import { afterRemoval } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 

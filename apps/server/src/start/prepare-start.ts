@@ -1,10 +1,14 @@
+import { existsSync } from "node:fs";
+import { resolve, sep } from "node:path";
 import type { Clock } from "@quorate/common";
+import { inheritOwner } from "@quorate/common/internal";
 import { type Directories, directoriesOf } from "@quorate/datadir";
 import { lockFile } from "@quorate/datadir/internal";
 import type { AppLogger } from "@quorate/telemetry";
-import { type DirectoryLock, lockDirectory, RealDisk } from "@quorate/wal";
+import { type DirectoryLock, lockDirectory, type LockFile, RealDisk } from "@quorate/wal";
 import type { Config } from "../config/config.js";
 import type { StartFailure } from "../failure/start-failure.js";
+import { FirstStartFiles } from "./first-start-files.js";
 import { hasSegments } from "./inspect.js";
 import { prepareDirectories } from "./data-directory.js";
 import { writeLines } from "../config/log-line.js";
@@ -15,6 +19,7 @@ export type Prepared = Readonly<{
   directories: Directories;
   /** Keeps other processes out; release it last. */
   lock: DirectoryLock;
+  firstStart: FirstStartFiles;
   /** There is a log: it says who the member is, and the settings that found a cluster do not count. */
   isInitialised: boolean;
 }>;
@@ -28,11 +33,32 @@ export async function prepareStart(
   ports: Readonly<{ clock: Clock; logger: AppLogger }>,
 ): Promise<Prepared | StartFailure> {
   const directories = directoriesOf(config.dataDir, config.walDir);
+  const firstStart = new FirstStartFiles(directories);
   const made = prepareDirectories(directories);
-  if (!isLines(made)) return made;
+  if (!isLines(made)) {
+    firstStart.removeEmptyDirectories();
+    return made;
+  }
   writeLines(ports.logger, made);
-  const lock = await lockDirectory(directories.member, { ...ports, lockFile }, { reportedPath: directories.database });
-  return { kind: "prepared", directories, lock, isInitialised: hasLog(directories.log) };
+  // The log outputs were opened before the data directory was known to be usable.
+  for (const path of config.log.outputs)
+    if (resolve(path).startsWith(resolve(config.dataDir) + sep)) inheritOwner(path);
+  // A first start that fails while this one waits for it removes the directories.
+  const restoreDirectories = (): void => {
+    if (!existsSync(directories.snapshots)) prepareDirectories(directories);
+  };
+  const lockAgain: LockFile = (path) => {
+    restoreDirectories();
+    return lockFile(path);
+  };
+  const lock = await lockDirectory(
+    directories.member,
+    { ...ports, lockFile: lockAgain },
+    { reportedPath: directories.database },
+  );
+  restoreDirectories();
+  firstStart.locked(lock);
+  return { kind: "prepared", directories, lock, firstStart, isInitialised: hasLog(directories.log) };
 }
 
 export function hasLog(directory: string): boolean {

@@ -21,7 +21,7 @@ import {
 import { IntegrityFile, repairWindowDays } from "../features/integrity/integrity-file.js";
 import { inspect, inspectLog, inspectUnlocked, isRestored, type ReadLog } from "./inspect.js";
 import { JoinSteps, type StartedMember } from "./join-steps.js";
-import { readOutdated } from "./outdated-log.js";
+import { readOutdated } from "../member/outdated-log.js";
 import { PeerRepair } from "./peer-repair.js";
 import {
   type Answer,
@@ -180,6 +180,7 @@ class Start {
   async #beginAs({ settings, migration, hasFormat2 }: Identified): Promise<Outcome> {
     const { files } = this.#ports;
     this.#settings = { ...this.#settings, ...settings };
+    this.#host.createLogDirectory?.();
     // What is there is left over from deleted data, unless a program has put it there for a migration.
     if (this.#host.etcd !== undefined) await files.ensure("migration", encodeMigration(migration));
     await files.ensure("logOutdated", undefined);

@@ -1,6 +1,7 @@
 // The identity of real members, by how their cluster came to be. Each member keeps the flags that it first had.
 import { join } from "node:path";
 import { until } from "@quorate/tests-harness";
+import { openWal, RealDisk, readMetadata } from "@quorate/wal";
 import { describe, expect, it } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
 import { follow } from "./advice/follow.js";
@@ -134,6 +135,27 @@ describe("an emptied first member", () => {
     (first.all as Host[]).reverse(); // The operator uses the first host of this list.
     await follow(advice, "have a quorum", first);
     await expectHealthy(hosts.toReversed());
+  });
+
+  it("serves after one forced start, also if it was stopped before its first write", async () => {
+    const hosts = await launchFirst();
+    const [first] = hosts;
+    await grow(hosts, 2);
+    await first.stop();
+    first.remove();
+    expect((await first.refusal()).error).toContain("recover/second-store");
+    // An early call leaves a log that has only the member's IDs.
+    const directory = first.path("wal");
+    const metadata = readMetadata(directory, new RealDisk()) as Uint8Array;
+    for (const name of ["wal", "snap/db", "snap/db-wal", "snap/db-shm"]) first.remove(`member/${name}`);
+    await (await openWal({ directory, metadata, lock: false })).wal.close();
+
+    expect((await first.refusal()).advice).toContain("start this member once with --force-new-cluster");
+    await startAll([first], "--force-new-cluster");
+    await first.put("intended");
+    await startAll([first]);
+    await first.process?.waitForLog("was never added to it");
+    await expectHealthy([first], "intended");
   });
 
   it("stays stopped if --force-new-cluster was left among its settings", async () => {

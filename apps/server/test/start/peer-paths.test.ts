@@ -1,5 +1,6 @@
 // Networks and settings with which etcd members reach each other, and Quorate members would not.
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { createServer as createHttpServer, request } from "node:http";
 import { connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
@@ -52,6 +53,30 @@ it("refuses to verify generated peer certificates, but only where peers would us
   await startAll(hosts, "--peer-cert-allowed-cn=peer");
   await startAll(await prepareTls(1), verify);
   await startAll(await prepareHosts(2), auto, verify);
+});
+
+it("names the HTTP proxy that keeps a new cluster from forming, which forms once that forwards TCP", async () => {
+  const hosts = await prepareHosts(2);
+  const repairs = await Promise.all(hosts.map(putBehindProxy));
+  for (const host of hosts) await host.start();
+  await hosts[0].process?.waitForLog("the peer URL responds in HTTP/1.1 instead of HTTP/2");
+  await hosts[0].process?.waitForLog("an HTTP proxy may be in between");
+  for (const repair of repairs) repair();
+  await hosts[0].put("red");
+  await expectHealthy(hosts);
+});
+
+it("leaves no files after a first start that fails, and no log directory while it waits to join", async () => {
+  const [host] = await prepareHosts(2);
+  for (const flag of ["--initial-cluster-state=existing", `--join=${host.clientUrl}`, "--wal-dir=/proc/none"]) {
+    await host.start(flag);
+    await host.failure();
+    expect(existsSync(host.data), flag).toBe(false);
+  }
+  const joining = await host.start(host.joinFlag);
+  await joining.waitForLog("waiting to join the cluster");
+  await joining.stop("SIGKILL");
+  expect(existsSync(host.path("wal"))).toBe(false);
 });
 
 // `.ci/run tools` installs it.

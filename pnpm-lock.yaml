@@ -374,6 +374,12 @@ importers:
       '@opentelemetry/sdk-trace-base':
         specifier: 2.12.2
         version: 2.12.2(@opentelemetry/api@1.10.0)
+      '@quorate/raft':
+        specifier: workspace:*
+        version: link:../raft
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/mvcc:
     dependencies:

@@ -53,7 +53,7 @@ export const testEdges = {
   "packages/wal": ["testkit"],
   "packages/raft": ["testkit"],
   "packages/mvcc": ["tests-data", "testkit"],
-  "packages/lease": ["testkit"],
+  "packages/lease": ["raft", "testkit"],
   "packages/auth": ["testkit"],
   "packages/transport": ["testkit"],
   "packages/telemetry": ["testkit"],

@@ -3,7 +3,7 @@
  * could be renewed. It never runs faster than the caller's, so a lease never ends early by it.
  */
 export class LeaseTime {
-  readonly #gapMaxMs: number;
+  #gapMaxMs: number;
   #seenMs = Number.POSITIVE_INFINITY;
   #skippedMs = 0;
   #isSuspended = false;
@@ -15,6 +15,10 @@ export class LeaseTime {
 
   get isSuspended(): boolean {
     return this.#isSuspended;
+  }
+
+  limitGaps(gapMaxMs: number): void {
+    this.#gapMaxMs = Math.min(this.#gapMaxMs, gapMaxMs);
   }
 
   /** Converts the caller's present time. */

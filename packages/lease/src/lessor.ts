@@ -9,6 +9,7 @@ import {
   type LogIndex,
   runSteps,
   type Steps,
+  type Term,
 } from "@quorate/common";
 import { countOfKeys, sortedKeys, withKey, withoutKey } from "./attached-keys.js";
 import { checkpointIntervalMs } from "./checkpoint-interval.js";
@@ -35,6 +36,9 @@ export type Renewal =
 
 /** What `tick` wants proposed. Ids ascend. */
 export type LeaseWork = Readonly<{ expired: readonly LeaseId[]; checkpoints: readonly LeaseCheckpoint[] }>;
+
+/** What a leader proposes, with its term and the last index that it had applied. A checkpoint of 0 seconds clears the lease's checkpoint. */
+export type LeaseEntry = LeaseWork & Readonly<{ term: Term; appliedIndex: LogIndex }>;
 
 /** How long a lease has. */
 export type TimeToLive = Readonly<{
@@ -95,6 +99,23 @@ export class Lessor {
     checkId(id);
     const lease = this.#leases.get(id);
     return lease === undefined || lease.grantedAt > seen;
+  }
+
+  /**
+   * For apply: the part of a leader's entry that takes effect, which is the same on every member. An entry that reached the log in
+   * a later term has none, because the new leader has extended the leases. Stale leases are left out.
+   * @param logTerm the term with which the entry is stored in the log.
+   */
+  validWork(entry: LeaseEntry, logTerm: Term): LeaseWork {
+    checkNumber(entry.term, "entry.term");
+    checkNumber(entry.appliedIndex, "entry.appliedIndex");
+    checkNumber(logTerm, "logTerm");
+    if (entry.term !== logTerm) return noWork;
+    const isCurrent = (id: LeaseId): boolean => !this.isStale(id, entry.appliedIndex);
+    return {
+      expired: [...new Set(entry.expired)].filter(isCurrent),
+      checkpoints: entry.checkpoints.filter(({ id }) => isCurrent(id)),
+    };
   }
 
   /**
@@ -289,6 +310,12 @@ export class Lessor {
     this.#time.set(nowMs, { isSuspended: false });
   }
 
+  /** Lowers the option `gapMaxMs`, for a caller that knows how often it passes the time. */
+  limitGaps(gapMaxMs: number): void {
+    checkNumber(gapMaxMs, "gapMaxMs");
+    this.#time.limitGaps(gapMaxMs);
+  }
+
   /** True when an expiry or a checkpoint is due. It hands nothing out. */
   hasWork(nowMs: number): boolean {
     checkTime(nowMs);
@@ -311,6 +338,13 @@ export class Lessor {
     checkTime(nowMs);
     if (!this.#isPrimary || this.#time.isSuspended || nowMs < this.#nextLookMs) return noWork;
     this.#nextLookMs = nowMs + this.#options.lookIntervalMs;
+    return this.takeWork(nowMs);
+  }
+
+  /** As `tick`, but without regard to `lookIntervalMs`, for a caller that has its own timer. */
+  takeWork(nowMs: number): LeaseWork {
+    checkTime(nowMs);
+    if (!this.#isPrimary || this.#time.isSuspended) return noWork;
     const atMs = this.#time.at(nowMs);
     const expired = this.#takeExpired(atMs);
     const checkpoints = this.#takeCheckpoints(atMs);

@@ -22,12 +22,8 @@ it("the second example in the README is the one that is compiled and run here", 
   const log = vi.spyOn(console, "log").mockImplementation(() => {});
   await import("./readme-example.js");
   expect(log.mock.calls).toEqual([
-    ["granted"],
-    ["promoted"],
-    ["renewed"],
-    [{ kind: "renewed", ttlSeconds: 10, clearsCheckpoint: false }],
-    ["expired"],
-    ["revoked"],
-    [7n, 1],
+    ["renewed for", 2],
+    ["renewed by the isolated leader for", undefined],
+    ["expired early:", false],
   ]);
 });

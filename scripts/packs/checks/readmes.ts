@@ -10,6 +10,8 @@ import { checkTrace, sdkDependencies, tracedPackages } from "./traces.ts";
 /** An example that serves until it is stopped has done its work when it has said so. */
 const lastWords = /^serving$/m;
 const exampleMs = 60_000;
+/** Other packages that the examples of a README import. */
+const companions: Readonly<Record<string, readonly string[]>> = { transport: ["auth"], lease: ["raft"] };
 
 export async function checkReadmes({ work, check }: Context): Promise<void> {
   // One installation for all. Without hoisting, a project sees only its own package and what that declares.
@@ -26,7 +28,7 @@ export async function checkReadmes({ work, check }: Context): Promise<void> {
 }
 
 function writeProject(name: string, project: string, work: string): void {
-  const tarballs = closureOf(name === "transport" ? [name, "auth"] : [name]).map((one) => [
+  const tarballs = closureOf([name, ...(companions[name] ?? [])]).map((one) => [
     manifestOf(one).name,
     `file:${tarballOf(one, work)}`,
   ]);

@@ -1,3 +1,4 @@
+import type { LeaseExpiry } from "@quorate/lease";
 import type { Disk, LogIndex, Pacing } from "@quorate/common";
 import { type Copies, internalsOf } from "@quorate/mvcc/internal";
 import type { MemberFiles } from "@quorate/datadir";
@@ -21,7 +22,7 @@ import { HeartbeatWatch } from "./lead/heartbeat-watch.js";
 import { LeaderLease } from "./lead/leader-lease.js";
 import { Leadership } from "./lead/leadership.js";
 import { ReadGate } from "./lead/read-gate.js";
-import { LeaseExpiry } from "./lease/lease-expiry.js";
+import { openLeaseExpiry } from "./lease/lease-log.js";
 import { LeaseMemory } from "./lease/lease-memory.js";
 import { DeletionGuard } from "./members/deletion-guard.js";
 import { PublishMember } from "./members/publish-member.js";
@@ -166,9 +167,9 @@ export function openKernel(
   const others = new OtherMembers(state, ports);
   const publishMember = new PublishMember({ state, proposals, leadership }, options, ports);
   const deletions = new DeletionGuard({ state, requests, questions, others }, options, ports);
-  const leaseExpiry = new LeaseExpiry(
-    { state, raft, progress, proposals, spans, leaderLease, deletions },
-    options.limits,
+  const leaseExpiry = openLeaseExpiry(
+    { state, raft, log, progress, proposals, spans, leaderLease, deletions },
+    options,
     ports,
   );
   const witness = new ChangeWitness({ raft, gate }, ports);

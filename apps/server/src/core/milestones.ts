@@ -1,5 +1,6 @@
+import type { LeaseExpiry } from "@quorate/lease";
 import { decodeConfChange, type Entry, type RaftNode, type SoftState } from "@quorate/raft";
-import { type RaftOptions, electionTimeoutMs } from "./contract/core-options.js";
+import type { RaftOptions } from "./contract/core-options.js";
 import type { FeatureSet } from "./contract/feature-set.js";
 import type { Inbox } from "./contract/inbox.js";
 import type { Progress } from "./contract/progress.js";
@@ -9,7 +10,7 @@ import type { LeaderLease } from "./lead/leader-lease.js";
 import type { Leadership } from "./lead/leadership.js";
 import type { ReadGate } from "./lead/read-gate.js";
 import type { Availability } from "./availability/availability.js";
-import type { LeaseExpiry } from "./lease/lease-expiry.js";
+import { reportCommitted } from "./lease/lease-log.js";
 import type { LeaseMemory } from "./lease/lease-memory.js";
 import type { ClusterVersion } from "./members/cluster-version.js";
 import type { PublishMember } from "./members/publish-member.js";
@@ -48,15 +49,10 @@ type MilestoneParts = Readonly<{
  */
 export class Milestones {
   readonly #parts: MilestoneParts;
-  /**
-   * How much time each lease gets when this member begins to lead, for the time without a leader.
-   */
-  readonly #leaseExtensionMs: number;
   readonly #masksFaults: boolean;
 
   constructor(parts: MilestoneParts, options: RaftOptions) {
     this.#parts = parts;
-    this.#leaseExtensionMs = electionTimeoutMs(options);
     this.#masksFaults = options.masksFaults !== false;
   }
 
@@ -101,7 +97,7 @@ export class Milestones {
 
   /** A run of entries is committed, and has been handed to the applier. */
   committed(entries: readonly Entry[]): void {
-    this.#parts.leaseExpiry.committed(entries);
+    reportCommitted(this.#parts.leaseExpiry, entries, this.#parts.raft.term);
   }
 
   /** A run of entries is applied. @param entry the last of them. */
@@ -146,7 +142,7 @@ export class Milestones {
     this.#parts.availability.advanced();
     if (leadership.isLeader && !leaseExpiry.isLeading) {
       clusterVersion.look();
-      leaseExpiry.lead(this.#leaseExtensionMs);
+      leaseExpiry.lead(this.#parts.raft.term);
     }
     features.upToDate(); // first, so that orphaned alarms are disarmed before clients are served
     publishMember.joined();

@@ -7,7 +7,6 @@ import type { Kernel } from "./kernel.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
 import { LeaseKeyLists } from "./lease/lease-key-lists.js";
 import { LeaseRequests } from "./lease/lease-requests.js";
-import { UnappliedRevocations } from "./lease/unapplied-revocations.js";
 import { ChangeMembers } from "./members/change-members.js";
 import { ClusterVersion } from "./members/cluster-version.js";
 import { Downgrade } from "./members/downgrade.js";
@@ -49,7 +48,7 @@ export function openRequestParts(
   core: CoreLink & { propose(request: WriteRequest): boolean },
 ): RequestParts {
   const { state, raft, log, hub, ids, options, ports, emit, progress, requests, headers, readSpans, stages } = kernel;
-  const { gate, leadership, leaderLease, stall, proposals, forwarded, questions, leaseExpiry } = kernel;
+  const { gate, leadership, proposals, forwarded, questions, leaseExpiry } = kernel;
   const { scheduler, flows, waits } = kernel;
   const { member } = state;
 
@@ -99,19 +98,14 @@ export function openRequestParts(
     ports,
   );
 
-  const revocations = new UnappliedRevocations({ raft, log, progress });
   const leaseKeys = new LeaseKeyLists({ state, responses }, ports);
   const leaseForwarding = new LeaseForwarding(
     {
       member,
-      raft,
-      progress,
       leadership,
-      leaderLease,
-      stall,
       requests,
       publishMember: kernel.publishMember,
-      revocations,
+      lessor: state.lessor,
       leaseExpiry,
       leaseKeys,
       flows,

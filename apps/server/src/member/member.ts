@@ -9,7 +9,7 @@ import type { BackupSource } from "../features/backup/backup-port.js";
 import type { FromCore } from "../core/contract/core-link.js";
 import { responseBoundsOf } from "../core/contract/core-options.js";
 import { openKernel } from "../core/kernel.js";
-import { checkpointIntervalMinSeconds, pauseMs } from "../core/lease/lease-expiry.js";
+import { checkpointIntervalMinSeconds } from "../core/lease/lease-log.js";
 import type { CorePorts } from "../core/contract/core-options.js";
 import { MemberCore } from "../core/member-core.js";
 import type { Watch } from "../core/watch/watch-streams.js";
@@ -199,13 +199,11 @@ function stateOf(
   ports: MemberPorts,
 ): MemberState {
   const { mvcc, identity } = recovered;
-  const { heartbeatMs, electionTicks } = settings.raft;
   const minTtlSeconds = minLeaseTtlSeconds(settings);
-  const gapMaxMs = pauseMs(heartbeatMs * electionTicks);
   const [authTracer, leaseTracer] = [layerTracer(ports, "auth"), layerTracer(ports, "lease")];
   const leaseSpans = leaseTracer && new LeaseSpans(leaseTracer);
   const lessor = new Lessor(
-    { minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, gapMaxMs, checkpointIntervalMinSeconds },
+    { minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, checkpointIntervalMinSeconds },
     leaseSpans,
   );
   const auth = new AuthStore({ tokens: ports.tokens ?? new SimpleTokens({}, ports) });

@@ -148,6 +148,28 @@ describe("leases at a follower", () => {
   });
 });
 
+describe("lease expiry", () => {
+  it("skips no scan when the followers' responses take a varying time", async () => {
+    const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 40 } });
+    const leader = await harness.led();
+    const { lessor } = harness.member(leader).state;
+    for (let ID = 1n; ID <= 40n; ID++) {
+      harness.begin(leader, "Lease/LeaseGrant", { ID, TTL: 12n });
+      await harness.cluster.advance(250);
+    }
+    expect(lessor.size).toBe(40);
+    const revokedAtMs: number[] = [];
+    while (lessor.size > 0) {
+      const { size } = lessor;
+      await harness.cluster.until(() => lessor.size < size);
+      revokedAtMs.push(harness.cluster.clock.monotonicMs());
+    }
+    const gapsMs = revokedAtMs.slice(1).map((atMs, index) => atMs - (revokedAtMs[index] as number));
+    // Scans are 500 ms apart, and a confirmation and a commit take up to 80 ms each.
+    expect(Math.max(...gapsMs)).toBeLessThan(700);
+  });
+});
+
 describe("leases when the leader changes", () => {
   it("end neither early nor never", async () => {
     const harness = await mustStart();

@@ -1,5 +1,5 @@
-import type { LeaseId, LogIndex, WaitingSteps } from "@quorate/common";
-import { LeaseError } from "@quorate/lease";
+import type { LeaseId, LogIndex, Term, WaitingSteps } from "@quorate/common";
+import { type LeaseEntry, LeaseError } from "@quorate/lease";
 import type { Write } from "@quorate/mvcc";
 import type { LeaseGrantRequest, LeaseRevokeRequest, LeaseWork } from "@quorate/proto";
 import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
@@ -46,36 +46,38 @@ export function* applyLeaseRevoke(
  * Carries out what a leader's clock asks for: ends many overdue leases by one entry, each at a
  * revision of its own as if it had been revoked alone, and writes down how long others still have,
  * so that neither a restart nor a new leader gives them their whole time again.
- *
- * An entry of an earlier leader has no effect: the leader since has promised its leases more time.
- * Nor has it any on a lease that was revoked and granted anew after the leader looked. Both are the
- * same on every member.
  */
 export function* applyLeaseWork(state: MemberState, work: LeaseWork, context: ApplyContext): WaitingSteps<Outcome> {
   const writes: Write[] = [];
   /** The leases that end, each with the place of the write that deletes its keys. */
   const ended = new Map<LeaseId, number>();
-  if (Number(work.term) === context.term) {
-    const seen = Number(work.seenIndex) as LogIndex;
-    let revisionsLeft = (context.revisionMax ?? Number.POSITIVE_INFINITY) - state.mvcc.revision;
-    for (const ID of work.expired) {
-      if (revisionsLeft <= 0) break;
-      const id = ID as LeaseId;
-      if (state.lessor.isStale(id, seen) || ended.has(id)) continue;
-      ended.set(id, writes.length);
-      writes.push(...endingOf(id));
-      if (context.revisionMax !== undefined && hasKeys(state, id)) revisionsLeft--;
-    }
-    for (const { ID, remainingTTL } of work.checkpoints) {
-      const id = ID as LeaseId;
-      if (state.lessor.isStale(id, seen) || ended.has(id)) continue;
-      const record = state.lessor.checkpoint(id, remainingTTL === 0n ? undefined : Number(remainingTTL));
-      if (record !== undefined) writes.push(savedLease(record));
-    }
+  const { expired, checkpoints } = state.lessor.validWork(entryOf(work), context.term);
+  let revisionsLeft = (context.revisionMax ?? Number.POSITIVE_INFINITY) - state.mvcc.revision;
+  for (const id of expired) {
+    if (revisionsLeft <= 0) break;
+    ended.set(id, writes.length);
+    writes.push(...endingOf(id));
+    if (context.revisionMax !== undefined && hasKeys(state, id)) revisionsLeft--;
+  }
+  for (const { id, remainingTtlSeconds } of checkpoints) {
+    const record = ended.has(id) ? undefined : state.lessor.checkpoint(id, remainingTtlSeconds);
+    if (record !== undefined) writes.push(savedLease(record));
   }
   const { committed, counts } = yield* write(state, writes, context);
   for (const [id, at] of ended) revoke(state, id, counts[at] as number, context);
   return { kind: "done", reply: nothing, committed };
+}
+
+function entryOf({ expired, checkpoints, term, seenIndex }: LeaseWork): LeaseEntry {
+  return {
+    expired: expired as readonly bigint[] as readonly LeaseId[],
+    checkpoints: checkpoints.map(({ ID, remainingTTL }) => ({
+      id: ID as LeaseId,
+      remainingTtlSeconds: Number(remainingTTL),
+    })),
+    term: Number(term) as Term,
+    appliedIndex: Number(seenIndex) as LogIndex,
+  };
 }
 
 /** True when any key is attached to a lease. */

@@ -7,22 +7,17 @@ import {
   type SpanContext,
   type Timer,
 } from "@quorate/common";
-import type { LeaseRequestSpan, LeaseSpans } from "@quorate/lease";
-import type { RaftNode } from "@quorate/raft";
-import type { Fault } from "@quorate/state-machine";
+import type { LeaseExpiry, LeaseRequestSpan, LeaseSpans, Lessor } from "@quorate/lease";
+import { type Fault, MessageBuilder } from "@quorate/state-machine";
 import type { Caller } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
-import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
-import type { Stall } from "../contract/stall.js";
-import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Leadership } from "../lead/leadership.js";
 import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import { CostlyPlaces } from "../respond/costly-places.js";
 import type { Flows } from "../schedule/flows.js";
 import type { Account } from "../schedule/scheduler.js";
-import type { LeaseExpiry } from "./lease-expiry.js";
 import { type LeaseKeyLists, tooManyKeys } from "./lease-key-lists.js";
 import {
   decodeLeaseQuestion,
@@ -31,16 +26,11 @@ import {
   readSeconds,
   secondsToBytes,
 } from "./lease-question.js";
-import type { UnappliedRevocations } from "./unapplied-revocations.js";
 
 /** Delay before a question is asked again, in milliseconds. */
 const retryMs = 50;
 /** Open questions for renewals, and for times to live. A link to a peer takes 1,024 of all kinds. */
 const askedMax = { renewals: 640, lookups: 320 };
-/**
- * How long a question waits for entries that may grant or revoke a lease, in milliseconds.
- */
-export const applyWaitMs = 1000;
 
 /** What a question about a lease gave, or why it could not be answered. */
 export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
@@ -70,12 +60,8 @@ type ForwardingParts = Readonly<{
   member: MemberId;
   requests: Pick<Requests, "recheckPermission">;
   publishMember: Readonly<{ isReady: boolean }>;
-  progress: Pick<Progress, "whenApplied">;
-  raft: Pick<RaftNode, "furthestCommit" | "term" | "loneReadIndex">;
   leadership: Leadership;
-  leaderLease: LeaderLease;
-  stall: Pick<Stall, "isStalled">;
-  revocations: UnappliedRevocations;
+  lessor: Pick<Lessor, "timeToLive">;
   leaseExpiry: LeaseExpiry;
   leaseKeys: LeaseKeyLists;
   flows: Flows;
@@ -139,9 +125,7 @@ export class LeaseForwarding {
     tell: (answer: LeaseAnswer<number>) => void,
   ): void {
     const span = trace && this.#parts.spans?.request("renew", trace, lease);
-    const { leaderLease, leaseExpiry, revocations } = this.#parts;
-    const mayRenewNow = this.#canServe && leaderLease.check() && !revocations.has(lease);
-    const granted = mayRenewNow ? leaseExpiry.renewNow(lease) : undefined;
+    const granted = this.#parts.leaseExpiry.renewNow(lease);
     if (granted !== undefined) {
       this.#onRenewed();
       span?.end({ ttlSeconds: granted });
@@ -259,53 +243,31 @@ export class LeaseForwarding {
   }
 
   #renewHere(lease: LeaseId, tell: (answer: LeaderAnswer) => void): void {
-    const { leaseExpiry, revocations } = this.#parts;
-    const renew = (): void => {
-      leaseExpiry.renew(lease, (ttlSeconds) => {
-        if (ttlSeconds !== undefined && ttlSeconds > 0) this.#onRenewed();
-        tell(ttlSeconds === undefined ? undefined : { result: secondsToBytes(ttlSeconds) });
-      });
-    };
-    this.#whenConfirmed(() => {
-      // A renewal does not wait for the entries of other leases or keys, which may be slow to be applied.
-      if (!revocations.has(lease)) renew();
-      else this.#whenCaughtUp(renew, tell);
-    }, tell);
+    this.#parts.leaseExpiry.renew(lease, (ttlSeconds) => {
+      if (ttlSeconds !== undefined && ttlSeconds > 0) this.#onRenewed();
+      tell(ttlSeconds === undefined ? undefined : { result: secondsToBytes(ttlSeconds) });
+    });
   }
 
   #timeToLiveHere({ lease, wantsKeys, account }: TimeToLiveQuestion, tell: (answer: LeaderAnswer) => void): void {
     const { leaseExpiry, leaseKeys } = this.#parts;
-    const answer = (): void => {
-      if (!wantsKeys) return tell({ result: leaseExpiry.timeToLive(lease) });
+    leaseExpiry.whenReadable((isReadable) => {
+      if (!isReadable) return tell(undefined);
+      if (!wantsKeys) return tell({ result: this.#encodeTimeToLive(lease) });
       leaseKeys.read(lease, account, (keys) => {
         if ("fault" in keys) return tell(keys);
-        tell(this.#canServe ? { result: Buffer.concat([leaseExpiry.timeToLive(lease), ...keys.result]) } : undefined);
+        if (!leaseExpiry.canServe) return tell(undefined);
+        tell({ result: Buffer.concat([this.#encodeTimeToLive(lease), ...keys.result]) });
       });
-    };
-    this.#whenConfirmed(() => this.#whenCaughtUp(answer, tell), tell);
+    });
   }
 
-  /** True when this member leads and has applied what earlier leaders committed, unless it is stalled and can be replaced. */
-  get #canServe(): boolean {
-    const { leaseExpiry, stall, raft } = this.#parts;
-    return leaseExpiry.isLeading && (!stall.isStalled || raft.loneReadIndex !== undefined);
-  }
-
-  #whenConfirmed(run: () => void, tell: (answer: undefined) => void): void {
-    if (!this.#canServe) return tell(undefined);
-    this.#parts.leaderLease.confirm((isConfirmed) => (isConfirmed && this.#canServe ? run() : tell(undefined)));
-  }
-
-  /**
-   * Waits until everything is applied that any member may have acknowledged. When that takes long the
-   * question is asked again, since a stalled leader is about to be replaced.
-   */
-  #whenCaughtUp(run: () => void, tell: (answer: undefined) => void): void {
-    const { progress, raft } = this.#parts;
-    const { term } = raft;
-    progress.whenApplied(raft.furthestCommit, applyWaitMs, (isApplied) =>
-      isApplied && this.#canServe && raft.term === term ? run() : tell(undefined),
-    );
+  /** The `LeaseTimeToLiveResponse` without its header and keys. An unknown lease has a TTL of -1. */
+  #encodeTimeToLive(id: LeaseId): Uint8Array {
+    const message = new MessageBuilder().wide(2, id);
+    const found = this.#parts.lessor.timeToLive(id, this.#clock.monotonicMs());
+    if (found === undefined) return message.wide(3, -1n).take();
+    return message.number(3, found.remainingSeconds).number(4, found.grantedSeconds).take();
   }
 
   /**

@@ -13,7 +13,7 @@ import { type Outcome, runPaced } from "../respond/stepped-work.js";
 import type { Flows } from "../schedule/flows.js";
 import type { Account } from "../schedule/scheduler.js";
 import { KeyListQueue } from "./key-list-queue.js";
-import { applyWaitMs, type LeaseForwarding } from "./lease-forwarding.js";
+import type { LeaseForwarding } from "./lease-forwarding.js";
 
 type LeaseRequest = Extract<ToCore, { kind: "lease-renew" | "lease-time-to-live" | "lease-list" }>;
 type TimeToLiveRequest = Extract<LeaseRequest, { kind: "lease-time-to-live" }>;
@@ -22,6 +22,8 @@ type Listed = Outcome<Uint8Array[]>;
 
 /** Bytes of the list of leases that are encoded in one step. */
 const stepBytes = 16_384;
+/** How long the list of leases waits for entries that may grant or revoke one. */
+const applyWaitMs = 1000;
 
 /**
  * Answers what clients ask about leases outside of the log. Each question has a deadline of its

@@ -1,0 +1,8 @@
+export {
+  LeaseExpiry,
+  type LeaseExpiryOptions,
+  type LeaseExpiryPorts,
+  type RenewalCallback,
+  type LeaseLog,
+  type LeaseEntry,
+} from "@quorate/lease";

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks one package by itself, also in a fresh clone. `.ci/run --since` checks what depends on it.
+# Checks one package, or one folder of the server, by itself, also in a fresh clone. `.ci/run --since` checks what depends on it.
 # Usage: npm run verify -- NAME [arguments of Vitest, such as --coverage or part of a file name]
 set -eu
 cd "$(dirname "$0")/.."
@@ -10,8 +10,19 @@ directory=
 for candidate in "$name" "packages/$name" "apps/$name" "tests/${name#tests-}"; do
   [ -z "$name" ] || [ ! -f "$candidate/package.json" ] || directory=${directory:-$candidate}
 done
+# The part that is linted.
+sources=$directory
+folder=
+if [ -z "$directory" ]; then
+  folder=${name#apps/}
+  folder=${folder#server/}
+  folder=${folder#src/}
+  folder=${folder%/}
+  if [ -n "$folder" ] && [ -d "apps/server/src/$folder" ]; then directory=apps/server sources=apps/server/src/$folder; fi
+fi
 if [ -z "$directory" ]; then
   echo "usage: npm run verify -- NAME [--coverage], where NAME is one of:" $(ls packages) $(ls apps) >&2
+  echo "or a folder of apps/server/src, such as core/lease" >&2
   exit 2
 fi
 shift
@@ -30,13 +41,19 @@ check() {
 
 # Without arguments, the tests run as under `npm test -- heavy`. Many of them wait, so there are more workers than cores.
 [ $# -gt 0 ] || { export QUORATE_TESTS=quick; set -- --maxWorkers=150%; }
-check tests --dir "$directory" run --if-present test "$@"
+files=
+if [ -n "$folder" ]; then
+  files=$(node scripts/testing/folder-tests.mjs "$folder")
+  [ -n "$files" ] || { echo "no test file is in, is named after or imports from $folder; verify its parent" >&2; exit 2; }
+fi
+# shellcheck disable=SC2086
+check tests --dir "$directory" run --if-present test $files "$@"
 check types exec turbo run check --filter="./$directory" --output-logs=errors-only
-check lint exec biome check "$directory"
+check lint exec biome check "$sources" $(for file in $files; do echo "$directory/$file"; done)
 check rules exec node scripts/tidy/main.mjs
 check exports run check:exports
 if [ -n "$failed" ]; then
-  echo "FAILED checks of $directory:$failed" >&2
+  echo "FAILED checks of $sources:$failed" >&2
   exit 1
 fi
-echo "all checks of $directory passed"
+echo "all checks of $sources passed"

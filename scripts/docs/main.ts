@@ -10,6 +10,7 @@ import { cliSections } from "./sections/cli.ts";
 import { differenceSections } from "./sections/differences.ts";
 import { flagSections } from "./sections/flags.ts";
 import { metricSections } from "./sections/metrics.ts";
+import { safetyRuleSections } from "./sections/safety-rules.ts";
 import { suiteListSections, suiteSections } from "./sections/suites.ts";
 import { spanListProblems } from "./span-names.ts";
 
@@ -28,6 +29,7 @@ const pages: Readonly<Record<string, Sections>> = {
   "docs/reference/differences.md": differenceSections(repository),
   "docs/reference/flags.md": flagSections(),
   "docs/reference/metrics.md": metricSections(repository),
+  "docs/reference/safety-rules.md": safetyRuleSections(repository),
   "docs/reference/suites.md": suiteListSections(),
 };
 

@@ -152,6 +152,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "long-tests", 2160, "QUORATE_TESTS=long pnpm run test:packages --only --force", [], { skips: packageSkips }],
   ["slow", "sim", 790, `seeds=\${SIM_SEEDS:-200}; nice pnpm sim --from \${SEED:-1} --seeds $seeds $([ $seeds -lt 100 ] || echo --coverage)`, ["@tests-sim"]],
   ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
+  ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],
   ["slow", "bit-flips", 240, script("chaos", "bit-flips"), chaos],
   ["slow", "exchange", 200, script("compat", "exchange"), compat, { needs: ["etcd"] }],
   ["slow", "installed", 130, node("installed.mjs"), system],

@@ -1,11 +1,12 @@
 // Measures the model tests and the differential suite on a copy of HEAD. README.md has the results.
-// Usage: main.ts coverage|faults [--seed N] [--count N] [--only N,N] [--package NAME]...
+// Usage: main.ts coverage|faults|rules [--seed N] [--count N] [--only N,N] [--package NAME]...
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { instrument } from "./branches.ts";
 import { describeFault, drawFaults, type Fault, plant } from "./faults.ts";
 import { packageFaults } from "./package-faults.ts";
+import { ruleBreaches } from "./rule-breaches.ts";
 import { Workspace } from "./workspace.ts";
 
 const packages = ["mvcc", "state-machine"];
@@ -34,13 +35,17 @@ const { positionals, values: options } = parseArgs({
     package: { type: "string", multiple: true },
   },
 });
-const measure = { coverage, faults }[positionals.join()];
+const measure = { coverage, faults, rules }[positionals.join()];
 if (measure === undefined)
-  throw new Error("usage: main.ts coverage|faults [--seed N] [--count N] [--only N,N] [--package NAME]...");
+  throw new Error("usage: main.ts coverage|faults|rules [--seed N] [--count N] [--only N,N] [--package NAME]...");
 {
   using workspace = new Workspace();
   await workspace.run("sh scripts/setup.sh");
   await measure(workspace);
+}
+
+async function rules(workspace: Workspace): Promise<void> {
+  if (!(await ruleBreaches(workspace, options.only))) process.exitCode = 1;
 }
 
 /** Prints each branch that no test reached, and then the totals. */

@@ -2,17 +2,25 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { folderTests } from "../folder-tests.mjs";
+import { packageOf, safetyRules, testFileOf } from "../measure/safety-rules.ts";
 
 /** Runs the script with a package manager that fails the commands which match a shell pattern. */
-function verify(context, failing) {
+function verify(context, failing, name = "wal") {
   const bin = mkdtempSync(join(tmpdir(), "verify-"));
   context.after(() => rmSync(bin, { recursive: true }));
-  for (const name of ["npx", "pnpm"])
-    writeFileSync(join(bin, name), `#!/bin/sh\ncase "$*" in ${failing}) exit 1 ;; esac\n`, { mode: 0o755 });
+  for (const program of ["npx", "pnpm"])
+    writeFileSync(join(bin, program), `#!/bin/sh\necho "$*" >&3\ncase "$*" in ${failing}) exit 1 ;; esac\n`, {
+      mode: 0o755,
+    });
   const env = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
-  return spawnSync("sh", [join(import.meta.dirname, "../../verify.sh"), "wal"], { env, encoding: "utf8" });
+  return spawnSync("sh", [join(import.meta.dirname, "../../verify.sh"), name], {
+    env,
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "pipe", "pipe"],
+  });
 }
 
 test("verify runs the package's tests first", (context) => {
@@ -25,4 +33,28 @@ test("verify reports every failed check", (context) => {
   const { status, stderr } = verify(context, "*--if-present*|*biome*|*exports");
   assert.equal(status, 1);
   assert.deepEqual(stderr.match(/(?<=^ {2})\w+/gm), ["tests", "lint", "exports"]);
+});
+
+test("verify takes a folder of the server, and runs only its tests", (context) => {
+  for (const name of ["core/lease", "server/core/lease", "apps/server/src/core/lease/"]) {
+    const { status, output } = verify(context, "nothing", name);
+    assert.equal(status, 0);
+    const files = /^--dir apps\/server run --if-present test (.*)/m.exec(output[3])[1].split(" ");
+    for (const file of ["core/lease/lease-key-list", "cluster/leases", "etcd-peers/questions"])
+      assert.ok(files.includes(`test/${file}.test.ts`), file);
+    assert.ok(!files.includes("test/cluster/reads.test.ts"));
+  }
+});
+
+test("verify refuses a name that is neither a package nor a folder", (context) => {
+  const { status, stderr } = verify(context, "nothing", "core/none");
+  assert.equal(status, 2);
+  assert.match(stderr, /^usage/);
+});
+
+test("the tests of a server folder include those of its safety rules", () => {
+  const rules = safetyRules.filter((rule) => packageOf(rule) === "apps/server");
+  assert.ok(rules.length > 0);
+  for (const rule of rules)
+    assert.ok(folderTests(dirname(rule.file).replace("apps/server/src/", "")).includes(testFileOf(rule)), rule.rule);
 });

@@ -83,7 +83,8 @@ export class Availability implements LinkObserver {
   /** @returns whether Raft gets this tick. */
   ticked(): boolean {
     const { raft, inbox, conditions } = this.#parts;
-    if (!raft.isLeader) inbox.stepNow(); // A leader whose message has just arrived is not silent.
+    // A leader whose message has just arrived is not silent.
+    if (!raft.isLeader && this.#machine.peers.length > 0) inbox.stepNow();
     const isCounted = this.#machine.ticked(this.#facts());
     conditions.leaders.ticked(raft, (id) => this.linkTo(id)?.isRefusing === true);
     this.#carryOut();

@@ -11,6 +11,7 @@ import { differenceSections } from "./sections/differences.ts";
 import { flagSections } from "./sections/flags.ts";
 import { metricSections } from "./sections/metrics.ts";
 import { safetyRuleSections } from "./sections/safety-rules.ts";
+import { probeSections } from "./sections/probes.ts";
 import { suiteListSections, suiteSections } from "./sections/suites.ts";
 import { spanListProblems } from "./span-names.ts";
 
@@ -24,6 +25,7 @@ const root = join(import.meta.dirname, "../..");
 const repository = openRepository(root);
 const pages: Readonly<Record<string, Sections>> = {
   "CONTRIBUTING.md": suiteSections(),
+  "docs/monitoring.md": probeSections(),
   "docs/reference/api.md": apiSections(repository),
   "docs/reference/cli.md": cliSections(),
   "docs/reference/differences.md": differenceSections(repository),

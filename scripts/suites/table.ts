@@ -195,6 +195,8 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "proxied-client", 20, `node scripts/ci/with-member.mjs --binary=${proxied} ${realMember}`, client],
   ["slow", "proxied-clients", 20, `QUORATE_BINARY="$PWD/${proxied}" ${script("compat", "clients etcdctl etcd3")}`, [...compat, proxied], clients],
   ["slow", "proxied-answers", 50, script("compat", "proxied"), [...compat, proxied]],
+  ["slow", "probes", 300, node("probes/main.ts"), ["tests/system/probes/**", "tests/harness/src/**", "apps/server/src/{compose.ts,front/health-service.ts}", inServer("{http,clients,process}")],
+    { lock: "etcd", needs: ["go", "strace", "ptrace", "namespaces", "utilities"] }],
   ["slow", "go-load", 70, script("compat", "load"), compat, { needs: ["go"] }],
   ["slow", "hosts-files", 45, node("hosts-files.mjs"), system, { needs: ["ip", "user-namespaces", "ipv6"] }],
   ["default", "binary", 75, node("binary.ts --built"), system, { ...deployed(), skips: { x64: /needs x64/ } }],

@@ -353,13 +353,19 @@ class ServingMember implements RunningMember {
       await this.close();
       return this.#tellEnded(this.#dataDiffers(member, differing));
     }
-    member.reportReadiness(readiness);
+    member.reportReadiness("no-quorum");
     this.#listeners.clients.open();
-    this.#listeners.threads.open(readiness);
+    this.#listeners.threads.open("no-quorum");
+    this.#listeners.view.clientPortsOpened();
     // Also without a leader: if all members have moved, that is why there is none.
     this.#checkPeerUrls(member);
     if (readiness === "no-quorum") return life.servingWithoutQuorum(member.id);
     this.#isReady = true;
+    // A rolling restart goes on when this member says that it is ready, so it must first have caught up.
+    await member.core.caughtUp();
+    if (this.#isEnding) return;
+    member.reportReadiness("ready");
+    this.#listeners.threads.open("ready");
     for (const plan of config.clientListeners) life.servingClients(plan);
     this.#tellReady();
   }
@@ -448,6 +454,7 @@ class ServingMember implements RunningMember {
   /** Ends streams at once, gives unary calls the request timeout, and closes all files. */
   async stop(): Promise<void> {
     this.#isEnding = true;
+    this.#listeners.view.stopping();
     await this.#member?.handOver();
     this.#member?.endStreams();
     this.#listeners.threads.endStreams();
@@ -460,7 +467,7 @@ class ServingMember implements RunningMember {
     this.#isEnding = true;
     this.#quorumTimer?.cancel();
     this.#etcdWatch?.cancel();
-    this.#listeners.view.stopWaiting();
+    this.#listeners.view.stopping();
     this.#batching?.cancel();
     this.#runtime?.stop();
     if (this.#runtime !== undefined) process.off("worker", this.#runtime.guard.threadStarts);

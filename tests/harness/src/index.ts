@@ -25,7 +25,7 @@ export {
 export { metricTotal, refusalsMetric } from "./metrics.js";
 export { isolated } from "./namespaces.js";
 export { openNotifySocket } from "./notify-socket.js";
-export { type Cut, PeerProxy } from "./peer-proxy.js";
+export { type Cut, PeerProxy, type Slowness } from "./peer-proxy.js";
 export { anonymousBytesOf, cpuSecondsOf, directoryBytesOf, writtenBytesOf } from "./process-usage.js";
 export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./program-process.js";
 export { runSoak, type SoakStep, soakOptions } from "./soak.js";

@@ -1,8 +1,12 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 
 /** "reset": connections break and new ones are refused. "silent": nothing arrives any more, and nobody is told. */
 export type Cut = "reset" | "silent";
+
+/** A link that delivers everything, but late. */
+export type Slowness = Readonly<{ delayMs?: number; bytesPerSecond?: number }>;
 
 type Pair = { readonly source: () => string | undefined; readonly near: Socket; readonly far: Socket };
 
@@ -24,6 +28,7 @@ export class PeerProxy {
   readonly #sources: Sources;
   readonly #pairs = new Set<Pair>();
   readonly #cuts = new Map<string, Cut>();
+  readonly #slow = new Map<string, Slowness>();
   #joinsSinceCut = 0;
 
   private constructor(server: Server, ports: { own: number; target: number }, sources: Sources) {
@@ -50,9 +55,15 @@ export class PeerProxy {
     for (const pair of this.#pairs) if (pair.source() === source) apply(pair, how);
   }
 
+  /** Slows down what `source` sends here and what it is answered. */
+  slow(source: string, slowness: Slowness): void {
+    this.#slow.set(source, slowness);
+  }
+
   /** Lets everything through again. What was silent breaks now, as after a long outage. */
   heal(): void {
     this.#cuts.clear();
+    this.#slow.clear();
     for (const pair of this.#pairs) if (pair.near.isPaused()) breakPair(pair);
   }
 
@@ -78,14 +89,17 @@ export class PeerProxy {
       [near, far],
       [far, near],
     ] as const) {
-      one.on("data", (chunk: Buffer) => {
-        if (!other.write(chunk)) one.pause();
-      });
+      const line = new SlowLine(() => (this.#slow.size === 0 ? undefined : this.#slow.get(source() ?? "")));
+      one.on("data", (chunk: Buffer) =>
+        line.send(chunk.length, () => {
+          if (!other.destroyed && !other.write(chunk)) one.pause();
+        }),
+      );
       // A pair that was silenced stays so.
       other.on("drain", () => {
         if (cutOf() === undefined) one.resume();
       });
-      one.on("end", () => other.end());
+      one.on("end", () => line.send(0, () => other.end()));
       one.on("error", () => breakPair(pair));
       one.on("close", () => {
         other.destroy();
@@ -100,6 +114,30 @@ export class PeerProxy {
     };
     if (this.#cuts.size === 0 || this.#joinsSinceCut++ < promptJoinsMax) admit();
     else setTimeout(admit, lookupDelayMs);
+  }
+}
+
+/** One direction of a connection. It keeps the order of what it delays. */
+class SlowLine {
+  readonly #slowness: () => Slowness | undefined;
+  #last: Promise<void> | undefined;
+
+  constructor(slowness: () => Slowness | undefined) {
+    this.#slowness = slowness;
+  }
+
+  send(bytes: number, deliver: () => void): void {
+    const slowness = this.#slowness();
+    if (slowness === undefined && this.#last === undefined) return deliver();
+    const dueMs = performance.now() + (slowness?.delayMs ?? 0);
+    const sent = (this.#last ?? Promise.resolve()).then(async () => {
+      const transferMs = (1000 * bytes) / (this.#slowness()?.bytesPerSecond ?? Number.POSITIVE_INFINITY);
+      const waitMs = Math.max(dueMs - performance.now(), transferMs);
+      if (waitMs > 0) await sleep(waitMs, undefined, { ref: false });
+      if (this.#last === sent) this.#last = undefined;
+      deliver();
+    });
+    this.#last = sent;
   }
 }
 

@@ -23,6 +23,7 @@ import type { Turn } from "../ports/turn.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
 import { ConnectionShare } from "./connection-share.js";
 import { ConnectionWork, type Scheduling } from "./connection-work.js";
+import { livenessOnly } from "./liveness-only.js";
 import { WarningBudget } from "./warning-budget.js";
 
 /** Streams do not end by themselves, so they are cut after this time. */
@@ -143,7 +144,7 @@ export class ClientSide {
     for (const { listener } of this.#listeners) listener.open();
   }
 
-  /** While clients are diverted, the ports are down for gRPC and serve only HTTP/1.1. */
+  /** While clients are diverted, the ports serve only HTTP/1.1 and gRPC health checks. */
   divert(isDiverted: boolean): void {
     for (const { listener } of this.#listeners) {
       if (isDiverted) listener.suspendHttp2({ graceMs: divertGraceMs });
@@ -171,6 +172,7 @@ export class ClientSide {
     return {
       ...listenerOptions(this.#config, "client", plan, this.#ports),
       services: this.#services,
+      probes: livenessOnly(),
       scheduler: this.#work,
       http: this.#servePage,
       ...(this.#config.http.isGatewayOn ? { httpCalls: this.#gateway } : {}),

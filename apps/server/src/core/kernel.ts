@@ -154,7 +154,7 @@ export function openKernel(
   const { stall } = machine;
   const heartbeats = new HeartbeatWatch(options.raft, ports);
   const report = new FrontReport(
-    { state, progress, leadership, availability: machine, emit },
+    { state, progress, leadership, stall, availability: machine, emit },
     { quotaBytes: options.store.quotaBytes },
     ports,
   );

@@ -35,6 +35,7 @@ export class MemberCore implements CoreLink {
   readonly #logGuard: Features["logGuard"];
   readonly #changes: Features["changes"];
   readonly #ready: Promise<void>;
+  #hasCaughtUp = false;
   #isTicking = false;
   #isStopped = false;
 
@@ -49,9 +50,7 @@ export class MemberCore implements CoreLink {
       propose: (request) => this.#admitWrite(request),
     });
     this.#logParts = openLogParts(kernel, this.#served, features, this.#features);
-    this.#ready = features.origins
-      .passedAfter(kernel.publishMember.published)
-      .then(() => kernel.gate.caughtUp(catchUpElections * electionTimeoutMs(kernel.options.raft)));
+    this.#ready = features.origins.passedAfter(kernel.publishMember.published).then(() => this.#catchUp());
     this.cluster = this.#served.leaveCluster;
   }
 
@@ -61,6 +60,20 @@ export class MemberCore implements CoreLink {
    */
   get ready(): Promise<void> {
     return this.#ready;
+  }
+
+  /** Call it after `ready`. Resolves when this member has applied all that was committed at its start, or has stopped. */
+  async caughtUp(): Promise<void> {
+    const { ports, options } = this.#kernel;
+    while (!this.#hasCaughtUp && !this.#isStopped) {
+      await new Promise<void>((resolve) => ports.clock.after(options.raft.heartbeatMs, resolve));
+      if (!this.#isStopped) await this.#catchUp();
+    }
+  }
+
+  async #catchUp(): Promise<void> {
+    const { gate, options } = this.#kernel;
+    this.#hasCaughtUp = await gate.caughtUp(catchUpElections * electionTimeoutMs(options.raft));
   }
 
   /** For work on behalf of clients that is done in this thread, but outside the core. */

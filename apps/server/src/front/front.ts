@@ -57,6 +57,7 @@ const firstState: FrontState = {
   applyBacklog: 0,
   hasRoom: true,
   hasPressure: false,
+  isImpaired: false,
   hasMemory: true,
   service: fullService,
   compactedRevision: 0,
@@ -74,8 +75,8 @@ export class Front {
   readonly link: CoreLink;
   readonly ids: RequestIds;
   readonly failover: ClientFailover;
-  /** Called when `state.service` has changed. */
-  onServiceChanged: (() => void) | undefined;
+  /** Called when `state` has changed. */
+  onStateChanged: (() => void) | undefined;
   /** Remembers calls that are worth a look. */
   readonly recorder: CallRecorder;
   readonly tracer: Tracer | undefined;
@@ -263,9 +264,9 @@ export class Front {
   #setState(state: FrontState): void {
     const before = this.#state.service;
     this.#state = state;
+    this.onStateChanged?.();
     if (isSameService(before, state.service)) return;
     this.failover.serviceChanged();
-    this.onServiceChanged?.();
     if (before.level >= ServiceLevel.unavailable || state.service.level < ServiceLevel.unavailable) return;
     for (const [serial, call] of this.#calls.entries())
       if (!call.isOver && !this.#largeReplies.has(serial)) this.failover.refuseWaiting(call);

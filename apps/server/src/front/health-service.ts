@@ -1,59 +1,76 @@
-import { HealthCheckRequest, HealthCheckResponse, HealthCheckResponse_ServingStatus as Serving } from "@quorate/proto";
+import {
+  HealthCheckRequest,
+  HealthCheckResponse,
+  HealthListResponse,
+  HealthCheckResponse_ServingStatus as Serving,
+} from "@quorate/proto";
 import { Code, type GrpcServices, type StreamCall } from "@quorate/transport";
 import { decodeRequest } from "./front.js";
 
-const service = "/grpc.health.v1.Health/";
+export const healthPath = "/grpc.health.v1.Health/";
+const names = { liveness: "", readiness: "readiness" } as const;
 
-/** Why a client port is open: the member has joined its cluster, or has started without a quorum. */
+/** Why a client port is open: the member has joined its cluster and caught up, or has stopped waiting for that. */
 export type Readiness = "ready" | "no-quorum";
 
 /**
- * The standard health service. Only the service with the empty name is known, and it serves from
- * the moment the member is ready until it stops.
+ * The standard health service. As in etcd, the empty name is `SERVING` while the member runs, because Kubernetes probes
+ * liveness with it. The name `readiness` says whether the member should get requests.
  * @see gRPC Health Checking Protocol.
  */
 export class HealthService {
-  readonly #watchers = new Set<StreamCall>();
-  #state: Readiness | "stopped" = "ready";
+  /** The name that each stream watches, and the status that it was last sent. */
+  readonly #watchers = new Map<StreamCall, { readonly name: string; status: Serving }>();
+  #isReady = false;
+  #isStopped = false;
 
   register(services: GrpcServices): void {
-    services.unary(`${service}Check`, (call, message) => {
+    services.unary(`${healthPath}Check`, (call, message) => {
       const request = decodeRequest(call, HealthCheckRequest, message);
       if (request === undefined) return;
-      if (request.service !== "") return call.fail({ code: Code.NotFound, message: "unknown service" });
-      call.reply(this.#answer());
+      const status = this.#statusOf(request.service);
+      if (status === Serving.SERVICE_UNKNOWN) return call.fail({ code: Code.NotFound, message: "unknown service" });
+      call.reply(HealthCheckResponse.encode({ status }));
     });
-    services.serverStream(`${service}Watch`, (call, message) => {
+    services.unary(`${healthPath}List`, (call) => {
+      const statuses = Object.values(names).map((key) => ({ key, value: { status: this.#statusOf(key) } }));
+      call.reply(HealthListResponse.encode({ statuses }));
+    });
+    services.serverStream(`${healthPath}Watch`, (call, message) => {
       const request = decodeRequest(call, HealthCheckRequest, message);
       if (request === undefined) return;
-      if (request.service !== "") {
-        call.send(HealthCheckResponse.encode({ status: Serving.SERVICE_UNKNOWN }));
-        return;
-      }
-      this.#watchers.add(call);
+      const status = this.#statusOf(request.service);
+      this.#watchers.set(call, { name: request.service, status });
       call.onCancel(() => this.#watchers.delete(call));
-      call.send(this.#answer());
+      call.send(HealthCheckResponse.encode({ status }));
     });
   }
 
-  report(readiness: Readiness): void {
-    if (this.#state === "stopped" || this.#state === readiness) return;
-    this.#state = readiness;
-    for (const call of this.#watchers) if (!call.isOver) call.send(this.#answer());
+  report(isReady: boolean): void {
+    if (this.#isReady === isReady) return;
+    this.#isReady = isReady;
+    this.#tellWatchers();
   }
 
-  /** Says from now on that calls are not taken. */
+  /** Reports `NOT_SERVING` from now on, and ends the streams, which would delay the stop. */
   stop(): void {
-    if (this.#state === "stopped") return;
-    this.#state = "stopped";
-    for (const call of this.#watchers) {
-      if (call.isOver) continue;
-      call.send(this.#answer());
-      call.end();
+    this.#isStopped = true;
+    this.#tellWatchers();
+    for (const call of [...this.#watchers.keys()]) if (!call.isOver) call.end();
+    this.#watchers.clear();
+  }
+
+  #tellWatchers(): void {
+    for (const [call, watcher] of this.#watchers) {
+      const status = this.#statusOf(watcher.name);
+      if (status === watcher.status || call.isOver) continue;
+      watcher.status = status;
+      call.send(HealthCheckResponse.encode({ status }));
     }
   }
 
-  #answer(): Uint8Array {
-    return HealthCheckResponse.encode({ status: this.#state === "ready" ? Serving.SERVING : Serving.NOT_SERVING });
+  #statusOf(name: string): Serving {
+    if (name !== names.liveness && name !== names.readiness) return Serving.SERVICE_UNKNOWN;
+    return !this.#isStopped && (name === names.liveness || this.#isReady) ? Serving.SERVING : Serving.NOT_SERVING;
   }
 }

@@ -3,6 +3,7 @@ import { publicError, type ServerFault } from "@quorate/state-machine";
 import type { CallInfo, GrpcServices, Status } from "@quorate/transport";
 import { insightPath } from "./call-recorder.js";
 import type { Front } from "./front.js";
+import { healthPath } from "./health-service.js";
 
 const learnerPaths: ReadonlySet<string> = new Set([
   "/etcdserverpb.Maintenance/Status",
@@ -27,12 +28,16 @@ export function registerInterceptors(
 }
 
 function refusalOf(front: Front, call: CallInfo): Status | undefined {
-  const isForLearners = learnerPaths.has(call.path) || call.path.startsWith(insightPath);
-  if (front.state.isLearner && !isForLearners) return statusOf({ code: "server/learner" });
+  if (front.state.isLearner && !isForLearners(call.path)) return statusOf({ code: "server/learner" });
   if (!isText(call.metadata.get("client-api-version"))) return statusOf({ code: "server/client-version" });
   if (front.state.leader === undefined && call.metadata.get("hasleader") === "true")
     return statusOf({ code: "server/no-leader" });
   return undefined;
+}
+
+/** etcd refuses health checks at a learner, which then fails its liveness probe although no restart can help. */
+function isForLearners(path: string): boolean {
+  return learnerPaths.has(path) || path.startsWith(insightPath) || path.startsWith(healthPath);
 }
 
 /** @param latin1 one character a byte, as metadata comes. */

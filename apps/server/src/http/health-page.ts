@@ -31,5 +31,7 @@ async function findTrouble(
   if (alarm !== undefined) return `ALARM ${alarm}`;
   if (!isSerializable && !member.hasLeader()) return member.repair?.() ?? "RAFT NO LEADER";
   const error = isSerializable ? await member.serializableRead(signal) : await member.linearizableRead(signal);
-  return error === undefined ? undefined : `RANGE ERROR:${error}`;
+  // With `serializable=true` this is a liveness probe, which must not depend on the client ports.
+  const reason = error ?? (isSerializable ? undefined : await member.closedPorts?.());
+  return reason === undefined ? undefined : `RANGE ERROR:${reason}`;
 }

@@ -2,18 +2,21 @@ import type { Clock } from "@quorate/common";
 import type { MemberView } from "./member-view.js";
 
 const notStarted = "etcdserver: not started";
+const stopped = "etcdserver: server stopped";
 
 type Options = Readonly<{ serverVersion: string; waitMs: number }>;
 
 /**
  * The view of a member whose ports open before its data does. etcd opens its metrics port afterwards,
  * so a probe that connects expects a member: it waits for one, up to `waitMs`.
+ * A readiness probe waits in the same way for the client ports, which open last.
  */
 export class LateView implements MemberView {
   readonly #options: Options;
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
   #view: MemberView | undefined;
+  #phase: "starting" | "serving" | "stopping" = "starting";
 
   constructor(options: Options, ports: { clock: Clock }) {
     this.#options = options;
@@ -22,11 +25,17 @@ export class LateView implements MemberView {
 
   open(view: MemberView): void {
     this.#view = view;
-    this.stopWaiting();
+    this.#changed();
   }
 
-  stopWaiting(): void {
-    for (const wake of this.#waiting) wake();
+  clientPortsOpened(): void {
+    if (this.#phase === "starting") this.#phase = "serving";
+    this.#changed();
+  }
+
+  stopping(): void {
+    this.#phase = "stopping";
+    this.#changed();
   }
 
   readonly serializableRead = (signal: AbortSignal) => this.#read((view) => view.serializableRead(signal));
@@ -42,18 +51,37 @@ export class LateView implements MemberView {
   readonly needsCallers = () => this.#view?.needsCallers() ?? false;
   readonly raftStatus = () => this.#view?.raftStatus() ?? {};
 
+  /**
+   * A member without a leader is not held back: as on etcd, the first pod of a new cluster must be able to pass a
+   * readiness probe that excludes the linearizable read, or the others would never be started.
+   */
+  readonly closedPorts = async () => {
+    if (this.hasLeader()) await this.#until(() => this.#phase !== "starting");
+    if (this.#phase === "stopping") return stopped;
+    return this.#phase === "starting" && this.hasLeader() ? notStarted : undefined;
+  };
+
   async #read(read: (view: MemberView) => Promise<string | undefined>): Promise<string | undefined> {
-    if (this.#view === undefined) {
-      await new Promise<void>((resolve) => {
-        const wake = (): void => {
-          timer.cancel();
-          this.#waiting.delete(wake);
-          resolve();
-        };
-        const timer = this.#clock.after(this.#options.waitMs, wake);
-        this.#waiting.add(wake);
-      });
-    }
+    await this.#until(() => this.#view !== undefined || this.#phase === "stopping");
     return this.#view === undefined ? notStarted : read(this.#view);
+  }
+
+  /** Waits for at most `waitMs`. */
+  async #until(isMet: () => boolean): Promise<void> {
+    if (isMet()) return;
+    await new Promise<void>((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        this.#waiting.delete(check);
+        resolve();
+      };
+      const check = (): void => (isMet() ? end() : undefined);
+      const timer = this.#clock.after(this.#options.waitMs, end);
+      this.#waiting.add(check);
+    });
+  }
+
+  #changed(): void {
+    for (const check of this.#waiting) check();
   }
 }

@@ -15,6 +15,11 @@ export interface MemberView {
   repair?(): string;
   /** The error that a linearizable read would end with, while the member knows that it cannot serve. */
   refusal?(): string | undefined;
+  /**
+   * Waits for the client ports to open, if the member has a leader.
+   * @returns why they are closed, or undefined.
+   */
+  closedPorts?(): Promise<string | undefined>;
   hasLeader(): boolean;
   /** Where clients reach the members of the cluster, this one included. */
   clientUrls(): readonly string[];

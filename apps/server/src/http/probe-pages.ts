@@ -13,8 +13,9 @@ const checks: Readonly<Record<CheckName, Check>> = {
   non_learner: (member) => (member.isLearner() ? "not supported for learner" : undefined),
 };
 
-/** Not one of etcd's checks, so it is listed only when it fails. */
+/** These are not etcd's checks, so they are listed only when they fail. */
 const diskCheck = "disk_space";
+const portsCheck = "client_ports";
 
 const probes = {
   livez: ["serializable_read"],
@@ -51,7 +52,9 @@ export async function probePage(
   const { probe, name, query, signal } = request;
   const excluded = name === undefined ? query.getAll("exclude") : [];
   const all = checksOf(probe, name) ?? [];
-  const unknown = excluded.filter((one) => one !== diskCheck && !all.some((check) => check === one));
+  const unknown = excluded.filter(
+    (one) => one !== diskCheck && one !== portsCheck && !all.some((check) => check === one),
+  );
   if (unknown.length > 0) {
     ports.logger.warn("some health checks cannot be excluded", { "missing-health-checks": unknown.join(",") });
   }
@@ -67,6 +70,12 @@ export async function probePage(
   if (probe === "readyz" && name === undefined && !excluded.includes(diskCheck) && ports.member.isDiskFull()) {
     isGood = false;
     lines.push(`[-]${diskCheck} failed: the disk is full\n`);
+  }
+  const closed =
+    isGood && probe === "readyz" && !excluded.includes(portsCheck) ? await ports.member.closedPorts?.() : undefined;
+  if (closed !== undefined) {
+    isGood = false;
+    lines.push(`[-]${portsCheck} failed: ${closed}\n`);
   }
   const report = lines.join("");
   if (isGood) return errorPage(200, `${query.has("verbose") ? report : ""}ok\n`);

@@ -26,7 +26,8 @@ export class FrontServices {
   constructor(front: Front, ports: { clock: Clock; logger: Logger }) {
     this.#front = front;
     this.#ports = ports;
-    front.onServiceChanged = () => this.reportReadiness(this.#readiness);
+    front.onStateChanged = () => this.reportReadiness(this.#readiness);
+    front.onStateChanged();
   }
 
   register(services: GrpcServices): void {
@@ -48,7 +49,10 @@ export class FrontServices {
 
   reportReadiness(readiness: Readiness): void {
     this.#readiness = readiness;
-    this.#health.report(this.#front.failover.canServe ? readiness : "no-quorum");
+    // These are the checks of /readyz. An ordinary election does not fail them, because a read waits for its end.
+    const { failover, state } = this.#front;
+    const canRead = failover.canServe && !state.service.endsLeaderStreams && !state.isImpaired;
+    this.#health.report(readiness === "ready" && canRead && !state.isLearner && state.hasRoom);
   }
 
   /** Ends all streams, and says on the health service that calls are not taken any more. Unary calls go on. */

@@ -7,6 +7,7 @@ import {
   type HttpHandler,
   type ListenerOptions,
 } from "@quorate/transport";
+import { livenessOnly } from "../clients/liveness-only.js";
 import type { ListenerPlan } from "../config/config.js";
 import { httpPolicy } from "../config/listener-policy.js";
 import { serverVersion } from "../config/usage.js";
@@ -37,8 +38,7 @@ type RepairWorld = Readonly<{
 
 /**
  * Runs a repair on the member's ports, and closes them again. Meanwhile readiness probes fail, and
- * liveness probes succeed. Clients lose their connection without a response, as at a stopped member:
- * the Go client then tries the next endpoint, whereas it does not repeat a write after `Unavailable`.
+ * liveness probes succeed. Other clients are turned away so that they try their next endpoint.
  */
 export async function serveRepair(
   repair: PeerRepair,
@@ -63,7 +63,8 @@ export async function serveRepair(
   network.register(peerServices);
   const clientOptions = (plan: ListenerPlan): ListenerOptions => ({
     ...listenerOptions(config, "client", plan, { logger }),
-    http: pages,
+    ...(plan.accepts === "grpcOnly" ? {} : { http: pages }),
+    ...(plan.accepts === "httpOnly" ? {} : { probes: livenessOnly() }),
     accepts: "http1Only",
     room: world.room,
   });
@@ -78,7 +79,7 @@ export async function serveRepair(
       (await openListeners(
         {
           kind: "client",
-          plans: config.clientListeners.filter(({ accepts }) => accepts !== "grpcOnly"),
+          plans: config.clientListeners,
           optionsFor: clientOptions,
         },
         opened,

@@ -113,6 +113,7 @@ function isUrgent(told: FrontState, state: FrontState): boolean {
     state.hasRoom !== told.hasRoom ||
     state.hasMemory !== told.hasMemory ||
     state.hasPressure !== told.hasPressure ||
+    state.isImpaired !== told.isImpaired ||
     state.databaseBytes < told.databaseBytes ||
     state.applyBacklog < told.applyBacklog
   );

@@ -7,7 +7,16 @@ import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 const Kind = { other: 0, reply: 1, chunk: 2, lastChunk: 3, watch: 4, state: 5, piece: 6, watchPiece: 7 } as const;
 
 /** What is said of a member's state. */
-const State = { leader: 1, learner: 2, needsCallers: 4, quota: 8, room: 16, pressure: 32, memory: 64 } as const;
+const State = {
+  leader: 1,
+  learner: 2,
+  needsCallers: 4,
+  quota: 8,
+  room: 16,
+  pressure: 32,
+  memory: 64,
+  impaired: 128,
+} as const;
 
 /** Packs what the core says to a front. */
 export class AnswerPacker {
@@ -60,7 +69,8 @@ export class AnswerPacker {
         (quotaBytes === undefined ? 0 : State.quota) |
         (state.hasRoom ? State.room : 0) |
         (state.hasMemory ? State.memory : 0) |
-        (state.hasPressure ? State.pressure : 0),
+        (state.hasPressure ? State.pressure : 0) |
+        (state.isImpaired ? State.impaired : 0),
     );
     if (leader !== undefined) packer.identity(leader);
     if (quotaBytes !== undefined) packer.number(quotaBytes);
@@ -118,5 +128,6 @@ function readState(unpacker: ByteUnpacker): FrontState {
     hasMemory: (says & State.memory) !== 0,
     hasRoom: (says & State.room) !== 0,
     hasPressure: (says & State.pressure) !== 0,
+    isImpaired: (says & State.impaired) !== 0,
   };
 }

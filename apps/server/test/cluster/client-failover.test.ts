@@ -1,5 +1,4 @@
 import { INVALID_SPAN_CONTEXT, trace } from "@opentelemetry/api";
-import { HealthCheckResponse } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
 import { createMetricsHandler } from "../../src/http/http-handler.js";
@@ -8,6 +7,7 @@ import { buildPorts } from "../http/fake-member.js";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
+import { watchHealth } from "../support/health.js";
 import { pathOf } from "../support/method-codec.js";
 
 const mustStart = clusters();
@@ -144,25 +144,25 @@ describe("a member that is cut off", () => {
     const pages = createMetricsHandler(buildPorts(view));
     const probe = async (target: string) =>
       (await pages(new Request(`http://localhost${target}`), { method: "GET", target } as never)).status;
-    const health = harness.stream(at, "/grpc.health.v1.Health/Watch", new Uint8Array(0));
+    const [liveness, readiness] = ["", "readiness"].map((service) => watchHealth(harness, at, service));
     await cutOff(700);
     expect([await probe("/livez"), await probe("/readyz")]).toEqual([200, 503]);
     cluster.network.heal();
     await cluster.advance(500);
-    expect(health.take().map((message) => HealthCheckResponse.decode(message).status)).toEqual([1, 2, 1]);
+    expect([liveness?.(), readiness?.()]).toEqual([[1], [1, 2, 1]]);
   });
 });
 
 it("stays healthy on slow links, and serves a client that returns after a long pause", async () => {
   const { harness, cluster, at, around, load } = await started();
-  const health = harness.stream(at, "/grpc.health.v1.Health/Watch", new Uint8Array(0));
+  const readiness = watchHealth(harness, at, "readiness");
   around(at, { delayMs: 90 });
   await load(2000);
   const client = go();
   expect(harness.begin(at, "KV/Put", { key: "a" }, client).status).toMatchObject(refusal);
   await cluster.advance(1200);
   await harness.must(at, "KV/Put", { key: "a" }, client);
-  expect(health.take().map((message) => HealthCheckResponse.decode(message).status)).toEqual([1]);
+  expect(readiness()).toEqual([1]);
 });
 
 it("gives a silent link more time under a CPU limit", async () => {

@@ -53,6 +53,7 @@ describe("a member that is restarted without a quorum", () => {
       const paths = ["/livez", "/metrics", "/version", "/health"];
       expect(await Promise.all(paths.map(statusOf))).toEqual([200, 200, 200, 503]);
       expect(await client.maintenance.isServing()).toBe(false);
+      expect((await client.call(rpcs.healthCheck, {})).status).toBe(1);
       await expect.poll(() => messages(survivor).join()).toContain("no leader is reachable");
       expect(messages(survivor)).not.toContain("ready to serve client requests");
       expect(messages(survivor)).not.toContain("notifying init daemon");

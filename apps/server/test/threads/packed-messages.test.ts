@@ -89,6 +89,7 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
       applyBacklog: fc.nat(),
       hasRoom: fc.boolean(),
       hasPressure: fc.boolean(),
+      isImpaired: fc.boolean(),
       hasMemory: fc.boolean(),
       compactedRevision: fc.nat(),
       service: fc.record({

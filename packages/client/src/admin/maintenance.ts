@@ -10,6 +10,7 @@ import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { rpcs } from "../rpc.js";
+import { StatusCode } from "../status-code.js";
 import { readSnapshot, type SnapshotChunk } from "./snapshot.js";
 
 /** What is wrong with a member. A number is an alarm without a name. */
@@ -112,9 +113,15 @@ export class Maintenance {
     return Promise.all(endpoints.urls().map(check));
   }
 
-  /** What gRPC's health service says: whether the member wants calls. @throws ClientError */
+  /** Whether the member is ready, by gRPC's health service. etcd says so as long as it runs. @throws ClientError */
   async isServing(options: CallOptions = {}): Promise<boolean> {
-    const answer = await this.#caller.call(rpcs.healthCheck, {}, options);
+    const answer = await this.#caller
+      .call(rpcs.healthCheck, { service: "readiness" }, options)
+      .catch((error: unknown) => {
+        if (!(error instanceof ClientError) || error.status !== StatusCode.NotFound) throw error;
+        // etcd and Quorate 0.5 know only the empty name.
+        return this.#caller.call(rpcs.healthCheck, {}, options);
+      });
     return answer.status === HealthCheckResponse_ServingStatus.SERVING;
   }
 

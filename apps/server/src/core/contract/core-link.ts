@@ -129,6 +129,8 @@ export type FrontState = Readonly<{
   hasPressure: boolean;
   /** False while this member is so close to its memory limit that it refuses writes. */
   hasMemory: boolean;
+  /** This member's disk is stalled, it has stopped applying entries, or the cluster has a `CORRUPT` alarm. */
+  isImpaired: boolean;
   service: Service;
   /** 0 before the first compaction. */
   compactedRevision: number;
@@ -145,6 +147,7 @@ export function isSameState(one: FrontState, other: FrontState): boolean {
     isSameService(one.service, other.service) &&
     one.compactedRevision === other.compactedRevision &&
     one.hasRoom === other.hasRoom &&
+    one.isImpaired === other.isImpaired &&
     one.hasMemory === other.hasMemory &&
     one.hasPressure === other.hasPressure
   );

@@ -1,8 +1,10 @@
+import { AlarmType } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
 import { type FromCore, type FrontState, isSameState } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
 import { quotaUsage } from "../contract/quota-usage.js";
 import type { Service } from "../contract/service-level.js";
+import type { StallCause } from "../contract/stall.js";
 import type { Leadership } from "./leadership.js";
 import type { MemoryGauge } from "../contract/core-options.js";
 
@@ -11,6 +13,7 @@ type ReportParts = Readonly<{
   progress: Progress;
   leadership: Leadership;
   availability: Readonly<{ service: Service; hidesLeader: boolean }>;
+  stall: Readonly<{ cause: StallCause | undefined }>;
   emit(message: FromCore): void;
 }>;
 
@@ -36,8 +39,8 @@ export class FrontReport {
   }
 
   tell(): void {
-    const { progress, leadership, availability } = this.#parts;
-    const { membership, member, mvcc, auth } = this.#parts.state;
+    const { progress, leadership, availability, stall } = this.#parts;
+    const { membership, member, mvcc, auth, alarms } = this.#parts.state;
     const state: FrontState = {
       leader: availability.hidesLeader ? undefined : leadership.leader,
       isLearner: membership.get(member)?.isLearner ?? false,
@@ -47,6 +50,7 @@ export class FrontReport {
       applyBacklog: progress.backlog,
       hasRoom: this.#hasRoom(),
       hasMemory: this.#memory?.pressure() !== "critical",
+      isImpaired: stall.cause !== undefined || progress.halt !== undefined || alarms.isActive(AlarmType.CORRUPT),
       service: availability.service,
       compactedRevision: mvcc.compactedRevision ?? 0,
       hasPressure: (this.#memory?.pressure() ?? "none") !== "none",

@@ -110,17 +110,17 @@ export class ReadGate {
     if (this.#gathering.push(read) === 1) this.#turn(() => this.#askForGathered());
   }
 
-  /** Resolves when all that is committed now has been applied, when this member cannot get there, or after the timeout. */
-  caughtUp(timeoutMs: number): Promise<void> {
+  /** True when all that is committed now has been applied. False when this member cannot get there, or after the timeout. */
+  caughtUp(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const end = (): void => {
+      const end = (isCaughtUp: boolean): void => {
         timer.cancel();
-        resolve();
+        resolve(isCaughtUp);
       };
-      const read: WaitingRead = { isBackground: true, serve: end, refuse: end };
+      const read: WaitingRead = { isBackground: true, serve: () => end(true), refuse: () => end(false) };
       const timer = this.#clock.after(timeoutMs, () => {
         this.forget(read);
-        resolve();
+        resolve(false);
       });
       this.wait(read);
     });

@@ -1,0 +1,3 @@
+export {
+  type ProbeOptions,
+} from "@quorate/transport";

@@ -17,7 +17,6 @@ type Arrangement = Readonly<{
   isBrief?: true;
 }>;
 
-const quoratectl = join(import.meta.dirname, "../../../bin/quoratectl");
 const base64 = (bytes: Buffer | string): string => Buffer.from(bytes).toString("base64");
 const put = (member: MemberProcess, value: Buffer) =>
   post(member, "kv/put", { key: base64("k"), value: base64(value) });
@@ -156,12 +155,15 @@ export const arrangements: Readonly<Record<State, Arrangement>> = {
       await stage.launch();
       const [m1, m2] = stage.members;
       // After a first repair its log cannot rebuild the database. The second one waits, because no source runs.
-      const repair = [`--endpoints=${m2.clientUrl}`, "member", "repair", BigInt(await idOf(m1)).toString(16)];
-      await until(
-        "a repair",
-        async () => (await new Background([quoratectl, ...repair], { env: process.env }).ended) === 0,
-      );
-      await put(m1, Buffer.from("v"));
+      const { members } = await post(m2, "cluster/member/list", {});
+      const peers = (members as { ID: string; name: string; peerURLs: string[] }[])
+        .filter(({ name }) => name !== m1.name)
+        .map(({ ID, name, peerURLs }) => ({ member: BigInt(ID).toString(16), name, urls: peerURLs }));
+      await m1.stop();
+      await put(m2, Buffer.from("v"));
+      writeFileSync(`${databaseOf(m1)}.suspect`, JSON.stringify({ reason: "test", isRequested: true, peers }));
+      await stage.start(m1);
+      assert.match(m1.log, /repaired the database/);
       await stopAll(stage);
       rmSync(databaseOf(m1));
       m1.start();

@@ -206,6 +206,7 @@ export class MemberCore implements CoreLink {
       case "watch-open":
       case "watch-request":
       case "watch-drained":
+      case "watch-move":
       case "watch-close":
         return this.#served.watches.take(message);
       case "rpc":

@@ -1,4 +1,5 @@
 import { WatchRequest } from "@quorate/proto";
+import type { Fault } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import { watchStreamBytesMin } from "../core/contract/core-options.js";
 import { callerOf, logsInForEachStream } from "./caller.js";
@@ -36,10 +37,11 @@ class WatchStream {
         end: (fault) => streamChunks.fail(call, fault),
       },
     );
-    front.failover.join(call, (fault) => {
+    const end = (fault: Fault): void => {
       front.closeWatch(this.#stream);
       streamChunks.fail(call, fault);
-    });
+    };
+    front.failover.join(call, end, () => front.link.send({ kind: "watch-move", stream: this.#stream }));
     call.onMessage((message) => this.#take(message));
     // Events go on after the client has ended its side: only the end of the call ends the watchers.
     call.onCancel(() => front.closeWatch(this.#stream));

@@ -1,4 +1,5 @@
 import { INVALID_SPAN_CONTEXT, trace } from "@opentelemetry/api";
+import { WatchRequest, WatchResponse } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
 import { createMetricsHandler } from "../../src/http/http-handler.js";
@@ -93,49 +94,70 @@ describe("a member that is cut off", () => {
     }
   });
 
-  it("refuses other clients only in a long outage, and not their immediate retries", async () => {
+  it("never refuses another client, unless it has asked for that", async () => {
     const { harness, cluster, at, cutOff } = await started();
     const put = (options = {}) => harness.begin(at, "KV/Put", { key: "a" }, options).status?.message;
     const stating = (value: string) => ({ metadata: new Metadata([["quorate-failover", value]]) });
     await cutOff(5000);
     expect([put(), put(stating("true"))]).toEqual([undefined, refusal.message]);
     await cluster.advance(3000);
-    expect([put(stating("false")), put(), put()]).toEqual([undefined, refusal.message, undefined]);
+    expect([put(stating("false")), put(), put()]).toEqual([undefined, undefined, undefined]);
     expect(put(go(["hasleader", "true"]))).toBe(noLeader.message);
   });
 
   it("moves the streams that their clients open again", async () => {
-    const { harness, cluster, at, cutOff, open } = await started();
-    const busy = go(["hasleader", "true"]);
-    const keepAlive = open("Lease/LeaseKeepAlive", busy);
+    const { cluster, cutOff, open } = await started();
+    const keepAlive = open("Lease/LeaseKeepAlive", go(["hasleader", "true"]));
     const watches = [go(), go(["hasleader", "true"]), {}].map((options) => open("Watch/Watch", options));
     await cutOff(700);
-    for (const key of "abc") harness.begin(at, "KV/Range", { key }, busy);
     await cluster.advance(1600);
     expect([keepAlive.status, watches.some(({ isOver }) => isOver)]).toMatchObject([refusal, false]);
     await cluster.advance(1000);
-    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined]);
+    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, refusal.message, undefined]);
+    // A watch that requires a leader may come back, and lasts as long as it would have on etcd.
+    const requiring = go(["hasleader", "true"]);
+    const returned = Array.from({ length: 9 }, () => open("Watch/Watch", requiring)).at(-1);
+    expect(returned?.isOver).toBe(false);
     await cluster.advance(1000);
-    expect(watches[1]?.status).toMatchObject(noLeader);
+    expect([returned?.status, open("Watch/Watch", requiring).status]).toMatchObject([noLeader, noLeader]);
     const client = go();
     const again = Array.from({ length: 9 }, () => open("Watch/Watch", client));
     await cluster.advance(5000);
     expect(again.map(({ isOver }) => isOver)).toEqual([...Array(8).fill(true), false]);
   });
 
-  it.each(["token", "compaction"])("moves a watch that a %s puts at risk only if it has a way out", async (risk) => {
+  it("leaves a watch that has a token, whatever other requests suggest", async () => {
     const { harness, cluster, at, cutOff, open } = await started();
-    const client = risk === "token" ? go(["token", "expired.1"]) : go();
+    const client = go(["token", "expired.1"]);
     const watch = open("Watch/Watch", client);
-    await harness.must(at, "KV/Put", { key: "a" });
-    if (risk === "compaction") await harness.must(at, "KV/Compact", { revision: 2n });
     await cutOff(1000);
-    harness.begin(at, "KV/Range", { key: "cancelled" }, client);
-    await cluster.advance(4000);
+    for (const key of "abcdef") harness.begin(at, "KV/Range", { key }, client); // None is repeated.
+    await cluster.advance(8000);
     expect(watch.isOver).toBe(false);
-    for (const key of "abc") harness.begin(at, "KV/Range", { key }, client);
-    await cluster.advance(2500);
+  });
+
+  it("gives a watch that is older than the last compaction a revision to resume from", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    const create = WatchRequest.encode({
+      requestUnion: { kind: "createRequest", value: { key: Buffer.from("quiet") } },
+    });
+    const watch = harness.stream(at, pathOf("Watch/Watch"), undefined, go());
+    watch.receive(create);
+    for (const key of "abc") await harness.must(at, "KV/Put", { key });
+    await harness.must(at, "KV/Compact", { revision: 4n });
+    await cutOff(700);
+    await cluster.until(() => watch.isOver, 4000);
+    expect(watch.take().map((message) => WatchResponse.decode(message))).toMatchObject([
+      { created: true, header: { revision: 1n } },
+      { created: false, events: [], header: { revision: 4n } },
+    ]);
     expect(watch.status).toMatchObject(refusal);
+  });
+
+  it("bounds its refusals of streams that each have a new connection", async () => {
+    const { cutOff, open } = await started();
+    await cutOff(5000);
+    expect(Array.from({ length: 9 }, () => open("Watch/Watch", go()).isOver)).toEqual([...Array(8).fill(true), false]);
   });
 
   it("is not ready, but alive", async () => {
@@ -219,5 +241,54 @@ describe("a member with healthy links", () => {
     around(at, { bytesPerSecond: 1_000_000 });
     await cluster.until(() => causeAt(at) === "catching-up", 1000);
     await cluster.until(() => causeAt(at) === "none", 10_000);
+  });
+});
+
+describe("a member on slow links", () => {
+  it.each([
+    ["the same deadline", () => 20_000, 3],
+    ["no deadline", () => undefined, 3],
+    ["a new deadline", (attempt: number) => 20_000 + 60 * attempt, 40],
+  ])("accepts a request whose attempts have new connections and %s", async (_, deadlineOf, expected) => {
+    const { harness, cluster, at, around, load } = await started();
+    around(at, { delayMs: 125 });
+    await load(2000);
+    const beganMs = cluster.get(at).clock.monotonicMs();
+    let attempts = 1;
+    for (; attempts < 100; attempts++) {
+      const afterMs = deadlineOf(attempts);
+      const call = harness.begin(at, "KV/Put", { key: "a" }, { ...go(), deadlineMs: afterMs && beganMs + afterMs });
+      if (!call.isOver) break;
+      await cluster.advance(25);
+    }
+    expect(attempts).toBe(expected);
+  });
+
+  it("does not spend a short deadline on refusals", async () => {
+    const { harness, cluster, at, around, load } = await started();
+    around(at, { delayMs: 125 });
+    await load(2000);
+    const deadlineMs = cluster.get(at).clock.monotonicMs() + 400;
+    await harness.must(at, "KV/Put", { key: "a" }, { ...go(), deadlineMs });
+  });
+
+  it("serves an occasional client that does not retry, and tells Quorate's client to move its watches", async () => {
+    const { harness, at, around, load } = await started();
+    const check = Metadata.fromWire([
+      ["hasleader", "true"],
+      ["quorate-failover", "true"],
+    ]);
+    for (const delayMs of [100, 300, 600]) {
+      around(at, { delayMs });
+      await load(4000);
+    }
+    await load(4000);
+    expect(harness.member(at).front.failover.canServe).toBe(false);
+    for (let count = 0; count < 3; count++) {
+      const put = harness.begin(at, "KV/Put", { key: "a" });
+      await load(4000);
+      expect(put.status?.code).toBe(0);
+    }
+    expect(harness.begin(at, "Cluster/MemberList", {}, { metadata: check }).status).toMatchObject(refusal);
   });
 });

@@ -72,6 +72,7 @@ export class Admission {
       case "watch-open":
       case "watch-request":
       case "watch-drained":
+      case "watch-move":
       case "watch-close":
         return this.#admitWatch(message);
       // What waits for the leader's word waits for the entries of all tokens that there are.

@@ -7,7 +7,7 @@ export const ServiceLevel = {
   unavailable: 2,
   movingKeepAlives: 3,
   movingWatches: 4,
-  /** The outage has outlasted a request, so waiting no longer helps clients that may not retry. */
+  /** The outage has outlasted the request timeout. Only the metric shows this level: it refuses no further client. */
   refusingAll: 5,
 } as const;
 export type ServiceLevel = (typeof ServiceLevel)[keyof typeof ServiceLevel];

@@ -81,4 +81,22 @@ export const thresholds = {
     /** In election timeouts, as in etcd: a member without a leader, or a stalled one, fails calls that require a leader. */
     noLeader: 3,
   },
+
+  /** These times are in milliseconds, because they follow from the retries of etcd's Go client. */
+  client: {
+    /** It pauses 25 ms after each quorum of its endpoints, so a request that returns for this long has no other one. */
+    returnMs: 100,
+    /** Two pauses. A member that is only degraded accepts it sooner, for clients that are set to make few attempts. */
+    degradedReturnMs: 40,
+    /** The attempts of one request have the same deadline, apart from this jitter. */
+    deadlineStepMs: 50,
+    /** An attempt without a deadline continues the previous one within this time. */
+    retryGapMs: 150,
+    /** Refusals are remembered for at least this long. */
+    memoryMs: 1000,
+    /** Of this many requests in a row with the same content, one is accepted. The client makes 100 attempts. */
+    refusalsInRow: 40,
+    /** This many new streams of a client are refused in a row. */
+    streamRefusals: 8,
+  },
 } as const;

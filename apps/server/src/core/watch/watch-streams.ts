@@ -210,6 +210,8 @@ export class WatchStreams {
         return this.#schedule(message);
       case "watch-drained":
         return this.#drained(message.stream, message.bytes);
+      case "watch-move":
+        return this.#move(message.stream);
       case "watch-close":
         return this.#close(message.stream);
     }
@@ -379,6 +381,19 @@ export class WatchStreams {
    */
   #endsForLogin(stream: Stream): boolean {
     if (stream.needsLogin?.() !== true) return false;
+    this.#endResumably(stream, { code: "server/stream-needs-login" });
+    return true;
+  }
+
+  /** A watch that is behind has no current revision to resume from, so its stream stays until it has caught up. */
+  #move(id: number): void {
+    const stream = this.#streams.get(id);
+    if (stream === undefined || stream.large !== undefined) return;
+    const isBehind = ({ watcher }: Watch): boolean => watcher === undefined || this.#hub.isCatchingUp(watcher);
+    if (![...stream.watches.values()].some(isBehind)) this.#endResumably(stream, { code: "server/try-another-member" });
+  }
+
+  #endResumably(stream: Stream, fault: Fault): void {
     // The client resumes each watch after its last response, which a compaction may have passed.
     const mayBeCompacted = this.#mvcc.compactedRevision !== stream.compactedAtOpen;
     for (const watch of stream.watches.values()) {
@@ -386,8 +401,7 @@ export class WatchStreams {
       if (this.#isCaughtUp(watch)) this.#sendAll(stream, [this.#replies.progress(watch.id, this.#mvcc.revision)]);
     }
     this.#close(stream.id);
-    this.#emit({ kind: "fail", serial: stream.id, fault: { code: "server/stream-needs-login" } });
-    return true;
+    this.#emit({ kind: "fail", serial: stream.id, fault });
   }
 
   #create(stream: Stream, request: WatchCreateRequest): void {

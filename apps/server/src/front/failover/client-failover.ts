@@ -4,8 +4,9 @@ import { type Fault, publicError } from "@quorate/state-machine";
 import type { CallInfo, PeerInfo, StreamCall } from "@quorate/transport";
 import type { FrontState, ToCore } from "../../core/contract/core-link.js";
 import type { CoreObserver } from "../../core/contract/core-options.js";
-import { ServiceLevel } from "../../core/contract/service-level.js";
+import { type ServiceCause, ServiceLevel } from "../../core/contract/service-level.js";
 import { RefusedConnection } from "./refused-connection.js";
+import { type Prospect, RefusedRequests } from "./refused-requests.js";
 import { retryHabitOf } from "./retry-habit.js";
 
 const tryAnother: Fault = { code: "server/try-another-member" };
@@ -16,8 +17,10 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   [watchPath, ServiceLevel.movingWatches],
 ]);
 const sweepMs = 1000;
-/** A client that is not known to pause between attempts is refused once in this time, by its address. */
-const unknownClients = { pauseMs: 1000, addressesMax: 4096 };
+/** With more addresses to remember, the streams of further ones are accepted. */
+const addressesMax = 4096;
+/** A member with one of these causes completes no request before its outage ends. */
+const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "disk-stalled"]);
 
 type RefusableCall = CallInfo & Pick<StreamCall, "isOver" | "fail">;
 type Stream = {
@@ -25,11 +28,14 @@ type Stream = {
   readonly compactedRevision: number;
   /** It was opened during this outage and accepted, so its client has no better member. */
   staysIn: number | undefined;
+  isMoving: boolean;
   end(fault: Fault): void;
+  readonly endResumably: (() => void) | undefined;
 };
 
 /**
- * Carries out the member's service level: sends clients to other members, as far as that cannot harm them.
+ * Carries out the member's service level. It refuses only clients that have asked for that, or that are known to try
+ * again, and those for a bounded time. Every other client is treated as by etcd.
  * @see docs/decisions/0067-fault-masking.md
  */
 export class ClientFailover {
@@ -37,7 +43,9 @@ export class ClientFailover {
   readonly #clock: Clock;
   readonly #observe: Pick<CoreObserver, "refused"> | undefined;
   readonly #streams = new Set<Stream>();
-  #refusedUnknown = { untilMs: 0, addresses: new Set<string>() };
+  #requests = new RefusedRequests();
+  readonly #addresses = new Map<string, RefusedConnection>();
+  #hasMovedLeaderStream = false;
   #connections = new WeakMap<PeerInfo, RefusedConnection>();
   #outage = 0;
   #timer: Timer | undefined;
@@ -75,23 +83,46 @@ export class ClientFailover {
 
   /** Like `refuse`, for a new watch or keep-alive stream. */
   refuseStream(call: RefusableCall): boolean {
-    if (!this.#movesStream(call) || !this.#mayMove(call)) return false;
-    const isRefused = retryHabitOf(call) === "moves" || this.#connectionOf(call).refusesStream(this.#nowMs);
+    if (!this.#movesStream(call) || !mayBeRefused(call)) return false;
+    const isRefused = retryHabitOf(call) === "moves" || this.#refusesNewStream(call);
     return isRefused && this.#fail(call);
   }
 
-  /** A stream has begun. @param end ends it, and what belongs to it. */
-  join(call: RefusableCall, end: (fault: Fault) => void): void {
+  /**
+   * Whether a stream that requires a leader is accepted without one. It may be one that this member has ended, and on etcd
+   * that would have lasted until `endsLeaderStreams`.
+   */
+  readmits(call: CallInfo): boolean {
+    if (!this.#hasMovedLeaderStream || this.#front.state.service.endsLeaderStreams) return false;
+    return streamLevels.has(call.path) && mayBeRefused(call);
+  }
+
+  /** Refuses the check with which Quorate's client and proxies decide whether their watches stay at this member. */
+  refuseCheck(call: RefusableCall): boolean {
+    const isCheck = requiresLeader(call) && retryHabitOf(call) === "moves";
+    return isCheck && this.#level >= ServiceLevel.movingWatches && this.#fail(call);
+  }
+
+  /**
+   * A stream has begun.
+   * @param end ends it, and what belongs to it.
+   * @param endResumably ends a watch stream if its client can be given a revision that has not been compacted.
+   */
+  join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: () => void): void {
     if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
     const staysIn = this.#movesStream(call) ? this.#outage : undefined;
-    this.#streams.add({ call, end, staysIn, compactedRevision: this.#front.state.compactedRevision });
+    const { compactedRevision } = this.#front.state;
+    this.#streams.add({ call, end, endResumably, staysIn, compactedRevision, isMoving: false });
     this.#sweepLater();
   }
 
   serviceChanged(): void {
     if (this.isServing) {
       this.#outage++;
+      this.#requests = new RefusedRequests();
       this.#connections = new WeakMap();
+      this.#addresses.clear();
+      this.#hasMovedLeaderStream = false;
     }
     this.#sweep();
   }
@@ -111,22 +142,31 @@ export class ClientFailover {
 
   #shouldRefuse(call: RefusableCall, message: Uint8Array): boolean {
     const habit = retryHabitOf(call);
+    if (habit !== "retries") return habit === "moves";
     const nowMs = this.#nowMs;
-    if (habit === "retries")
-      return this.#connectionOf(call).refusesRequest(
-        crc32(message, crc32(call.path)),
-        call.deadlineMs,
-        nowMs,
-        this.canServe,
-      );
-    if (habit !== "unknown") return habit === "moves";
-    if (this.#level < ServiceLevel.refusingAll) return false;
-    if (nowMs >= this.#refusedUnknown.untilMs)
-      this.#refusedUnknown = { untilMs: nowMs + unknownClients.pauseMs, addresses: new Set() };
-    const { addresses } = this.#refusedUnknown;
-    if (addresses.has(call.peer.remoteAddress) || addresses.size >= unknownClients.addressesMax) return false;
-    addresses.add(call.peer.remoteAddress);
-    return true;
+    const connection = this.#connectionOf(call);
+    if (connection.isPinned(nowMs)) return false;
+    const attempt = { content: crc32(message, crc32(call.path)), deadlineMs: call.deadlineMs, nowMs };
+    const verdict = this.#requests.judge(attempt, this.#prospect);
+    connection.count(verdict, nowMs);
+    return verdict === "refused" || verdict === "refused-again";
+  }
+
+  get #prospect(): Prospect {
+    if (this.canServe) return "degraded";
+    return blockingCauses.has(this.#front.state.service.cause) ? "none" : "late";
+  }
+
+  /** Behind a proxy each stream may have a new connection, so the first one of a connection counts for its address. */
+  #refusesNewStream(call: RefusableCall): boolean {
+    const { peer } = call;
+    const nowMs = this.#nowMs;
+    const known = this.#connections.get(peer);
+    if (known !== undefined) return known.refusesStream(nowMs);
+    const address = this.#addresses.get(peer.remoteAddress) ?? new RefusedConnection();
+    if (this.#addresses.size >= addressesMax && !this.#addresses.has(peer.remoteAddress)) return false;
+    this.#addresses.set(peer.remoteAddress, address);
+    return address.refusesStream(nowMs) && this.#connectionOf(call).refusesStream(nowMs);
   }
 
   #mayMove(call: RefusableCall): boolean {
@@ -153,29 +193,31 @@ export class ClientFailover {
   }
 
   #sweep(): void {
+    const { service } = this.#front.state;
     for (const stream of this.#streams) {
-      const fault = stream.call.isOver ? undefined : this.#findEnd(stream);
-      if (fault === tryAnother) {
-        this.#connectionOf(stream.call).streamEnded(this.#nowMs);
-        this.#trace(stream.call);
-      }
-      if (fault !== undefined) stream.end(fault);
-      if (fault !== undefined || stream.call.isOver) this.#streams.delete(stream);
+      const { call } = stream;
+      if (!call.isOver && service.endsLeaderStreams && requiresLeader(call)) stream.end({ code: "server/no-leader" });
+      else if (!call.isOver && this.#shouldMove(stream)) this.#move(stream);
+      if (call.isOver) this.#streams.delete(stream);
     }
   }
 
-  #findEnd({ call, staysIn, compactedRevision }: Stream): Fault | undefined {
-    const { state } = this.#front;
-    if (state.service.endsLeaderStreams && requiresLeader(call)) return { code: "server/no-leader" };
-    if (this.isServing || staysIn === this.#outage || !this.#movesStream(call) || !this.#mayMove(call))
-      return undefined;
-    // A Go client loses watches that it cannot resume, for want of a leader, a valid token or the history. That is
-    // only better than silence if it has another endpoint.
-    const lacksLeader = state.leader === undefined && requiresLeader(call);
-    const mayNotResume = call.path === watchPath && (hasToken(call) || compactedRevision !== state.compactedRevision);
-    const isAtRisk = (lacksLeader || mayNotResume) && retryHabitOf(call) === "retries";
-    if (isAtRisk && !this.#connectionOf(call).hasOtherEndpoint(this.#nowMs)) return undefined;
-    return lacksLeader && call.path === watchPath ? { code: "server/no-leader" } : tryAnother;
+  #shouldMove({ call, staysIn }: Stream): boolean {
+    if (this.isServing || staysIn === this.#outage || !this.#movesStream(call) || !this.#mayMove(call)) return false;
+    // The Go client closes its watches if their token has expired or its new login fails. No member can rule that out.
+    return !(call.path === watchPath && hasToken(call) && retryHabitOf(call) === "retries");
+  }
+
+  #move(stream: Stream): void {
+    const { call, compactedRevision, endResumably } = stream;
+    if (!stream.isMoving) {
+      stream.isMoving = true;
+      this.#hasMovedLeaderStream ||= requiresLeader(call);
+      this.#connectionOf(call).streamEnded(this.#nowMs);
+      this.#trace(call);
+    }
+    if (endResumably !== undefined && compactedRevision !== this.#front.state.compactedRevision) endResumably();
+    else stream.end(tryAnother);
   }
 
   #fail(call: RefusableCall): true {
@@ -199,6 +241,11 @@ export class ClientFailover {
 
 function requiresLeader({ metadata }: CallInfo): boolean {
   return metadata.get("hasleader") === "true";
+}
+
+function mayBeRefused(call: CallInfo): boolean {
+  const habit = retryHabitOf(call);
+  return habit === "moves" || habit === "retries";
 }
 
 function hasToken({ metadata }: CallInfo): boolean {

@@ -3,18 +3,23 @@ import { isReadOnly, isSerializable, txnMessagesMax } from "@quorate/state-machi
 import type { GrpcServices } from "@quorate/transport";
 import type { ClientFailover } from "./client-failover.js";
 
+const memberListPath = "/etcdserverpb.Cluster/MemberList";
+
 export type Routes = Pick<GrpcServices, "unary" | "serverStream" | "bidi">;
 
 /**
  * Registers methods that a member refuses when it cannot serve. The refusal comes before the handler runs, so the
- * request has certainly had no effect.
+ * refused attempt has certainly had no effect.
  */
 export function refusableRoutes(services: Routes, failover: ClientFailover, txnOperationsMax: number): Routes {
   return {
     unary: (path, handler) =>
       services.unary(path, (call, message) => {
-        if (failover.isServing || !needsQuorum(path, message, txnOperationsMax) || !failover.refuse(call, message))
-          handler(call, message);
+        if (failover.isServing) return handler(call, message);
+        const isRefused = needsQuorum(path, message, txnOperationsMax)
+          ? failover.refuse(call, message)
+          : path === memberListPath && failover.refuseCheck(call);
+        if (!isRefused) handler(call, message);
       }),
     serverStream: (path, handler) => services.serverStream(path, handler),
     bidi: (path, handler) =>
@@ -29,7 +34,7 @@ function needsQuorum(path: string, message: Uint8Array, txnOperationsMax: number
     switch (path) {
       case "/etcdserverpb.KV/Range":
         return !RangeRequest.decode(message).serializable;
-      case "/etcdserverpb.Cluster/MemberList":
+      case memberListPath:
         return MemberListRequest.decode(message).linearizable;
       case "/etcdserverpb.KV/Txn": {
         const request = TxnRequest.decode(message, 0, message.length, txnMessagesMax(txnOperationsMax));

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { ApplyLag } from "../../../src/core/availability/apply-lag.js";
 import { LinkMeter } from "../../../src/core/availability/link-meter.js";
 import { decodeReport, encodeReport } from "../../../src/core/availability/link-report.js";
-import { RefusedConnection } from "../../../src/front/failover/refused-connection.js";
+import { RefusedRequests } from "../../../src/front/failover/refused-requests.js";
 
 function link() {
   const meter = new LinkMeter({
@@ -48,10 +48,10 @@ it("reports a lag of any length until the last entry is applied", () => {
 });
 
 it("accepts the requests that it could not recognize when they return", () => {
-  const connection = new RefusedConnection();
-  const refused = Array.from({ length: 20_000 }, (_, content) => connection.refusesRequest(content, 5000, 0));
-  expect(refused.indexOf(false)).toBe(16_384);
-  expect(connection.refusesRequest(-1, 7000, 2000)).toBe(true);
+  const requests = new RefusedRequests();
+  const judge = (content: number, nowMs: number) => requests.judge({ content, deadlineMs: 7000, nowMs }, "none");
+  expect(Array.from({ length: 20_000 }, (_, content) => judge(content, 0)).indexOf("accepted")).toBe(16_384);
+  expect(judge(-1, 2000)).toBe("refused");
 });
 
 it("decodes a report, and none that is cut short", () => {

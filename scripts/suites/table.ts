@@ -32,7 +32,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
     inServer("{front,gateway,core/read,core/watch,core/lease}"),
   ],
   "Raft, failover, forwarding": [
-    "sim chaos gray-histories",
+    "sim sim-masking chaos gray-histories",
     inPackages("raft"),
     inServer("{core/lead,core/peers,core/propose,core/availability,front/failover}"),
   ],
@@ -151,6 +151,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "copies", 1, node("copies.ts"), ["**/testdata/**"], { needs: ["originals"] }],
   ["slow", "long-tests", 2160, "QUORATE_TESTS=long pnpm run test:packages --only --force", [], { skips: packageSkips }],
   ["slow", "sim", 790, `seeds=\${SIM_SEEDS:-200}; nice pnpm sim --from \${SEED:-1} --seeds $seeds $([ $seeds -lt 100 ] || echo --coverage)`, ["@tests-sim"]],
+  ["slow", "sim-masking", 900, `nice pnpm sim --masking --from \${SEED:-1} --seeds \${SIM_SEEDS:-500}`, ["tests/sim/src/liveness/**"]],
   ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
   ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],
   ["slow", "bit-flips", 240, script("chaos", "bit-flips"), chaos],

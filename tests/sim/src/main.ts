@@ -14,6 +14,7 @@ pnpm sim --plan FILE [--trace]  lives through a plan that a failure has left beh
   --plant NAME                  with a bug planted on purpose: has to fail
   --coverage                    fails unless the runs reach enough lines of the store and the features
   --liveness                    only the liveness run of each seed
+  --masking                     only compares drawn clients with and without fault masking
   --no-members                  without changes of the members
   --no-shrink                   leaves a failing run as long as it is`;
 
@@ -27,6 +28,7 @@ const { values } = parseArgs({
     plant: { type: "string" },
     coverage: { type: "boolean" },
     liveness: { type: "boolean" },
+    masking: { type: "boolean" },
     trace: { type: "boolean" },
     "no-members": { type: "boolean" },
     "no-shrink": { type: "boolean" },
@@ -52,6 +54,7 @@ async function main(): Promise<number> {
   const { runPlan } = await import("./run-plan.js");
   const { volumeRule, withVolumeFaults } = await import("./starts/volume-faults.js");
   const { livenessPlan, withLiveness } = await import("./liveness/liveness-plan.js");
+  const { compareMasking } = await import("./liveness/compare-masking.js");
   if (isPlanted?.() === false) {
     say(`the code that ${values.plant} is planted into has changed`);
     return 2;
@@ -67,6 +70,8 @@ async function main(): Promise<number> {
       : plants[values.plant]?.needsVolumeFaults;
   const isOnlyLiveness = values.liveness === true || plants[values.plant ?? ""]?.needsLiveness === true;
   const run: typeof runPlan = async (plan, keep) => {
+    if (values.masking === true || plants[values.plant ?? ""]?.needsComparison === true)
+      return compareMasking(plan.seed, keep);
     if (isOnlyLiveness) return runPlan(livenessPlan(plan.seed), keep);
     const result = await runPlan(plan, keep);
     if (!hasVolumes) return result;
@@ -128,7 +133,8 @@ async function report(failed: RunResult, runPlan: (plan: Plan) => Promise<RunRes
   const { shrink } = await import("./shrink.js");
   const { plan, failure } = failed;
   say(`\nFAILED: seed ${plan.seed} after ${failure?.atMs.toFixed(0)} ms: ${failure?.text}`);
-  const part = plan.setting.livenessEpisodes === undefined ? "" : " --liveness";
+  const liveness = plan.setting.livenessEpisodes === undefined ? "" : " --liveness";
+  const part = plan.setting.clientsSeed === undefined ? liveness : " --masking";
   say(`pnpm sim --seed ${plan.seed}${part}${values.plant === undefined ? "" : ` --plant ${values.plant}`}`);
   if (values["no-shrink"] === true) return;
   const endMs = performance.now() + 90_000;

@@ -121,6 +121,10 @@ export type Setting = Readonly<{
   checksProgress?: boolean | undefined;
   /** The run has no steps, but so many periods of faults that spare a quorum: see `liveness/`. */
   livenessEpisodes?: number | undefined;
+  /** The run has no steps, but the clients and faults of this seed: see `liveness/compare-masking.ts`. */
+  clientsSeed?: number | undefined;
+  /** The feature gate `FaultMasking`. Default: on. */
+  masksFaults?: boolean | undefined;
   /** Files get corrupted in this run, and members scrub and repair them. */
   hasCorruption?: boolean | undefined;
   /** The stores run their copies and scrubs in slices, and an operator keeps them busy. */

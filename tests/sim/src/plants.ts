@@ -10,6 +10,8 @@ export type Plant = Readonly<{
   firstSeed?: number;
   needsVolumeFaults?: boolean;
   needsLiveness?: boolean;
+  /** Only the comparison with and without fault masking finds it. */
+  needsComparison?: true;
 }>;
 
 export const plants: Readonly<Record<string, Plant>> = {
@@ -129,6 +131,27 @@ export const plants: Readonly<Record<string, Plant>> = {
     to: "false &&",
     why: "a member that cannot serve keeps the requests of clients that know other members",
     needsLiveness: true,
+  },
+  "retries-per-connection": {
+    file: "/apps/server/dist/front/failover/client-failover.js",
+    from: "crc32(call.path))",
+    to: "(connection.salt ??= crc32(String(nowMs))))",
+    why: "a request is not recognized when a proxy repeats it on a new connection",
+    needsComparison: true,
+  },
+  "refuse-unknown-client": {
+    file: "/apps/server/dist/front/failover/client-failover.js",
+    from: 'return habit === "moves";',
+    to: 'return habit === "moves" || this.#level === ServiceLevel.refusingAll;',
+    why: "a member that could serve refuses a client that does not retry",
+    needsComparison: true,
+  },
+  "move-watch-without-revision": {
+    file: "/apps/server/dist/front/failover/client-failover.js",
+    from: "endResumably !== undefined &&",
+    to: "false &&",
+    why: "a watch is moved although its client would resume before the last compaction",
+    needsComparison: true,
   },
   "append-in-another-term": {
     file: "/apps/server/dist/core/driver.js",

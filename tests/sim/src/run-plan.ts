@@ -6,6 +6,7 @@ import type { MemberId } from "@quorate/common";
 import { ClientWork, keyName } from "./client-work.js";
 import { Flood } from "./flood.js";
 import { LeaseBook } from "./lease-book.js";
+import { type GeneratedRun, runGeneratedClients } from "./liveness/generated-clients.js";
 import { Liveness } from "./liveness/liveness.js";
 import { MaintenanceWork, type noOverlaps } from "./maintenance-work.js";
 import { MixedWork } from "./mixed-work.js";
@@ -69,6 +70,7 @@ export type RunResult = Readonly<{
   /** Of all that happened; the same for the same plan. */
   traceHash: string;
   counts: RunCounts;
+  generated?: GeneratedRun | undefined;
   failure: Readonly<{ rule: string; text: string; atMs: number }> | undefined;
 }>;
 
@@ -81,7 +83,7 @@ const convergenceMs = 30_000;
  */
 export async function runPlan(plan: Plan, keep?: (line: string) => void): Promise<RunResult> {
   const run = new Run(plan, new Trace(keep));
-  return run.live();
+  return { ...(await run.live()), generated: run.generated };
 }
 
 class Run {
@@ -98,6 +100,7 @@ class Run {
   readonly #flood: Flood;
   readonly #nemesis: Nemesis;
   #liveness: Liveness | undefined;
+  generated: GeneratedRun | undefined;
   readonly #restored = { restoredSnapshots: 0, restoredBackups: 0 };
   #rejected: unknown;
 
@@ -162,8 +165,11 @@ class Run {
     for (const watcher of this.#watchers) watcher.start();
     if (this.#plan.setting.hasFlood === true) this.#flood.start();
     if (this.#plan.setting.hasMaintenance === true) this.#maintenance.sample(beganMs + this.#plan.faultsMs);
+    const parts = { world: this.#world, log: this.#log, work: this.#work, nemesis: this.#nemesis };
+    const { clientsSeed } = this.#plan.setting;
+    if (clientsSeed !== undefined) this.generated = await runGeneratedClients(parts, clientsSeed);
     if (this.#plan.setting.livenessEpisodes !== undefined) {
-      this.#liveness = new Liveness({ world: this.#world, log: this.#log, work: this.#work, nemesis: this.#nemesis });
+      this.#liveness = new Liveness(parts);
       await this.#liveness.run(this.#plan.setting.livenessEpisodes);
     }
     for (const step of this.#plan.steps) {

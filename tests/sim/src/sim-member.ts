@@ -207,6 +207,7 @@ export function memberOptions(
     initialMembers: founders.map(founder),
     clientURLs: [`http://10.0.0.${member}:2379`],
     snapshotCount: setting.snapshotCount,
+    masksFaults: setting.masksFaults ?? true,
     catchUpEntries: setting.catchUpEntries,
     messageBytesMax: setting.messageBytesMax,
     headBytesMax: setting.headBytesMax,

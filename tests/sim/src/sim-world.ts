@@ -17,7 +17,14 @@ import { type LeaseJudge, Truth } from "./truth.js";
 /** How a unary call of a client ended: as the server said, or without a word from it. `unsent` says that no server ever saw it. */
 export type CallEnd = Ending | Readonly<{ silence: "lost" | "timeout" | "unsent" }>;
 
-type UnaryOptions = Readonly<{ timeoutMs?: number; caller?: Caller; pace?: Pace | undefined; connection?: Connection }>;
+type UnaryOptions = Readonly<{
+  /** False: the server is not told of the timeout. */
+  hasDeadline?: boolean;
+  timeoutMs?: number;
+  caller?: Caller;
+  pace?: Pace | undefined;
+  connection?: Connection;
+}>;
 
 /** What a client's stream hears. */
 export type StreamClient = Readonly<{
@@ -25,6 +32,7 @@ export type StreamClient = Readonly<{
   ended: (status: Status | undefined) => void;
   /** The only request of a server stream. */
   request?: Uint8Array;
+  connection?: Connection;
   /** Absent: it reads everything at once. */
   pace?: Pace | undefined;
 }>;
@@ -191,7 +199,7 @@ export class SimWorld {
     path: string,
     message: Uint8Array,
     ended: (end: CallEnd) => void,
-    { timeoutMs = 5000, caller = root, pace, connection }: UnaryOptions = {},
+    { timeoutMs = 5000, caller = root, pace, connection, hasDeadline = true }: UnaryOptions = {},
   ): void {
     const { clock } = this.cluster;
     let isOver = false;
@@ -207,7 +215,7 @@ export class SimWorld {
       connection,
     });
     const serverMs = this.isThere(at) ? this.cluster.machine(at).life?.clock.monotonicMs() : undefined;
-    if (connection !== undefined && serverMs !== undefined) call.deadlineMs = serverMs + timeoutMs;
+    if (hasDeadline && connection !== undefined && serverMs !== undefined) call.deadlineMs = serverMs + timeoutMs;
     const lose = (): void => finish({ silence: "lost" });
     const timer = clock.after(timeoutMs, () => {
       this.cluster.enter(at, (process) => process.cancel(call));
@@ -243,7 +251,10 @@ export class SimWorld {
       },
       ended: (status: Status) => void this.cluster.clock.after(0.1, () => finish(status)),
     };
-    const call = new SimStream(path, listener, this.#client(at, caller, client.pace));
+    const call = new SimStream(path, listener, {
+      ...this.#client(at, caller, client.pace),
+      connection: client.connection,
+    });
     if (this.cluster.enter(at, (process) => process.stream(call, client.request))) this.#remember(at, lose);
     else this.cluster.clock.after(1, lose);
     return {

@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import type { SimulatedRandom } from "@quorate/testkit";
 import type { ClientWork } from "../client-work.js";
 import type { Nemesis } from "../nemesis.js";
 import type { OperationLog } from "../operation-log.js";
@@ -12,7 +13,7 @@ const warmUpMs = 1500;
 /** Short faults end while their requests still wait, which is when a write could be applied twice. */
 const durationsMs = [2500, 12_000, 12_000];
 
-type Parts = Readonly<{ world: SimWorld; log: OperationLog; work: ClientWork; nemesis: Nemesis }>;
+export type Parts = Readonly<{ world: SimWorld; log: OperationLog; work: ClientWork; nemesis: Nemesis }>;
 
 /** Runs episodes of faults that spare a quorum, under load, and checks what clients experienced during each. */
 export class Liveness {
@@ -27,7 +28,7 @@ export class Liveness {
     const { world, work } = this.#parts;
     if (world.random.chance(0.4)) {
       await world.cluster.advance(5000); // Members must have been connected for so long.
-      work.run(this.#roles().leader, { kind: "add-member", isLearner: true });
+      work.run(findRoles(world).leader, { kind: "add-member", isLearner: true });
       await world.cluster.advance(1000);
     }
     for (; this.counts.livenessEpisodes < episodes; this.counts.livenessEpisodes++) await this.#episode();
@@ -40,7 +41,7 @@ export class Liveness {
     const forMs = random.pick(durationsMs);
     const beganMs = world.nowMs() + warmUpMs;
     const endedMs = beganMs + forMs;
-    const { voters } = this.#roles();
+    const { voters } = findRoles(world);
     const balanced = new RetryingClient(this.#parts, { host: 1, library: "go", endpoints: voters });
     const probe = new RetryingClient(this.#parts, { host: 2, library: "probe", endpoints: voters });
     const pinned = voters.map((member, at) => {
@@ -51,12 +52,12 @@ export class Liveness {
     for (const client of [probe, ...pinned]) client.run(250, endedMs);
     await cluster.advance(warmUpMs);
 
-    const roles = this.#roles();
+    const roles = findRoles(world);
     const faults = drawFaults(roles, random);
     const description = `from ${beganMs.toFixed(0)} for ${forMs} ms; leader ${roles.leader} of ${voters}; ${describeFaults(faults)}`;
     const electionsBefore = truth.elections;
     world.note(`faults ${description}`);
-    this.#inject(faults, forMs);
+    injectFaults(this.#parts, faults, forMs, random);
     cluster.clock.after(random.integer(0, forMs / 2), () => this.#operate(roles, faults));
     await cluster.advance(forMs);
     world.note("the faults end");
@@ -69,33 +70,6 @@ export class Liveness {
     const { snapshotAtMs } = truth;
     const broken = checkEpisode({ faults, beganMs, endedMs, elections, snapshotAtMs, ...outcomes });
     if (broken !== undefined) throw new SimFailure(broken.rule, `${broken.text}. Faults ${description}`);
-  }
-
-  #roles(): Roles {
-    const { world } = this.#parts;
-    const leader = world.leader();
-    if (leader === undefined) throw new SimFailure("converges", "no leader between two episodes");
-    const members = world.cluster
-      .get(leader)
-      .member.state.membership.list()
-      .filter(({ id }) => world.isThere(id));
-    const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
-    return { leader, voters, learners: members.filter(({ isLearner }) => isLearner).map(({ id }) => id) };
-  }
-
-  #inject({ links, members }: Faults, forMs: number): void {
-    const { world, nemesis } = this.#parts;
-    for (const { from, to, fault } of links) {
-      if (fault === "reset") world.cluster.network.cut(from, to);
-      else world.cluster.network.impair(from, to, fault);
-    }
-    for (const [id, fault] of members) {
-      const member = world.cluster.members.indexOf(id);
-      const under = world.random.pick(["log", "database", "both"] as const);
-      if (fault === "stalled" || fault === "full") nemesis.run({ kind: "bad-disk", member, under, fault, forMs });
-      else if (fault === "paused") nemesis.run({ kind: "pause", member, forMs });
-      else nemesis.run({ kind: "crash", member, by: fault === "killed" ? "process" : "power", downMs: forMs });
-    }
   }
 
   /** An operator's request during the faults, after which the healthy members are still a quorum. */
@@ -114,5 +88,35 @@ export class Liveness {
       .member.state.membership.list()
       .findIndex(({ id }) => !healthy.includes(id));
     work.run(at, { kind: "remove-member", member });
+  }
+}
+
+export function findRoles(world: SimWorld): Roles {
+  const leader = world.leader();
+  if (leader === undefined) throw new SimFailure("converges", "no leader between two episodes");
+  const members = world.cluster
+    .get(leader)
+    .member.state.membership.list()
+    .filter(({ id }) => world.isThere(id));
+  const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+  return { leader, voters, learners: members.filter(({ isLearner }) => isLearner).map(({ id }) => id) };
+}
+
+export function injectFaults(
+  { world, nemesis }: Parts,
+  { links, members }: Faults,
+  forMs: number,
+  random: SimulatedRandom,
+): void {
+  for (const { from, to, fault } of links) {
+    if (fault === "reset") world.cluster.network.cut(from, to);
+    else world.cluster.network.impair(from, to, fault);
+  }
+  for (const [id, fault] of members) {
+    const member = world.cluster.members.indexOf(id);
+    const under = random.pick(["log", "database", "both"] as const);
+    if (fault === "stalled" || fault === "full") nemesis.run({ kind: "bad-disk", member, under, fault, forMs });
+    else if (fault === "paused") nemesis.run({ kind: "pause", member, forMs });
+    else nemesis.run({ kind: "crash", member, by: fault === "killed" ? "process" : "power", downMs: forMs });
   }
 }

@@ -137,6 +137,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "crc32(call.path))",
     to: "(connection.salt ??= crc32(String(nowMs))))",
     why: "a request is not recognized when a proxy repeats it on a new connection",
+    firstSeed: 27,
     needsComparison: true,
   },
   "refuse-unknown-client": {
@@ -144,6 +145,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: 'return habit === "moves";',
     to: 'return habit === "moves" || this.#level === ServiceLevel.refusingAll;',
     why: "a member that could serve refuses a client that does not retry",
+    firstSeed: 9,
     needsComparison: true,
   },
   "move-watch-without-revision": {

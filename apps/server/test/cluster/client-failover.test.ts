@@ -94,6 +94,15 @@ describe("a member that is cut off", () => {
     }
   });
 
+  it("accepts a request whose attempts each have a new connection and deadline", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    await cutOff(700);
+    const deadlineMs = cluster.get(at).clock.monotonicMs() + 5000;
+    const attempt = (count: number) =>
+      harness.begin(at, "KV/Put", { key: "a" }, { ...go(), deadlineMs: deadlineMs + 60 * count });
+    expect(Array.from({ length: 40 }, (_, count) => attempt(count).isOver)).toEqual([...Array(39).fill(true), false]);
+  });
+
   it("never refuses another client, unless it has asked for that", async () => {
     const { harness, cluster, at, cutOff } = await started();
     const put = (options = {}) => harness.begin(at, "KV/Put", { key: "a" }, options).status?.message;

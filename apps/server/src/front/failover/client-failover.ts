@@ -144,9 +144,10 @@ export class ClientFailover {
     const habit = retryHabitOf(call);
     if (habit !== "retries") return habit === "moves";
     const nowMs = this.#nowMs;
+    const isNewConnection = !this.#connections.has(call.peer);
     const connection = this.#connectionOf(call);
     if (connection.isPinned(nowMs)) return false;
-    const attempt = { content: crc32(message, crc32(call.path)), deadlineMs: call.deadlineMs, nowMs };
+    const attempt = { content: crc32(message, crc32(call.path)), deadlineMs: call.deadlineMs, nowMs, isNewConnection };
     const verdict = this.#requests.judge(attempt, this.#prospect);
     connection.count(verdict, nowMs);
     return verdict === "refused" || verdict === "refused-again";

@@ -5,7 +5,12 @@ const { returnMs, degradedReturnMs, deadlineStepMs, retryGapMs, memoryMs, refusa
 const requestsMax = 16_384;
 
 /** One attempt of a Go client's request. `content` is a checksum of its method and message. */
-export type Attempt = Readonly<{ content: number; deadlineMs: number | undefined; nowMs: number }>;
+export type Attempt = Readonly<{
+  content: number;
+  deadlineMs: number | undefined;
+  nowMs: number;
+  isNewConnection?: boolean;
+}>;
 
 /** How well the member could serve it: a little late, very late, or not before its outage ends. */
 export type Prospect = "degraded" | "late" | "none";
@@ -24,7 +29,7 @@ export class RefusedRequests {
   /** By content and deadline, and by content alone. The series that was used last comes last. */
   readonly #series = new Map<string, Series>();
 
-  judge({ content, deadlineMs, nowMs }: Attempt, prospect: Prospect): Verdict {
+  judge({ content, deadlineMs, nowMs, isNewConnection }: Attempt, prospect: Prospect): Verdict {
     const canComplete = prospect !== "none";
     // The refusals must leave time for the request: any time if it has to wait anyway, and else most of it.
     if (deadlineMs !== undefined && deadlineMs - nowMs < (canComplete ? 5 : 1) * returnMs) return "accepted";
@@ -33,8 +38,8 @@ export class RefusedRequests {
     const request = this.#continue(`${content} ${Math.floor((deadlineMs ?? 0) / deadlineStepMs)}`, nowMs, gapMs);
     if (request === undefined) return "accepted";
     if (nowMs - request.firstMs >= (prospect === "degraded" ? degradedReturnMs : returnMs)) return "returned";
-    if (canComplete && deadlineMs !== undefined) {
-      // A proxy may give each attempt a new deadline.
+    // A proxy may give each attempt a new deadline. On one connection that looks like a poll, which must not fail here.
+    if (deadlineMs !== undefined && (canComplete || isNewConnection === true)) {
       const alike = this.#continue(`${content}`, nowMs, memoryMs);
       if (alike === undefined || alike.count % refusalsInRow === 0) return "accepted";
     }

@@ -33,6 +33,7 @@ import { collectClientLoad, sumOfLoads } from "./metrics/collect-traffic.js";
 import { observeCore } from "./metrics/observe-core.js";
 import { WatchedPrefixes } from "./metrics/watched-prefixes.js";
 import { watchCpuLimit } from "./ports/cpu-limit.js";
+import { readThreadUsage } from "./ports/thread-usage.js";
 import { measureWorkTime } from "./ports/work-time.js";
 import { openNoteFile } from "./ports/note-file.js";
 import { ResidentFile } from "./ports/resident-file.js";
@@ -279,6 +280,7 @@ class ServingMember implements RunningMember {
       measureFreeBytes: () => this.#room.look().then(() => this.#room.freeBytes()),
       cpuLimit: this.#cpuLimit,
       workTime: measureWorkTime(),
+      threadUsage: readThreadUsage,
       memoryGauge: {
         pressure: () => this.#runtime?.guard.pressure ?? "none",
         unsentBytes: () => this.#listeners.clients.unsentBytes(),

@@ -343,6 +343,7 @@ export const chinese: Readonly<Record<string, string>> = {
   "{name} stopped": "{name} 已停止",
   "{name} did not respond": "{name} 没有响应",
   "{name} reached no quorum": "{name} 无法连接多数成员",
+  "{name} was short of CPU time": "{name} 的 CPU 时间不足",
   "{name} had a cut link": "{name} 的链路中断",
   "{name} had slow or lossy links": "{name} 的链路缓慢或丢包",
   "The disk of {name} was stalled or full": "{name} 的磁盘停滞或已满",

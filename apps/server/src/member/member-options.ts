@@ -27,6 +27,7 @@ import type {
 } from "../core/contract/core-options.js";
 import type { Turn } from "../ports/turn.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
+import type { ThreadUsage } from "../ports/thread-usage.js";
 import type { WorkTime } from "../ports/work-time.js";
 import type { NoteFile } from "../ports/note-file.js";
 
@@ -100,6 +101,8 @@ export type MemberPorts = Readonly<{
   cpuLimit?: CpuLimit | undefined;
   /** Absent: clients are charged the elapsed time of their work. */
   workTime?: WorkTime | undefined;
+  /** Absent: only late ticks show a shortage of CPU time. */
+  threadUsage?: (() => ThreadUsage) | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   /** Whether the disk has room for what clients write. Absent: always. */

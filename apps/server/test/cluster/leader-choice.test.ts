@@ -199,11 +199,14 @@ describe("the leadership stays", () => {
     expect([await load(3000, 180_000), elections()]).toEqual([[], 0]);
   });
 
-  it("with a leader whose process pauses again and again", async () => {
-    const { cluster, leader, load, elections } = await faulty(await mustStart());
+  it("with a leader whose own work blocks it again and again", async () => {
+    const usage = { cpuMs: 0, activeMs: 0, queuedMs: 0, blocksRead: 0 };
+    const ports = () => ({ threadUsage: () => ({ ...usage }) });
+    const { cluster, leader, load, elections } = await faulty(await mustStart({ ports }));
     for (let round = 0; round < 10; round++) {
       cluster.pause(leader);
       expect(await load(600)).toEqual([]);
+      usage.cpuMs += 600;
       cluster.wake(leader);
       expect(await load(300)).toEqual([]);
     }

@@ -50,6 +50,8 @@ function explain(reason: string | undefined, name: string): string {
       return say("The disk of {name} was stalled or full", { name });
     case "slow-disk":
       return say("The disk of {name} was slow", { name });
+    case "cpu-starved":
+      return say("{name} was short of CPU time", { name });
     case "transfer":
       return say("{name} handed over", { name });
     default:

@@ -3,7 +3,7 @@ import type { Service } from "../contract/service-level.js";
 import type { StallCause } from "../contract/stall.js";
 import type { LinkReport } from "./link-report.js";
 
-export type LeaderChangeReason = "disk-stalled" | "slow-disk" | "cut-link" | "slow-link" | "no-quorum";
+export type LeaderChangeReason = "disk-stalled" | "slow-disk" | "cpu-starved" | "cut-link" | "slow-link" | "no-quorum";
 export type TimerName = "first-election" | "campaign";
 
 /** What the machine asks its member to do, in this order. */

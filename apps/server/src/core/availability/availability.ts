@@ -1,5 +1,6 @@
 import { assertNever, formatGoDuration, type MemberId, type Timer } from "@quorate/common";
 import type { MemoryLog, RaftEvent, RaftInput, RaftNode } from "@quorate/raft";
+import type { ThreadUsage } from "../../ports/thread-usage.js";
 import { throttledPercentMin } from "../condition/disk-speed.js";
 import type { MemberConditions } from "../condition/member-condition.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
@@ -53,6 +54,7 @@ export class Availability implements LinkObserver {
   readonly #ports: CorePorts;
   readonly #timers = new Map<TimerName, Timer>();
   #send: ((to: MemberId, report: Uint8Array) => void) | undefined;
+  #usage: ThreadUsage = { cpuMs: 0, activeMs: 0, queuedMs: 0, blocksRead: 0 };
   #hasMembersChanged = false;
   #isStopped = false;
 
@@ -85,6 +87,8 @@ export class Availability implements LinkObserver {
     const { raft, inbox, conditions } = this.#parts;
     // A leader whose message has just arrived is not silent.
     if (!raft.isLeader && this.#machine.peers.length > 0) inbox.stepNow();
+    const { voters, learners } = raft.confState;
+    if (voters.length + learners.length > 1) this.#usage = this.#ports.threadUsage?.() ?? this.#usage;
     const isCounted = this.#machine.ticked(this.#facts());
     conditions.leaders.ticked(raft, (id) => this.linkTo(id)?.isRefusing === true);
     this.#carryOut();
@@ -185,6 +189,7 @@ export class Availability implements LinkObserver {
     const { network, cpuLimit, hasRoom } = this.#ports;
     const { term, leader, confState } = raft;
     const { applied, steps, backlog, halt } = progress;
+    const throttledShare = cpuLimit?.throttledShare() ?? 0;
     const peers = [...confState.voters, ...confState.learners].filter((id) => id !== raft.id);
     return {
       nowMs: this.#nowMs,
@@ -199,8 +204,11 @@ export class Availability implements LinkObserver {
       apply: { index: applied.index, steps, backlog, isHalted: halt !== undefined },
       isDiskFull: hasRoom?.() === false,
       cpu: {
+        hasLimit: (cpuLimit?.millicores ?? 0) > 0,
         isThrottled: cpuLimit?.isThrottled === true,
-        isOftenThrottled: 100 * (cpuLimit?.throttledShare() ?? 0) >= throttledPercentMin,
+        wasThrottled: throttledShare > 0,
+        isOftenThrottled: 100 * throttledShare >= throttledPercentMin,
+        usage: this.#usage,
       },
     };
   }
@@ -251,6 +259,8 @@ export class Availability implements LinkObserver {
       const wait = { "waiting-for": stall.cause ?? "", waited: formatGoDuration(stall.waitMs) };
       logger.warn("transferring leadership because the disk is stalled or full", { ...fields, ...wait });
     } else if (reason === "slow-disk") logger.warn("hands leadership to a member with a faster disk", fields);
+    else if (reason === "cpu-starved")
+      logger.warn("transferring leadership because this member is short of CPU time", fields);
     else
       logger.warn("giving up leadership because of this member's links", { ...fields, links: this.#describeLinks() });
     if (to === undefined) inbox.push({ kind: "step-down" });

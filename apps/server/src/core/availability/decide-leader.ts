@@ -6,6 +6,7 @@ import type { LeaderChangeReason } from "./action.js";
 import type { LinkGrade } from "./link-report.js";
 import type { LinkView } from "./link.js";
 import {
+  hasMoreCpu,
   isConnected,
   isGood,
   isQuorum,
@@ -15,6 +16,7 @@ import {
   ownReach,
   reachesQuorum,
   reachOf,
+  reachWithoutSelf,
   type View,
 } from "./view.js";
 
@@ -36,7 +38,7 @@ export type LeaderView = Readonly<{
   conditions: readonly MemberCondition[] | undefined;
   /** The targets of transfers that have failed, most recent last. */
   tried: readonly MemberId[];
-  /** It was given the leadership although its links were slow already, as by `move-leader`. */
+  /** It was given the leadership although it was starved or its links were slow already, as by `move-leader`. */
   isAppointed: boolean;
   /** `--move-leader-from-slow-disk` is set, and this member has led long enough. */
   mayLeaveSlowDisk: boolean;
@@ -44,7 +46,7 @@ export type LeaderView = Readonly<{
 
 /** Who should lead instead of this member. Undefined unless somebody is clearly better. */
 export function decideLeader(view: View, own: LeaderView): LeaderChange | undefined {
-  return forStall(view, own) ?? forLinks(view, own) ?? forSlowDisk(view, own);
+  return forStall(view, own) ?? forLinks(view, own) ?? forCpu(view, own) ?? forSlowDisk(view, own);
 }
 
 /** Who should lead when this member stops. Any connected voter is better than an election. */
@@ -145,6 +147,20 @@ function confirmedReach(view: View, peer: LinkView, passes: (grade: LinkGrade) =
 
 function mayLead({ grade, status }: LinkView): boolean {
   return isConnected(grade) && status?.canLead === true && !status.isBackingOff;
+}
+
+/** The successor must commit without this member, and reach as many of the others. The evidence has lasted already. */
+function forCpu(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
+  if (!view.isMasking || !view.isStarved || isAppointed) return undefined;
+  const reach = (link: LinkView): number => reachWithoutSelf(view, link, isUsable);
+  const others = ownReach(view, isUsable) - 1;
+  const best = bestOf(
+    view.links.filter(
+      (link) => mayLead(link) && hasMoreCpu(view, link) && isQuorum(view, reach(link)) && reach(link) >= others,
+    ),
+    (link) => [-tried.lastIndexOf(link.id), reach(link)],
+  );
+  return best && { to: best.id, reason: "cpu-starved", afterMs: 0 };
 }
 
 function forSlowDisk(view: View, { mayLeaveSlowDisk, conditions }: LeaderView): LeaderChange | undefined {

@@ -3,6 +3,7 @@ import { thresholds } from "../contract/thresholds.js";
 import type { LinkGrade } from "./link-report.js";
 import type { LinkView } from "./link.js";
 import {
+  hasMoreCpu,
   isConnected,
   isQuorum,
   isUsable,
@@ -10,6 +11,7 @@ import {
   mayOthersBeQuorum,
   reachesQuorum,
   reachOf,
+  reachWithoutSelf,
   type View,
 } from "./view.js";
 
@@ -41,11 +43,18 @@ export function isHealthy(view: View): boolean {
 function findCause(view: View): ServiceCause {
   const { stall, lagMs, unavailableMs, timing } = view;
   if (!hasWorkingLeader(view)) return findCauseWithoutLeader(view);
-  if (!hasHealthyPeer(view, thresholds.link.idleProbe)) return "none";
-  if (stall.cause !== undefined && hasHealthyPeer(view, thresholds.link.cut)) return "disk-stalled";
-  if (lagMs > (unavailableMs > 0 ? time.brief : time.pause) * timing.periodMs) return "catching-up";
-  if (leaderLink(view)?.grade === "slow") return "slow-link";
-  return view.isDiskFull ? "disk-full" : "none";
+  const link = leaderLink(view);
+  // If the leader commits only with this member, every other member waits for its log, its link and its CPU too.
+  const isSpared = (passes: typeof isUsable): boolean =>
+    link === undefined || isQuorum(view, reachWithoutSelf(view, link, passes));
+  if (hasHealthyPeer(view, thresholds.link.idleProbe)) {
+    const isStalled = stall.cause === "database" || (stall.cause === "log" && isSpared(isConnected));
+    if (isStalled && hasHealthyPeer(view, thresholds.link.cut)) return "disk-stalled";
+    if (lagMs > (unavailableMs > 0 ? time.brief : time.pause) * timing.periodMs) return "catching-up";
+    if (link?.grade === "slow" && isSpared(isUsable)) return "slow-link";
+    if (view.isDiskFull) return "disk-full";
+  }
+  return link !== undefined && hasMoreCpu(view, link) && isSpared(isUsable) ? "cpu-starved" : "none";
 }
 
 function hasWorkingLeader(view: View): boolean {
@@ -58,8 +67,10 @@ function hasWorkingLeader(view: View): boolean {
 
 /** Members that reach a quorum keep their requests, because they are about to elect a leader. */
 function findCauseWithoutLeader(view: View): ServiceCause {
-  const { leader, leaderlessMs, unavailableMs, voters, timing } = view;
+  const { leader, leaderlessMs, unavailableMs, lagMs, voters, timing } = view;
   if (!isQuorum(view, voters.length - 1)) return "none";
+  // A member that is far behind serves reads later than the others do, even if they need it.
+  if (unavailableMs === 0 && lagMs <= time.pause * timing.periodMs && isNeeded(view)) return "none";
   if (!reachesQuorum(view, isConnected)) return "no-quorum";
   if (unavailableMs > 0 || leaderlessMs > service.outage * timing.periodMs) return "no-leader";
   const isLeftOut = leader !== undefined || leaderlessMs > thresholds.leader.election * timing.periodMs;
@@ -67,11 +78,28 @@ function findCauseWithoutLeader(view: View): ServiceCause {
   return isLeftOut && hasHealthyPeer(view, thresholds.link.cut) ? "no-leader" : "none";
 }
 
+/**
+ * Whether the last reports show a quorum, but none without this member. The others then have the same outage.
+ * After a silence of a request timeout, an absent member may have returned unseen.
+ */
+function isNeeded(view: View): boolean {
+  const running = view.links.filter(({ isRefusing }) => !isRefusing);
+  const areConnected = (one: LinkView, other: LinkView): boolean => {
+    const [newer, older] = one.ageMs <= other.ageMs ? [one, other] : [other, one];
+    return newer.status?.links.get(older.id) !== "cut";
+  };
+  const hasQuorum = (peer: LinkView): boolean =>
+    isQuorum(view, running.filter((other) => areConnected(peer, other)).length);
+  const wasHeard = (grade: LinkGrade, { isRefusing, ageMs }: LinkView): boolean =>
+    isConnected(grade) || (!isRefusing && ageMs < view.timing.requestTimeoutMs);
+  return reachesQuorum(view, wasHeard) && !running.some(hasQuorum);
+}
+
 function levelOf(view: View, cause: ServiceCause): ServiceLevel {
   const { unavailableMs, timing } = view;
   if (cause === "none") return ServiceLevel.serving;
   const isMerelySlow = cause === "slow-link" && leaderLink(view)?.isTooSlow !== true;
-  if (isMerelySlow || cause === "disk-full") return ServiceLevel.degraded;
+  if (isMerelySlow || cause === "disk-full" || cause === "cpu-starved") return ServiceLevel.degraded;
   if (unavailableMs < service.outage * timing.periodMs) return ServiceLevel.unavailable;
   if (unavailableMs < service.moveWatches * timing.periodMs) return ServiceLevel.movingKeepAlives;
   return mayOthersBeQuorum(view) && unavailableMs >= timing.requestTimeoutMs

@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { RaftNode } from "@quorate/raft";
+import type { ThreadUsage } from "../../ports/thread-usage.js";
 import type { Timing } from "./timing.js";
 
 /** What does not change while the machine runs. */
@@ -38,7 +39,14 @@ export type Facts = Readonly<
     /** `steps` counts the progress within large entries, and `backlog` the committed entries that wait. */
     apply: Readonly<{ index: number; steps: number; backlog: number; isHalted: boolean }>;
     isDiskFull: boolean;
-    /** Whether the CPU limit has paused the process within the last half second, and often within the last minute. */
-    cpu: Readonly<{ isThrottled: boolean; isOftenThrottled: boolean }>;
+    cpu: Readonly<{
+      hasLimit: boolean;
+      /** Whether that limit has paused the process: in the last half second, in the last minute, and often in it. */
+      isThrottled: boolean;
+      wasThrottled: boolean;
+      isOftenThrottled: boolean;
+      /** As of the last tick. */
+      usage: ThreadUsage;
+    }>;
   }
 >;

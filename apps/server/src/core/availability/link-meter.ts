@@ -18,7 +18,7 @@ export class LinkMeter {
   /** The bytes of all frames with entries. */
   sentBytes = 0;
   receivedBytes = 0;
-  /** A member at either end is paused by its CPU limit. */
+  /** A member at either end is often paused by its CPU limit or its host. */
   isThrottled = false;
   readonly #timing: Timing;
   readonly #pending: Pending[] = [];

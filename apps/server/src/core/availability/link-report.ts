@@ -16,8 +16,11 @@ export type MemberStatus = Readonly<{
   canLead: boolean;
   /** It has recently given up the leadership. */
   isBackingOff: boolean;
-  /** Its CPU limit pauses it often. */
+  /** Its CPU limit or its host pauses it often. */
   isThrottled: boolean;
+  /** It gets the CPU time that it asks for, and has no limit on that. Release 0.5 states neither. */
+  hasSpareCpu: boolean;
+  isUnlimited: boolean;
   appliedIndex: number;
   /** The last term whose leader it knows to have stepped down, or has given up; 0 if none. */
   endedTerm: number;
@@ -41,7 +44,16 @@ export type LinkReport = Readonly<{
   paddingBytes: number;
 }>;
 
-const flag = { wantsReply: 1, busy: 2, healthy: 4, canLead: 8, backingOff: 16, throttled: 32 };
+const flag = {
+  wantsReply: 1,
+  busy: 2,
+  healthy: 4,
+  canLead: 8,
+  backingOff: 16,
+  throttled: 32,
+  spareCpu: 64,
+  unlimited: 128,
+};
 const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
 const numberBytes = 6;
 const linkBytes = 9;
@@ -54,6 +66,8 @@ export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }:
     (isBusy ? flag.busy : 0) |
     (status.isHealthy ? flag.healthy : 0) |
     (status.isThrottled ? flag.throttled : 0) |
+    (status.hasSpareCpu ? flag.spareCpu : 0) |
+    (status.isUnlimited ? flag.unlimited : 0) |
     (status.canLead ? flag.canLead : 0) |
     (status.isBackingOff ? flag.backingOff : 0);
   out.writeUInt16BE(status.links.size, at.count);
@@ -89,6 +103,8 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
       canLead: (flags & flag.canLead) !== 0,
       isBackingOff: (flags & flag.backingOff) !== 0,
       isThrottled: (flags & flag.throttled) !== 0,
+      hasSpareCpu: (flags & flag.spareCpu) !== 0,
+      isUnlimited: (flags & flag.unlimited) !== 0,
       appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
       endedTerm: bytes.readUIntBE(at.ended, numberBytes),
       links,

@@ -38,8 +38,9 @@ export class Links {
     this.#tickDueMs = nowMs + heartbeatMs;
     if (this.#links.size > peers.length)
       for (const id of this.#links.keys()) if (!peers.includes(id)) this.#links.delete(id);
+    const isThrottled = this.#status?.isThrottled === true;
     for (const id of peers) {
-      const given = { isLeader: id === leader, isConnected: connected.includes(id), isThrottled: cpu.isOftenThrottled };
+      const given = { isLeader: id === leader, isConnected: connected.includes(id), isThrottled };
       this.#linkTo(id).ticked(given, this.#emit);
     }
   }

@@ -5,6 +5,7 @@ import { fullService, type Service, ServiceLevel } from "../contract/service-lev
 import { thresholds } from "../contract/thresholds.js";
 import type { Action, Emit, TimerName } from "./action.js";
 import { ApplyLag } from "./apply-lag.js";
+import { CpuShortage } from "./cpu-shortage.js";
 import { decideSuccessor, isLeaderUnusable } from "./decide-leader.js";
 import { canLead, decideService, isHealthy } from "./decide-service.js";
 import { DiskStall } from "./disk-stall.js";
@@ -30,6 +31,7 @@ export class AvailabilityMachine {
   readonly stall: DiskStall;
   readonly election: ElectionTimer;
   readonly #settings: Settings;
+  readonly #cpu: CpuShortage;
   readonly #lag = new ApplyLag();
   readonly #emit: Emit = (action) => void this.#actions.push(action);
   #actions: Action[] = [];
@@ -52,6 +54,7 @@ export class AvailabilityMachine {
 
   constructor(settings: Settings) {
     this.#settings = settings;
+    this.#cpu = new CpuShortage(settings.timing);
     this.links = new Links(settings, this.#emit);
     this.stall = new DiskStall(settings.timing, this.#emit);
     this.election = new ElectionTimer(settings, this.#emit);
@@ -82,6 +85,7 @@ export class AvailabilityMachine {
     this.#leaderlessMs = facts.leader === undefined ? this.#leaderlessMs + heartbeatMs : 0;
     this.stall.ticked(facts);
     this.links.ticked(facts);
+    this.#cpu.ticked(facts);
     this.#followRole(facts);
     const view = this.#observe(facts);
     this.#serve(decideService(view));
@@ -126,7 +130,7 @@ export class AvailabilityMachine {
 
   #observe(facts: Facts): View {
     const { self, timing, isMasking } = this.#settings;
-    const { confState, leader, apply, isDiskFull } = facts;
+    const { confState, leader, apply, isDiskFull, cpu } = facts;
     this.#peers = this.links.views(facts);
     return {
       self,
@@ -140,6 +144,8 @@ export class AvailabilityMachine {
       lagMs: this.#lag.measure(this.#tickedMs, apply.index, this.#furthestPeerIndex(leader)),
       stall: this.stall,
       isDiskFull,
+      isStarved: this.#cpu.isStarved,
+      isLimited: cpu.isThrottled || cpu.wasThrottled,
       isBackingOff: this.#tickedMs < this.#backoff.untilMs,
     };
   }
@@ -154,11 +160,14 @@ export class AvailabilityMachine {
   }
 
   #status(view: View, { apply, cpu }: Facts): MemberStatus {
+    const isImpaired = apply.isHalted || this.#service.cause === "cpu-starved";
     return {
-      isHealthy: isHealthy(view) && !apply.isHalted,
-      canLead: canLead(view) && !apply.isHalted,
+      isHealthy: isHealthy(view) && !isImpaired && !this.#cpu.wasPaused,
+      canLead: canLead(view) && !isImpaired,
       isBackingOff: view.isBackingOff,
-      isThrottled: cpu.isOftenThrottled,
+      isThrottled: cpu.isOftenThrottled || this.#cpu.isPausing,
+      hasSpareCpu: this.#cpu.hasSpare,
+      isUnlimited: !cpu.hasLimit,
       appliedIndex: apply.index,
       endedTerm: this.#endedTerm,
       links: new Map(this.#peers.map(({ id, grade }) => [id, grade])),

@@ -18,6 +18,9 @@ export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
     lagMs: number;
     stall: Pick<DiskStall, "cause" | "stage" | "waitMs">;
     isDiskFull: boolean;
+    /** It is short of CPU time, and its own CPU limit may be the cause. */
+    isStarved: boolean;
+    isLimited: boolean;
     /** It has recently given up the leadership, or a leader. */
     isBackingOff: boolean;
   }>;
@@ -48,6 +51,16 @@ export function reachOf({ voters }: Pick<View, "voters">, { id, status }: LinkVi
   let count = 0;
   for (const voter of voters) if (voter === id || passes(status?.links.get(voter) ?? "unknown")) count++;
   return count;
+}
+
+/** The same without this member. */
+export function reachWithoutSelf({ voters, self }: View, peer: LinkView, passes: Passes): number {
+  return reachOf({ voters: voters.filter((voter) => voter !== self) }, peer, passes);
+}
+
+/** Whether a peer has the CPU time that this member lacks. Under a limit of its own, the load would throttle it too. */
+export function hasMoreCpu({ isStarved, isLimited }: View, { status }: LinkView): boolean {
+  return isStarved && status?.hasSpareCpu === true && (!isLimited || status.isUnlimited);
 }
 
 /** Whether the other voters that may be running are a quorum. */

@@ -5,6 +5,7 @@ import type { CertificateExpiry } from "../../certificates/expiry.js";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { WorkTime } from "../../ports/work-time.js";
 import type { NoteFile } from "../../ports/note-file.js";
+import type { ThreadUsage } from "../../ports/thread-usage.js";
 import type { Turn } from "../../ports/turn.js";
 import type { MemoryPressure } from "../../ports/memory-guard.js";
 
@@ -298,6 +299,8 @@ export type CorePorts = Readonly<{
   cpuLimit?: CpuLimit | undefined;
   /** Absent: clients are charged the elapsed time of their work. */
   workTime?: WorkTime | undefined;
+  /** Absent: only late ticks show a shortage of CPU time. */
+  threadUsage?: (() => ThreadUsage) | undefined;
   /** Keeps notes about changes over a restart. Absent: they are forgotten. */
   noteFile?: NoteFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */

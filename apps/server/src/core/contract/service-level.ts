@@ -21,6 +21,7 @@ export const serviceCauses = [
   "disk-stalled",
   "disk-full",
   "catching-up",
+  "cpu-starved",
 ] as const;
 export type ServiceCause = (typeof serviceCauses)[number];
 

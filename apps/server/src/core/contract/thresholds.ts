@@ -8,7 +8,7 @@ export const thresholds = {
   periodMsMin: 1000,
 
   time: {
-    /** A tick or a response that is at most this late is on time. */
+    /** A tick or a response that is at most this late is on time, and a member may lose this much of each period. */
     jitter: 0.05,
     /** A disk wait, an apply lag, a backlog or a busy spell that ends within this time is normal. */
     brief: 0.5,
@@ -71,6 +71,13 @@ export const thresholds = {
     throttledShare: 1 / 8,
     /** In milliseconds: how long a disk must be slower than another for `--move-leader-from-slow-disk`. */
     slowMs: 45_000,
+  },
+
+  cpu: {
+    /** Work may take this many times its CPU time before the rest counts as lost. */
+    workFactor: 2,
+    /** A member is starved if it has lost this share of the window, not counting its longest pause. */
+    starvedShare: 0.2,
   },
 
   service: {

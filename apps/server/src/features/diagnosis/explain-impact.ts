@@ -13,12 +13,14 @@ const causes = new Map<string, string>([
   ["disk-stalled", "its disk is stalled"],
   ["disk-full", "its disk is full"],
   ["catching-up", "it is catching up"],
+  ["cpu-starved", "it is short of CPU time"],
 ] satisfies [ServiceCause, string][]);
 
 /** The reasons that a faulty member or link can explain. */
 const reasons = new Map([
   ["cut-link", "had a cut link"],
   ["slow-link", "had slow or lossy links"],
+  ["cpu-starved", "was short of CPU time"],
   ["no-quorum", "reached no quorum"],
   ["timeout", "did not respond"],
   ["stopped", "stopped"],

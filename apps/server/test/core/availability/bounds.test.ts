@@ -61,6 +61,8 @@ it("decodes a report, and none that is cut short", () => {
     canLead: false,
     isBackingOff: true,
     isThrottled: true,
+    hasSpareCpu: true,
+    isUnlimited: false,
     appliedIndex: 2 ** 40,
     endedTerm: 7,
     links,

@@ -12,49 +12,54 @@ runScripts(directory, () => new MachineRunner());
 describe("a script fails without the threshold", () => {
   const never = 1e9;
   /** For each threshold, the value that removes its rule, and a script that needs it. */
-  const removals: { [Group in "time" | "link" | "leader" | "disk" | "service"]: Removals<(typeof thresholds)[Group]> } =
-    {
-      time: {
-        jitter: [0, "busy-member"],
-        brief: [0, "follower-behind"],
-        pause: [0, "throttled"],
-        window: [0, "follower-delayed"],
-      },
-      link: {
-        late: [0, "follower-delayed"],
-        cut: [0, "all-links-slow"],
-        slowTicks: [1, "occasional-loss"],
-        severeShare: [never, "rare-long-stalls"],
-        lossyStalls: [never, "follower-lossy"],
-        distance: [0, "follower-delayed"],
-        bytesPerMs: [never, "large-values"],
-        usableBytesPerMs: [never, "large-values"],
-        idleProbe: [0, "probes"],
-        busyProbes: [never, "probes"],
-        smallProbes: [1, "cut-ends"],
-      },
-      leader: {
-        election: [0, "leader-delayed"],
-        optionalTransfer: [0, "leader-lossy"],
-        backoff: [0, "leader-delayed"],
-        backoffFactorMax: [never, "failed-transfers"],
-        unresponsiveSilence: [1, "leader-receives-nothing"],
-        campaignSlot: [never, "leader-killed"],
-        vote: [never, "distant-members"],
-      },
-      disk: {
-        lastStage: [never, "follower-disk"],
-        stallFactor: [0, "all-disks-slow"],
-        memory: [0, "all-disks-slow"],
-        throttledShare: [1, "follower-disk"],
-        slowMs: [0, "slow-disk"],
-      },
-      service: {
-        outage: [0, "leader-killed"],
-        moveWatches: [0, "follower-cut"],
-        noLeader: [0, "follower-cut"],
-      },
-    };
+  const removals: {
+    [Group in "time" | "link" | "leader" | "disk" | "cpu" | "service"]: Removals<(typeof thresholds)[Group]>;
+  } = {
+    time: {
+      jitter: [0, "busy-member"],
+      brief: [0, "follower-behind"],
+      pause: [0, "throttled"],
+      window: [0, "follower-delayed"],
+    },
+    link: {
+      late: [0, "follower-delayed"],
+      cut: [0, "all-links-slow"],
+      slowTicks: [1, "occasional-loss"],
+      severeShare: [never, "rare-long-stalls"],
+      lossyStalls: [never, "follower-lossy"],
+      distance: [0, "follower-delayed"],
+      bytesPerMs: [never, "large-values"],
+      usableBytesPerMs: [never, "large-values"],
+      idleProbe: [0, "probes"],
+      busyProbes: [never, "probes"],
+      smallProbes: [1, "cut-ends"],
+    },
+    leader: {
+      election: [0, "leader-delayed"],
+      optionalTransfer: [0, "leader-lossy"],
+      backoff: [0, "leader-delayed"],
+      backoffFactorMax: [never, "failed-transfers"],
+      unresponsiveSilence: [1, "leader-receives-nothing"],
+      campaignSlot: [never, "leader-killed"],
+      vote: [never, "distant-members"],
+    },
+    disk: {
+      lastStage: [never, "follower-disk"],
+      stallFactor: [0, "all-disks-slow"],
+      memory: [0, "all-disks-slow"],
+      throttledShare: [1, "follower-disk"],
+      slowMs: [0, "slow-disk"],
+    },
+    cpu: {
+      workFactor: [0, "busy-leader"],
+      starvedShare: [0, "leader-paused-once"],
+    },
+    service: {
+      outage: [0, "failed-election"],
+      moveWatches: [0, "follower-cut"],
+      noLeader: [0, "follower-cut"],
+    },
+  };
   type Removals<Group> = Record<keyof Group, [value: number, script: string]>;
 
   const expectChange = async (group: object, name: string, [value, script]: [number, string]): Promise<void> => {

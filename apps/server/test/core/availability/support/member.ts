@@ -4,6 +4,7 @@ import type { RaftEvent, RaftInput } from "@quorate/raft";
 import type { Action, TimerName } from "../../../../src/core/availability/action.js";
 import type { Facts, Settings } from "../../../../src/core/availability/facts.js";
 import { AvailabilityMachine } from "../../../../src/core/availability/machine.js";
+import type { ThreadUsage } from "../../../../src/ports/thread-usage.js";
 import type { Agenda, Wire } from "./network.js";
 
 export type World = Readonly<{
@@ -18,6 +19,7 @@ export type World = Readonly<{
 }>;
 
 const headerBytes = 50;
+export const noUsage: ThreadUsage = { cpuMs: 0, activeMs: 0, queuedMs: 0, blocksRead: 0 };
 
 /** One machine, and just enough of Raft and of a disk to give it facts. */
 export class Member {
@@ -26,10 +28,12 @@ export class Member {
   term = 0;
   leader: MemberId | undefined;
   isDown = false;
-  /** False for a release that sends no reports. */
-  reports = true;
+  /** Release 0.4 sends no reports, and those of 0.5 say nothing about CPU time. */
+  release: string | undefined;
   disk = { isLogStalled: false, isDatabaseStalled: false, isFull: false, syncMs: 1, appliesEvery: 1 };
-  cpu = { isThrottled: false, isOftenThrottled: false };
+  cpu = { hasLimit: false, isThrottled: false, wasThrottled: false, isOftenThrottled: false };
+  /** What each tick adds to the thread's totals. */
+  usagePerTick = noUsage;
   /** The process stands still for `forMs` in every `everyMs`. */
   pauses = { fromMs: 0, forMs: 0, everyMs: 1 };
   readonly #settings: Settings;
@@ -38,6 +42,7 @@ export class Member {
   readonly #match = new Map<MemberId, number>();
   #log = { last: 0, stored: 0, commit: 0, applied: 0, isWriting: false };
   #transfer: { to: MemberId; untilMs: number } | undefined;
+  readonly #usage = { ...noUsage };
   #ticks = 0;
   #silentTicks = 0;
 
@@ -92,7 +97,7 @@ export class Member {
       voteDelayMs: 0,
       apply: { index: applied, steps: 0, backlog: commit - applied, isHalted: false },
       isDiskFull: this.disk.isFull,
-      cpu: this.cpu,
+      cpu: { ...this.cpu, usage: { ...this.#usage } },
     };
   }
 
@@ -140,6 +145,7 @@ export class Member {
     this.#store();
     if (!this.disk.isDatabaseStalled && ++this.#ticks % this.disk.appliesEvery === 0)
       log.applied = this.disk.appliesEvery > 1 ? Math.min(log.applied + 1, log.commit) : log.commit;
+    for (const name of Object.keys(noUsage) as (keyof ThreadUsage)[]) this.#usage[name] += this.usagePerTick[name];
     const isCounted = this.machine.ticked(this.facts());
     if (this.leader === this.id) this.#replicate(this.#world.entryBytes);
     // Raft's random timeout is one and a half election timeouts here, plus a tick for each ID.
@@ -222,10 +228,11 @@ export class Member {
   #perform(action: Action): void {
     const { members, say, wire } = this.#world;
     const member = (id: MemberId): Member => members[Number(id) - 1] as Member;
-    if (action.kind === "send-report" && this.reports) {
+    if (action.kind === "send-report" && this.release !== "0.4") {
       const to = member(action.to);
+      const status = { ...action.report.status, ...(this.release === "0.5" && { hasSpareCpu: false }) };
       this.#send(to, action.report.paddingBytes, () => {
-        if (to.reports) to.machine.links.reported(this.id, action.report, this.#nowMs);
+        if (to.release !== "0.4") to.machine.links.reported(this.id, { ...action.report, status }, this.#nowMs);
       });
     } else if (action.kind === "set-timer") {
       this.#timers.set(action.name, action);

@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import type { ScriptRunner } from "@quorate/testkit";
 import { timingOf } from "../../../../src/core/availability/timing.js";
 import { ServiceLevel } from "../../../../src/core/contract/service-level.js";
-import { Member, type World } from "./member.js";
+import { Member, noUsage, type World } from "./member.js";
 import { Agenda, Wire } from "./network.js";
 
 type Options = ReadonlyMap<string, string>;
@@ -11,13 +11,14 @@ const levelNames = Object.keys(ServiceLevel);
 /**
  * Drives one machine for each member. WHO is a member's number, or `*` for all. Times are in milliseconds.
  *
- *     start N [masking=off] [pre-vote=off] [election=MS] [slow-disk] [tick-advance] [silent=WHO]
+ *     start N [masking=off] [pre-vote=off] [election=MS] [slow-disk] [tick-advance] [0.4=WHO] [0.5=WHO]
  *     elect WHO [transfer]      makes a member the leader
  *     elections off|on          while off, transfers and campaigns fail
  *     load BYTES                the leader appends an entry of this size with each tick; 1000 at first
  *     link WHO WHO [one-way] [cut] [delay=MS] [stall=MS every=MS] [bytes-max=N] [bytes-per-second=N]
  *     disk WHO [log-stalled] [database-stalled] [full] [sync=MS] [applies-every=TICKS]
- *     cpu WHO [throttled] [often-throttled] [pause=MS every=MS]
+ *     cpu WHO [limit] [throttled] [often-throttled] [pause=MS every=MS]
+ *             [uses=MS] [active=MS] [queued=MS] [reads=BLOCKS]     these four with each tick
  *     kill WHO                  its process ends, and its port refuses connections
  *     show WHO [service] [stall] [links]     which changes `run` prints besides actions; at first `show * service`
  *     run MS [quietly]          prints what happens, with the time since this command
@@ -82,7 +83,7 @@ export class MachineRunner implements ScriptRunner {
         leavesSlowDisk: options.has("slow-disk"),
       };
       const member = new Member(settings, this.#world);
-      member.reports = options.get("silent") !== `${id}`;
+      member.release = ["0.4", "0.5"].find((release) => options.get(release)?.split(",").includes(`${id}`));
       this.#members.push(member);
       this.#shown.set(member, new Map([["service", ""]]));
     }
@@ -112,7 +113,11 @@ export class MachineRunner implements ScriptRunner {
       const speed = numbersOf(options, { syncMs: "sync", appliesEvery: "applies-every" });
       member.disk = { ...stalls, isFull: has("full"), syncMs: 1, appliesEvery: 1, ...speed };
     } else if (command === "cpu") {
-      member.cpu = { isThrottled: has("throttled"), isOftenThrottled: has("often-throttled") };
+      const [isThrottled, isOftenThrottled] = [has("throttled"), has("often-throttled")];
+      const wasThrottled = isThrottled || isOftenThrottled;
+      member.cpu = { hasLimit: has("limit") || wasThrottled, isThrottled, wasThrottled, isOftenThrottled };
+      const usage = numbersOf(options, { cpuMs: "uses", activeMs: "active", queuedMs: "queued", blocksRead: "reads" });
+      member.usagePerTick = { ...noUsage, ...usage };
       const rhythm = numbersOf(options, { forMs: "pause", everyMs: "every" });
       member.pauses = { fromMs: this.#agenda.nowMs, forMs: 0, everyMs: Number.MAX_SAFE_INTEGER, ...rhythm };
     } else if (command === "kill") {

@@ -1,0 +1,58 @@
+import type { ThreadUsage } from "../../ports/thread-usage.js";
+import { thresholds } from "../contract/thresholds.js";
+import type { Facts } from "./facts.js";
+import type { Timing } from "./timing.js";
+
+const { cpu: limits, link, time } = thresholds;
+
+/**
+ * Measures the time in which the main thread had work and did not run. Its own work, including garbage collection and
+ * reads from disk, is no shortage: that would move to another member with the clients.
+ */
+export class CpuShortage {
+  /** It has lost much of the recent time, and not only in one pause. */
+  isStarved = false;
+  /** It has been paused repeatedly, so its next silence is probably a pause too. */
+  isPausing = false;
+  /** It has just lost so much time that it could have missed a cut link. */
+  wasPaused = false;
+  /** It has lost almost none. The gap to `isStarved` keeps members that are equally short from acting. */
+  hasSpare = true;
+  readonly #timing: Timing;
+  /** The time that was lost before each tick of the window, oldest first. */
+  readonly #lostMs: number[] = [];
+  #last: Readonly<{ atMs: number; usage: ThreadUsage }> | undefined;
+
+  constructor(timing: Timing) {
+    this.#timing = timing;
+  }
+
+  ticked({ nowMs, peers, cpu: { usage } }: Facts): void {
+    const { heartbeatMs, periodMs } = this.#timing;
+    const windowMs = time.window * periodMs;
+    const lost = this.#lostMs;
+    if (lost.push(this.#lostSinceLastTick(nowMs, usage)) > windowMs / heartbeatMs) lost.shift();
+    // A member without peers ticks less often.
+    this.#last = peers.length > 0 ? { atMs: nowMs, usage } : undefined;
+    const pauses = lost.filter((ms) => ms > time.jitter * periodMs);
+    const repeatedMs = sum(pauses) - Math.max(0, ...pauses);
+    const latest = lost.slice(-Math.ceil((time.brief * periodMs) / heartbeatMs));
+    this.wasPaused = latest.some((ms) => ms > link.cut * periodMs);
+    this.hasSpare = sum(lost) < time.jitter * windowMs;
+    this.isPausing = repeatedMs >= time.jitter * windowMs;
+    this.isStarved = this.isStarved ? this.isPausing : repeatedMs >= limits.starvedShare * windowMs;
+  }
+
+  #lostSinceLastTick(nowMs: number, usage: ThreadUsage): number {
+    const last = this.#last;
+    if (last === undefined || usage.blocksRead > last.usage.blocksRead) return 0;
+    const since = (name: keyof ThreadUsage): number => usage[name] - last.usage[name];
+    const lateMs = nowMs - last.atMs - this.#timing.heartbeatMs;
+    const wantedMs = Math.max(lateMs, since("activeMs"), since("cpuMs") + since("queuedMs"));
+    return Math.max(0, wantedMs - limits.workFactor * since("cpuMs"));
+  }
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

@@ -1,0 +1,93 @@
+import type { MemberId } from "@quorate/common";
+import { describe, expect, it } from "vitest";
+import { ServiceLevel } from "../../src/core/contract/service-level.js";
+import { clusters } from "../support/clusters.js";
+import { faulty } from "../support/faulty-cluster.js";
+import { encodeRequest, pathOf } from "../support/method-codec.js";
+
+const mustStart = clusters();
+const stepMs = 10;
+const lease = { ID: 7n, TTL: 5n };
+const renewal = encodeRequest("Lease/LeaseKeepAlive", { ID: lease.ID });
+
+async function started() {
+  const parts = await faulty(await mustStart());
+  const { harness, cluster, leader } = parts;
+  await harness.must(leader, "Lease/LeaseGrant", lease);
+  await harness.must(leader, "KV/Put", { key: "leased", lease: lease.ID });
+  return {
+    ...parts,
+    /**
+     * Pauses the members in turn, while a client of the first of them writes and renews the lease.
+     * @returns the highest service level of each member that has left `serving`.
+     */
+    async starve(members: MemberId[], runMs: number, pauseMs: number, forMs: number) {
+      const at = members[0] as MemberId;
+      const cycleMs = runMs + pauseMs;
+      const levels = new Map<MemberId, number>();
+      const calls: ReturnType<typeof harness.begin>[] = [];
+      const renewals = harness.stream(at, pathOf("Lease/LeaseKeepAlive"));
+      for (let ms = 0; ms < forMs; ms += stepMs) {
+        for (const [position, id] of members.entries()) {
+          const phaseMs = (ms + 20 * position * stepMs) % cycleMs;
+          if (phaseMs === 0) cluster.pause(id);
+          if (phaseMs === pauseMs) cluster.wake(id);
+        }
+        if (ms % 250 === 0) cluster.enter(at, () => calls.push(harness.begin(at, "KV/Put", { key: "a" })));
+        if (ms % 1500 === 0) cluster.enter(at, () => renewals.receive(renewal));
+        await cluster.advance(stepMs);
+        for (const id of cluster.running) {
+          const { level } = harness.member(id).front.state.service;
+          if (level > (levels.get(id) ?? ServiceLevel.serving)) levels.set(id, level);
+        }
+      }
+      for (const id of members) cluster.wake(id);
+      await cluster.advance(500);
+      expect([calls.length, calls.filter(({ status }) => status?.code !== 0)]).toEqual([forMs / 250, []]);
+      expect(await harness.must(at, "KV/Range", { key: "leased" })).toMatchObject({ count: 1n });
+      return [...levels];
+    },
+  };
+}
+
+describe.each([
+  [70, 630],
+  [20, 180],
+  [400, 400],
+])("with %i ms of CPU time after each pause of %i ms", (runMs, pauseMs) => {
+  it("a leader hands over once, and then only diverts clients that retry", async () => {
+    const { harness, cluster, leader, followers, starve, elections, causeAt } = await started();
+    expect(await starve([leader], runMs, pauseMs, 10_000)).toEqual([[leader, ServiceLevel.degraded]]);
+    expect([followers.includes(harness.leader ?? leader), elections()]).toEqual([true, 1]);
+    expect(causeAt(leader)).toBe("cpu-starved");
+    await cluster.advance(5000);
+    expect([causeAt(leader), elections()]).toEqual(["none", 1]);
+  });
+
+  it("a follower only diverts clients that retry", async () => {
+    const { followers, starve, elections } = await started();
+    expect(await starve([followers[0]], runMs, pauseMs, 10_000)).toEqual([[followers[0], ServiceLevel.degraded]]);
+    expect(elections()).toBe(0);
+  });
+
+  it("at all members, nobody acts", async () => {
+    const { leader, followers, starve, elections } = await started();
+    expect([await starve([leader, ...followers], runMs, pauseMs, 10_000), elections()]).toEqual([[], 0]);
+  });
+});
+
+it("a single long pause of the leader changes nothing", async () => {
+  const { leader, starve, elections } = await started();
+  expect([await starve([leader], 9100, 900, 7000), elections()]).toEqual([[], 0]);
+});
+
+it.each([
+  ["process", 1],
+  ["power", 2],
+] as const)("two survivors of a %s failure keep their clients when their link loses packets", async (kind, seed) => {
+  const { cluster, leader, followers, between, load } = await faulty(await mustStart({ seed }));
+  cluster.crash(followers[1], kind);
+  await load(2000);
+  between(leader, followers[0], { lossChance: 0.15 });
+  expect(await load(30_000, 8)).toEqual([]);
+});

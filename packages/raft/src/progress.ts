@@ -18,6 +18,7 @@ export class Progress {
   #match: LogIndex;
   #next: LogIndex;
   #isPaused = false;
+  #isProbeUnanswered = false;
   #pendingSnapshot: LogIndex | undefined;
   #sentCommit = 0 as LogIndex;
 
@@ -49,6 +50,11 @@ export class Progress {
   /** True while nothing may be sent but heartbeats. */
   get isPaused(): boolean {
     return this.#isPaused || this.#state === "snapshot";
+  }
+
+  /** True while the entries from `next` on have gone out in a probe, and no answer has come. */
+  get isProbeUnanswered(): boolean {
+    return this.#isProbeUnanswered;
   }
 
   /** The commit index that was told last. */
@@ -115,6 +121,7 @@ export class Progress {
       if (this.#next - 1 !== rejected) return false;
       this.#next = Math.max(Math.min(rejected, hint + 1), this.#match + 1) as LogIndex;
       this.#isPaused = false;
+      this.#isProbeUnanswered = false;
     }
     this.#limitSentCommit();
     return true;
@@ -129,8 +136,9 @@ export class Progress {
         this.inflights.add((this.#next - 1) as LogIndex, sent.bytes);
       }
       this.#isPaused = this.inflights.isFull;
-    } else if (sent.entries > 0) {
+    } else if (sent.entries > 0 || this.#isProbeUnanswered) {
       this.#isPaused = true;
+      this.#isProbeUnanswered = true;
     }
     this.#sentCommit = sent.commit;
   }
@@ -143,6 +151,7 @@ export class Progress {
   #enter(state: ProgressState): void {
     this.#state = state;
     this.#isPaused = false;
+    this.#isProbeUnanswered = false;
     this.#pendingSnapshot = undefined;
     this.inflights.clear();
   }

@@ -47,6 +47,11 @@ export type RaftOptions = Readonly<{
    * stored (see `mayApplyUnstable`). Default false.
    */
   isCommitForetold?: boolean;
+  /**
+   * Until a member has answered a probe, further probes carry no entries. Otherwise each heartbeat response sends them again, which
+   * fills a slow link if heartbeats can overtake entries. Default false, as in etcd.
+   */
+  sendsProbeEntriesOnce?: boolean;
   /** Entries in one append, by `entryBytes`; 0 means one entry per message. Default 1 MiB. */
   messageBytesMax?: number;
   /** Appends with entries on their way to one member. Default 512. */
@@ -80,7 +85,10 @@ export type RaftOptions = Readonly<{
 }>;
 
 /** `RaftOptions` with every default filled in. */
-export type RaftSettings = Required<Omit<RaftOptions, "start" | "copiesInput" | "isTracingOn">>;
+export type RaftSettings = Required<
+  Omit<RaftOptions, "start" | "copiesInput" | "isTracingOn" | "sendsProbeEntriesOnce">
+> &
+  Pick<RaftOptions, "sendsProbeEntriesOnce">;
 
 /** What the core needs from the world. */
 export type RaftPorts = Readonly<{ random: Pick<Random, "integer">; log: RaftLogSource }>;

@@ -67,6 +67,7 @@ function sendAppendWhen(raft: RaftState, leader: Leader, to: MemberId, mayBeEmpt
 function nextEntries(raft: RaftState, to: MemberId, progress: Progress): readonly Entry[] | "loading" | undefined {
   const { log, compacted, settings } = raft;
   if (progress.state === "replicate" && progress.inflights.isFull) return noEntries;
+  if (progress.isProbeUnanswered && settings.sendsProbeEntriesOnce === true) return noEntries;
   if (progress.next < log.firstIndex) return compacted?.entries(to, progress.next, settings.messageBytesMax);
   return log.entriesToSend(progress.next, settings.messageBytesMax);
 }

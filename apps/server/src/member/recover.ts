@@ -142,6 +142,7 @@ function assemble(
       isPreVoteOn: settings.raft.isPreVoteOn,
       readConfirmations: "few",
       isCommitForetold: true,
+      sendsProbeEntriesOnce: true,
       copiesInput: false,
       isTracingOn: false,
       uncommittedBytesMax: uncommittedBytesMax(settings),

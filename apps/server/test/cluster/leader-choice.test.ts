@@ -86,6 +86,24 @@ describe("the leadership moves", () => {
     expect([followers.includes(harness.leader ?? leader), elections()]).toEqual([true, 1]);
   });
 
+  it("from a leader with narrow, lossy links, which then receives its backlog only once", async () => {
+    const { harness, cluster, leader, followers, around, elections } = await faulty(await mustStart({ seed: 1 }));
+    around(leader, { lossChance: 0.15, bytesPerSecond: 150_000, hasUrgentLane: true });
+    using sent = vi.spyOn(Links.prototype, "entriesSent");
+    const random = new SimulatedRandom(1);
+    const puts = 200;
+    for (let put = 0; put < puts; put++) {
+      const value = Buffer.from(random.bytes(1000)).toString("hex");
+      harness.begin(put % 4 === 0 ? leader : followers[0], "KV/Put", { key: "a", value });
+      harness.begin(followers[1], "KV/Range", { key: "a" });
+      await cluster.advance(40);
+    }
+    const bytes = sent.mock.calls.reduce((sum, [to, size]) => sum + (to === leader ? size : 0), 0);
+    expect(elections()).toBe(1);
+    // Each put has 2,000 bytes and some framing.
+    expect(bytes).toBeLessThan(1.25 * puts * 2000);
+  });
+
   it("at a shutdown to a member that reaches the others", async () => {
     const { harness, cluster, leader, followers, between, load } = await faulty(await mustStart({ members: 5 }));
     between(followers[0], followers[1], cut);

@@ -52,6 +52,7 @@ export class SimCluster {
         isPreVoteOn: dice.chance(0.5),
         readConfirmations: dice.pick(["all", "few"]),
         isCommitForetold: dice.chance(0.7),
+        sendsProbeEntriesOnce: dice.chance(0.5),
         isCheckQuorumOn: dice.chance(0.5),
         isStepDownOnRemovalOn: dice.chance(0.5),
         messageBytesMax: dice.pick([0, 60, 10_000]),

@@ -43,7 +43,7 @@ export function fillReadme(text: string, { plane, goClient, failover, pods: [pod
   const conditions = new Set(
     [{ ...plane, peer: plane.peerVersion }, goClient, failover, pods, random].map(conditionsOf),
   );
-  const table = markdownTable(["three members on one machine", "Quorate", "etcd"], lines);
+  const table = markdownTable(["on one machine; three members unless stated", "Quorate", "etcd"], lines);
   return replaceBetween(text, "performance", `${table}\n\n${[...conditions].join(";\n")}.\n`);
 }
 

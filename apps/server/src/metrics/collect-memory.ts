@@ -21,7 +21,7 @@ export function collectMemory(metrics: Metrics, { budget, member, guard, transpo
   const used = gauge("quorate_memory_used_bytes", "Anonymous memory of the process, which the budget applies to.");
   const pressure = gauge(
     "quorate_memory_pressure",
-    "0: none. 1: caches are evicted and large reads are slowed. 2: writes and large reads are refused.",
+    "0: none. 1: caches are evicted and large reads are slowed. 2: writes are refused too.",
   );
   const uses = gauge("quorate_memory_consumer_bytes", "Memory in use, by consumer.", ["consumer"]);
   const bounds = gauge("quorate_memory_consumer_limit_bytes", "Share of the budget, by consumer.", ["consumer"]);

@@ -42,7 +42,6 @@ export {
   type ListenerPorts,
   type ListenerStats,
 } from "./listener/listener.js";
-export type { ProbeOptions } from "./listener/probe-connections.js";
 export type { ListenerScheduler } from "./listener/scheduled-input.js";
 export { systemPorts } from "./listener/system-ports.js";
 export type { TlsOptions } from "./listener/tls.js";

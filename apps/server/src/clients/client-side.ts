@@ -172,7 +172,8 @@ export class ClientSide {
     return {
       ...listenerOptions(this.#config, "client", plan, this.#ports),
       services: this.#services,
-      probes: livenessOnly(),
+      // With API threads, each listener would refuse the same call once, and gRPC repeats it only once.
+      ...(this.#config.frontThreads ? {} : { probes: livenessOnly() }),
       scheduler: this.#work,
       http: this.#servePage,
       ...(this.#config.http.isGatewayOn ? { httpCalls: this.#gateway } : {}),

@@ -40,7 +40,7 @@ import { ConnectionRoom } from "./connection-room.js";
 import { HandshakeQueue } from "./handshake-queue.js";
 import { MetricReport } from "./metric-report.js";
 import { busy, OpenConnections } from "./open-connections.js";
-import { ProbeConnections, type ProbeOptions } from "./probe-connections.js";
+import { ProbeConnections } from "./probe-connections.js";
 import { Refusals } from "./refusals.js";
 import { type ListenerScheduler, ScheduledInput } from "./scheduled-input.js";
 import { sniff } from "./sniff.js";
@@ -62,8 +62,8 @@ export interface ListenerOptions {
    * "http1Only": so is all HTTP/2, before its settings, which a gRPC client takes for a server that is down. TLS then prefers HTTP/1.1.
    */
   readonly accepts?: "combined" | "grpcOnly" | "httpOnly" | "http1Only";
-  /** gRPC methods that are served even with "http1Only", or while HTTP/2 is suspended. */
-  readonly probes?: ProbeOptions;
+  /** gRPC methods that are served even with "http1Only", or while HTTP/2 is suspended, to addresses that call no others. */
+  readonly probes?: GrpcServices;
   readonly tls?: TlsOptions;
   readonly limits?: Partial<Limits>;
   /** False: the `keepAlive` limits apply only without TLS. Over TLS any ping is then answered and none is sent, as by Go's HTTP server. */
@@ -169,7 +169,7 @@ class PortListener implements Listener {
   private readonly refusals: Refusals;
   private readonly engine: Engine;
   private readonly application: GrpcApplication;
-  private readonly probes: ProbeConnections | undefined;
+  private probes: ProbeConnections | undefined;
   private tls: TlsAcceptor | undefined;
   private isHttp1Only: boolean;
   private suspendTimer: ReturnType<Clock["after"]> | undefined;
@@ -207,7 +207,7 @@ class PortListener implements Listener {
     this.metrics = new MetricReport(options.services, ports);
     this.isOpen = options.startsPaused !== true;
     this.isHttp1Only = options.accepts === "http1Only";
-    this.probes = options.probes && new ProbeConnections(options.probes, ports);
+    this.probes = this.createProbes();
     this.tls = this.createAcceptor();
     const { clock, logger, random, tracer } = ports;
     const http = options.accepts === "grpcOnly" ? undefined : options.http;
@@ -286,9 +286,17 @@ class PortListener implements Listener {
     if (!this.isHttp1Only || this.options.accepts === "http1Only") return;
     this.suspendTimer?.cancel();
     this.isHttp1Only = false;
+    this.probes = this.createProbes();
     // A connection that was accepted for probes would go on refusing other calls.
     for (const { connection } of this.links) connection.drain();
     this.tls = this.createAcceptor();
+  }
+
+  private createProbes(): ProbeConnections | undefined {
+    const drain = (address: string): void => {
+      for (const { connection } of this.links) if (connection.peer.remoteAddress === address) connection.drain();
+    };
+    return this.options.probes && new ProbeConnections(this.options.probes, { logger: this.ports.logger, drain });
   }
 
   private createAcceptor(): TlsAcceptor | undefined {
@@ -428,14 +436,12 @@ class PortListener implements Listener {
   private serveHttp2(socket: Socket, bytes: Buffer, identity: Secured | undefined): void {
     if (socket.destroyed) return;
     const peer = peerOf(socket, identity);
-    const probe = this.isHttp1Only ? this.probes?.admit(peer.remoteAddress, () => connection.drain()) : undefined;
-    if (this.isHttp1Only && probe === undefined) return void socket.destroy();
-    if (this.sockets.get(identity?.plain ?? socket)?.establish(peer, "http2") === false) {
-      probe?.closed();
+    const probes = this.isHttp1Only ? this.probes : undefined;
+    if (this.isHttp1Only && probes?.admits(peer.remoteAddress) !== true) return void socket.destroy();
+    if (this.sockets.get(identity?.plain ?? socket)?.establish(peer, "http2") === false)
       return this.refuseForMemory(socket);
-    }
     const wire = new SocketWire(socket, { savesMemory: peer.isTls && this.links.size >= wholeWritersMax });
-    const connection = new Connection(this.engine, probe?.application ?? this.application, wire, peer);
+    const connection = new Connection(this.engine, probes ?? this.application, wire, peer);
     const reader = new FrameReader(connection);
     const parse = (chunk: Buffer): void => reader.receive(chunk);
     const { scheduler } = this.options;
@@ -451,10 +457,7 @@ class PortListener implements Listener {
       },
       announceClose: () => connection.fail(ErrorCode.NO_ERROR, "max_idle"),
     });
-    connection.onClosed = () => {
-      this.links.delete(link);
-      probe?.closed();
-    };
+    connection.onClosed = () => this.links.delete(link);
     socket.on("end", () => {
       input?.flush();
       connection.close();

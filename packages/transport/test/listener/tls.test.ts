@@ -5,7 +5,6 @@ import { request as requestHttps } from "node:https";
 import { connect } from "node:net";
 import { Client, credentials } from "@grpc/grpc-js";
 import { type LogFields, silentLogger } from "@quorate/common";
-import { SimulatedClock } from "@quorate/testkit";
 import { afterEach, describe, expect, it } from "vitest";
 import {
   createListener,
@@ -13,7 +12,6 @@ import {
   type HttpHandler,
   type ListenerOptions,
   type ListenerPorts,
-  type Metadata,
   type PeerInfo,
   type TlsOptions,
 } from "../../src/index.js";
@@ -247,37 +245,33 @@ describe("a listener with http1Only", () => {
     expect(await call(port)).toBe("over tls");
   });
 
-  it("serves probes meanwhile, and makes any other gRPC client back off", async () => {
+  it("serves probes meanwhile, and is down for an address after its first other call", async () => {
     const services = new GrpcServices();
     services.unary("/test.Health/Check", (probe) => probe.reply(Buffer.from("live")));
-    const refusal = (metadata: Metadata) => (metadata.get("retries") ? { code: 14, message: "elsewhere" } : undefined);
-    const clock = new SimulatedClock();
-    const { port, listener, peers } = await start({}, { probes: { services, refusal } }, { clock });
+    const { port, listener, peers } = await start({}, { probes: services });
     listener.suspendHttp2({ graceMs: 0 });
-    /** What a new connection sees until it is closed, or until its call has been served. */
-    const visit = async (path?: string, headers = {}) => {
-      const session = connectHttp2(`https://localhost:${port}`, { ca }).on("error", () => {});
+    /** What a new connection sees until it is closed. Without a path it stays idle. */
+    const visit = (path?: string, localAddress = "127.0.0.1") => {
+      const session = connectHttp2(`https://127.0.0.1:${port}`, { ca, servername: "localhost", localAddress } as never);
       const seen = new Set<string>();
-      const closed = new Promise((resolve) => session.on("goaway", () => seen.add("goaway")).on("close", resolve));
+      session.on("error", () => {}).on("goaway", () => seen.add("goaway"));
       session.on("remoteSettings", () => {
         seen.add("settings");
-        if (path === undefined) return void clock.advance(500);
-        const head = { ":method": "POST", ":path": path, "content-type": "application/grpc", ...headers };
+        if (path === undefined) return;
+        const head = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
         const stream = session.request(head).end(Buffer.alloc(5));
-        stream.on("response", (fields) => fields["grpc-message"] && seen.add(`${fields["grpc-message"]}`));
         stream.on("error", () => seen.add(`reset ${stream.rstCode}`));
         stream.on("data", (bytes) => seen.add(`${bytes.subarray(5)}`)).on("close", () => session.close());
       });
-      await closed;
-      return [...seen];
+      return { session, seen: new Promise((resolve) => session.on("close", () => resolve([...seen]))) };
     };
-    expect(await visit("/test.Health/Check")).toEqual(expect.arrayContaining(["live"]));
-    expect(await visit("/test.Echo/Unary")).toEqual(["settings", "goaway", "reset 7"]);
-    expect(await visit("/test.Echo/Unary")).toEqual([]);
-    expect(await visit("/test.Echo/Unary", { retries: "yes" })).toEqual(["settings", "goaway", "elsewhere"]);
-    await clock.advance(250); // That client did not reconnect, and must not cost a probe its connection.
-    expect(await visit("/test.Health/Check")).toEqual(expect.arrayContaining(["live"]));
-    expect([await visit(), await visit(), peers]).toEqual([["settings", "goaway"], [], []]);
+    expect(await visit("/test.Health/Check").seen).toContain("live");
+    const idle = visit();
+    await once(idle.session, "remoteSettings");
+    expect(await visit("/test.Echo/Unary").seen).toEqual(["settings", "goaway", "reset 7"]);
+    expect(await idle.seen).toEqual(["settings", "goaway"]);
+    expect([await visit("/test.Echo/Unary").seen, await visit("/test.Echo/Unary").seen, peers]).toEqual([[], [], []]);
+    if (process.platform === "linux") expect(await visit("/test.Health/Check", "127.0.0.2").seen).toContain("live");
     listener.resumeHttp2();
     expect(await call(port)).toBe("over tls");
   });

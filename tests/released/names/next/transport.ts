@@ -1,3 +1,0 @@
-export {
-  type ProbeOptions,
-} from "@quorate/transport";

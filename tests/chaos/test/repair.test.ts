@@ -148,11 +148,17 @@ it("is live but neither ready nor available while it waits for a source, and fin
     });
   }
   expect((await page(m3, "/metrics?quorate")).text).toContain("\nquorate_repair_in_progress 1\n");
-  expect((await ctl(m3, "diagnose", "--command-timeout=500ms")).stderr).toContain("repairing its database");
   await using client = createClient({ endpoints: [m3.clientUrl] });
   expect(await client.call(rpcs.healthCheck, {})).toMatchObject({ status: 1 });
   expect(await client.maintenance.isServing()).toBe(false);
   await expect(client.call(rpcs.put, { key }, { timeoutMs: 1500 })).rejects.toMatchObject({ mayHaveRun: false });
+  await client.close();
+  expect((await ctl(m3, "diagnose", "--command-timeout=500ms")).stderr).toContain("repairing its database");
+  // Without the server's settings, a gRPC client does not count the connection as ready, and sends no request.
+  const session = connect(m3.clientUrl).on("error", () => {});
+  const events: string[] = [];
+  await new Promise((closed) => session.on("remoteSettings", () => events.push("settings")).on("close", closed));
+  expect(events).toEqual([]);
   await expect(fetch(`${m3.clientUrl}/v3/kv/put`, { method: "POST", body: "{}" })).rejects.toThrow("fetch failed");
   await m3.stop("SIGKILL");
   m3.start();

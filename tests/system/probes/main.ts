@@ -23,10 +23,10 @@ const etcd = process.env.PEER_ETCD ?? buildReference();
 const parts = process.argv.slice(2);
 for (const state of Object.keys(table) as State[]) {
   if (parts.length > 0 && !parts.some((part) => state.includes(part))) continue;
-  const row = table[state];
+  const { quorate: ours, etcd: theirs } = table[state];
   await Promise.all([
-    check(`Quorate, ${state}`, () => checkState(state, undefined, row.quorate)),
-    row.etcd && check(`etcd, ${state}`, () => checkState(state, etcd, row.etcd)),
+    check(`Quorate, ${state}`, () => checkState(state, undefined, ours)),
+    theirs && check(`etcd, ${state}`, () => checkState(state, etcd, theirs)),
   ]);
 }
 await finishChecks();

@@ -252,7 +252,9 @@ function toFailure(error: ServiceError | null, peer: string, target: string): Ca
   if (error === null) return { status: grpcStatus.INTERNAL, message: "the response has no message", wasSent };
   // grpc-js appends the time to a failed connection's cause, so that no two would be equal.
   const message = (error.details ?? error.message).replace(/( \([\dT:.-]+Z\))?\. Resolution note: $/, "");
-  return { status: error.code ?? grpcStatus.UNKNOWN, message, wasSent };
+  // HTTP/2 guarantees that the server has not processed such a stream.
+  const isRefused = error.code === grpcStatus.UNAVAILABLE && message === "Stream refused by server";
+  return { status: error.code ?? grpcStatus.UNKNOWN, message, wasSent: wasSent && !isRefused };
 }
 
 /** What a closed channel answers; grpc-js would throw. */

@@ -1,7 +1,7 @@
-import { openSync } from "node:fs";
 import { CodedError } from "@quorate/common";
 import type { LineFacts } from "./journal-entry.js";
 import { type JournalSocket, JournalWriter } from "./journal-writer.js";
+import { openLogFile } from "./log-file.js";
 import { type LogRotation, RotatingFile } from "./rotating-file.js";
 import { SteadyWriter } from "./steady-writer.js";
 
@@ -89,7 +89,7 @@ function openFile(
 ): Sink {
   try {
     if (rotation !== undefined) return new RotatingFile(path, rotation, ports);
-    return new SteadyWriter(openSync(path, "a", 0o644), { isOwn: true, isDeferred: ports.isDeferred });
+    return new SteadyWriter(openLogFile(path), { isOwn: true, isDeferred: ports.isDeferred });
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
     throw new LogOutputError({ code: "telemetry/log-sink", path, reason }, { cause: error });

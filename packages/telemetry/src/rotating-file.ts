@@ -1,10 +1,11 @@
-import { createReadStream, createWriteStream, existsSync, fstatSync, open, openSync, renameSync } from "node:fs";
+import { createReadStream, createWriteStream, existsSync, fstatSync, renameSync } from "node:fs";
 import { readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { promisify } from "node:util";
 import { createGzip } from "node:zlib";
+import { inheritOwnerInBackground } from "@quorate/common/internal";
 import type { LineFacts } from "./journal-entry.js";
+import { createLogFileInBackground, logFileMode, openLogFile } from "./log-file.js";
 import { SteadyWriter } from "./steady-writer.js";
 
 /** When a log file is followed by a new one, and what becomes of the old ones. */
@@ -22,7 +23,6 @@ export type LogRotation = Readonly<{
 type RotatingPorts = Readonly<{ clock: { wallMs(): number }; isDeferred?: (() => boolean) | undefined }>;
 
 const dayMs = 24 * 3600 * 1000;
-const fileMode = 0o644;
 
 /**
  * A log file that is set aside when it is full: `etcd.log` becomes `etcd-2026-01-02T03-04-05.678.log`, the
@@ -44,7 +44,7 @@ export class RotatingFile {
     this.#path = path;
     this.#rotation = rotation;
     this.#clock = clock;
-    const descriptor = openSync(path, "a", fileMode);
+    const descriptor = openLogFile(path);
     this.#bytes = fstatSync(descriptor).size;
     this.#writer = new SteadyWriter(descriptor, { isOwn: true, isDeferred });
   }
@@ -79,7 +79,7 @@ export class RotatingFile {
     }
     try {
       renameSync(this.#path, this.#freeName());
-      const next = new SteadyWriter(openSync(this.#path, "a", fileMode), { isOwn: true, isDeferred: this.#isDeferred });
+      const next = new SteadyWriter(openLogFile(this.#path), { isOwn: true, isDeferred: this.#isDeferred });
       this.#writer.close();
       this.#writer = next;
     } catch {
@@ -93,7 +93,7 @@ export class RotatingFile {
     const old = this.#writer;
     try {
       await rename(this.#path, this.#freeName());
-      const descriptor = await promisify(open)(this.#path, "a", fileMode);
+      const descriptor = await createLogFileInBackground(this.#path);
       this.#writer = new SteadyWriter(descriptor, { isOwn: true, isDeferred: this.#isDeferred });
     } finally {
       this.#isRotating = false;
@@ -145,7 +145,8 @@ function oldFiles(names: readonly string[], current: string): readonly { name: s
 /** Under its last name the packed file is whole, also when the process ends meanwhile. */
 async function pack(path: string): Promise<void> {
   const unfinished = `${path}.gz.tmp`;
-  await pipeline(createReadStream(path), createGzip(), createWriteStream(unfinished, { mode: fileMode }));
+  await pipeline(createReadStream(path), createGzip(), createWriteStream(unfinished, { mode: logFileMode }));
+  await inheritOwnerInBackground(unfinished);
   await rename(unfinished, `${path}.gz`);
   await rm(path, { force: true });
 }

@@ -1,7 +1,5 @@
 import { existsSync } from "node:fs";
-import { resolve, sep } from "node:path";
 import type { Clock } from "@quorate/common";
-import { inheritOwner } from "@quorate/common/internal";
 import { type Directories, directoriesOf } from "@quorate/datadir";
 import { lockFile } from "@quorate/datadir/internal";
 import type { AppLogger } from "@quorate/telemetry";
@@ -40,9 +38,6 @@ export async function prepareStart(
     return made;
   }
   writeLines(ports.logger, made);
-  // The log outputs were opened before the data directory was known to be usable.
-  for (const path of config.log.outputs)
-    if (resolve(path).startsWith(resolve(config.dataDir) + sep)) inheritOwner(path);
   // A first start that fails while this one waits for it removes the directories.
   const restoreDirectories = (): void => {
     if (!existsSync(directories.snapshots)) prepareDirectories(directories);

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { invalidArgument } from "@quorate/common";
 import { inheritOwnerInBackground } from "@quorate/common/internal";
 import { CallSlots } from "./call-slots.js";
@@ -121,7 +121,7 @@ export class DirectoryStore implements ObjectStore {
     const created: string[] = [];
     for (let made = folder; made.length >= first.length; made = dirname(made)) created.unshift(made);
     for (const made of created) {
-      if (resolve(made).length > resolve(this.#root).length) await call(() => inheritOwnerInBackground(made));
+      await call(() => inheritOwnerInBackground(made));
       await call(() => syncFolder(dirname(made)));
     }
   }

@@ -15,7 +15,7 @@ import {
 } from "node:fs";
 import { stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type ObjectStore, openObjectStore } from "../../src/index.js";
@@ -46,6 +46,15 @@ describe("DirectoryStore", () => {
     chownSync(join(root, "a"), owner, -1);
     await store.put("a/c/d", Buffer.from("x"));
     expect(["a/c", "a/c/d"].map((name) => statSync(join(root, name)).uid)).toEqual([owner, owner]);
+  });
+
+  it("gives an archive that it creates to the owner of the parent directory", async () => {
+    const { root } = open();
+    const owner = process.getuid?.() || 65_534;
+    chownSync(dirname(root), owner, -1);
+    await openObjectStore(pathToFileURL(join(root, "inner")).href).put("a/b", Buffer.from("x"));
+    const owners = ["", "inner", "inner/a", "inner/a/b"].map((name) => statSync(join(root, name)).uid);
+    expect(owners).toEqual([owner, owner, owner, owner]);
   });
 
   it("removes abandoned temporary files, but not those in use", async () => {

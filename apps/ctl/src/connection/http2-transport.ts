@@ -114,7 +114,8 @@ function openChannel({ url }: Endpoint, options: TransportOptions, onRead: (byte
       describe(lost) {
         switch (lost.kind) {
           case "failed":
-            return explainFailure(lost.error, how);
+            // The TLS settings are right if the member has spoken HTTP/2.
+            return lost.hasBegun === true ? lost.error.message : explainFailure(lost.error, how);
           case "closed":
             return lost.hasBegun ? "the member closed the connection" : closedTooSoon(how);
           case "late":

@@ -76,9 +76,13 @@ export class Session {
       return await this.client.call(rpc, request, { ...options, ...this.#newTrace(), timeoutMs });
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      if (options.timeoutMs === undefined && isUnanswered(error)) throw this.explained(error);
+      const isLost = error.mayHaveRun && error.code === "etcd/unavailable";
+      if (options.timeoutMs === undefined && isUnanswered(error) && !isLost) {
+        const explained = this.explained(error) as ClientError;
+        throw error.mayHaveRun ? withUnknownOutcome(explained) : explained;
+      }
       if (!isQuiet) this.#logFailure(error, options.endpoint);
-      throw error;
+      throw isLost ? withUnknownOutcome(error) : error;
     }
   }
 
@@ -146,6 +150,13 @@ export class Session {
     const message = "retrying of unary invoker failed";
     this.#world.stderr.write(logLine(this.#world, { level: "warn", logger: "etcd-client", message, fields }));
   }
+}
+
+/** For a write that was sent and got no response. */
+function withUnknownOutcome(error: ClientError): ClientError {
+  const { code, status, method, endpoint } = error;
+  const message = `${error.message}; the request may have been applied`;
+  return new ClientError({ code, message, status, mayHaveRun: true, method, endpoint, cause: error });
 }
 
 /** Whether a request has failed because nobody was there, or because nobody has said anything. */

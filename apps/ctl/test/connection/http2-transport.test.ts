@@ -46,6 +46,24 @@ describe("unary", () => {
     expect(headers?.["grpc-timeout"]).toMatch(/^\d+m$/);
   });
 
+  it("does not suspect TLS when a connection that has worked is reset", async () => {
+    let reset = (): void => {};
+    await using server = await FakeServer.start(() => reset());
+    const relay = createTcp((socket) => {
+      const upstream = connect(Number(server.address.split(":").at(-1)), "127.0.0.1").on("error", () => {});
+      socket.pipe(upstream).pipe(socket);
+      reset = () => {
+        socket.resetAndDestroy();
+        upstream.destroy();
+      };
+    });
+    onTestFinished(() => void relay.close());
+    await new Promise<void>((resolve) => relay.listen(0, "127.0.0.1", resolve));
+    using transport = open(`127.0.0.1:${(relay.address() as AddressInfo).port}`);
+    const failure = await ask(transport);
+    expect(failure).toEqual({ status: 14, message: expect.stringMatching(/ECONNRESET$/), wasSent: true });
+  });
+
   it("makes one connection for all calls", async () => {
     await using server = await FakeServer.start(echo);
     using transport = open(server.address);

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { runFake } from "../fake-world.js";
+import { hastyClock } from "../hasty-clock.js";
 
 it.each([
   ["put k v", "the connection was lost", true, "unknown"],
@@ -22,11 +23,32 @@ it("tells a member's timeout from the command's", async () => {
   expect(log.map((line) => line.outcome)).toEqual(["unknown"]);
 });
 
-it.each(["backup now", "scrub", "defrag", "compaction 5"])(
-  "sends %s once if its connection is lost",
+it.each(["backup now", "scrub", "defrag", "compaction 5", "role add r", "member remove 1", "auth enable", "put k v"])(
+  "sends %s once if its connection is lost, and says that it may have been applied",
   async (command) => {
     const unanswered = { status: 14, message: "the connection was lost", wasSent: true };
-    const { exitCode, requests, log } = await runFake(command.split(" "), { unanswered });
+    const { exitCode, requests, log, stdout, stderr } = await runFake(command.split(" "), { unanswered });
     expect([exitCode, requests.length, log.map((line) => line.outcome)]).toEqual([1, 1, ["unknown"]]);
+    expect(stdout + stderr).toContain("desc = the connection was lost; the request may have been applied");
   },
 );
+
+it.each([
+  ["role add r", false],
+  ["role list", true],
+])("does not say that %s may have been applied (sent: %s)", async (command, wasSent) => {
+  const unanswered = { status: 14, message: "the connection was lost", wasSent };
+  const { stderr } = await runFake(command.split(" "), { unanswered, clock: hastyClock() });
+  expect(stderr).toMatch(/^Error: no member has answered within 10s: .*the connection was lost\n$/);
+});
+
+it("says that a write to a silent member may have been applied", async () => {
+  const { stderr } = await runFake(["role", "add", "r"], { unanswered: "silent", clock: hastyClock() });
+  expect(stderr).toContain("127.0.0.1:2379 is silent; the request may have been applied");
+});
+
+it("says that the end of a migration may have been applied", async () => {
+  const unanswered = { status: 14, message: "the connection was lost", wasSent: true };
+  const { stderr } = await runFake(["migration", "finish"], { unanswered });
+  expect(stderr).toContain("the connection was lost; the request may have been applied");
+});

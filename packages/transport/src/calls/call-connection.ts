@@ -102,7 +102,7 @@ export class CallConnection {
     settings.writeUInt32BE(options.answerWindow, 8);
     this.#write(clientPreface, frame(FrameType.SETTINGS, 0, 0, settings), windowUpdate(0, windowMax - defaultWindow));
     socket.on("data", (chunk: Buffer) => this.#read(chunk));
-    socket.on("error", (error) => this.#lose({ kind: "failed", error }));
+    socket.on("error", (error) => this.#lose({ kind: "failed", error, hasBegun: this.#isReady }));
     socket.on("close", () => this.#lose({ kind: "closed", hasBegun: this.#isReady }));
     this.#watch();
   }

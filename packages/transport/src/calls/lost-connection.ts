@@ -1,6 +1,7 @@
 /** Why there is no connection, or none any more, when neither side has ended it in an orderly way. */
 export type LostConnection = Readonly<
-  | { kind: "failed"; error: Error }
+  /** If it `hasBegun`, the other side had spoken HTTP/2 before the error. */
+  | { kind: "failed"; error: Error; hasBegun?: boolean }
   /** The other side has closed it. Until it `hasBegun` it had not spoken HTTP/2. */
   | { kind: "closed"; hasBegun: boolean }
   /** It took longer than a connection may take. */

@@ -52,7 +52,9 @@ export const migrationFinish = defineCommand({
 It is refused unless every member is running Quorate.`,
   async run(context) {
     const session = await connectWithoutArguments(context);
-    const answer = await orFailure(session.client.call(rpcs.migrationFinish, {}, { timeoutMs: context.timeoutMs }));
+    const answer = await orFailure(
+      session.call(rpcs.migrationFinish, {}, { timeoutMs: context.timeoutMs, isQuiet: true }),
+    );
     if (isEtcdResponse(answer)) {
       const { reached } = await surveyCluster(context, session);
       const names = reached.filter(({ runs }) => runs === "etcd").map(nameOf);

@@ -144,6 +144,7 @@ class ServingMember implements RunningMember {
       instance: this.#listeners.instance,
       lock: () => this.#lock(),
       createLogDirectory: () => this.#prepared?.firstStart.createLogDirectory(),
+      mayBecomeMember: () => this.#prepared?.firstStart.mayBecomeMember(),
       repair: (repair) => this.#serveRepair(repair),
     });
     this.ready = new Promise((resolve) => {

@@ -1,6 +1,6 @@
 // What a start creates for a member that has no data yet, and removes again if that member never comes to exist.
 import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Logger } from "@quorate/common";
 import { type Directories, MemberFiles } from "@quorate/datadir";
 import { decodeHardState } from "@quorate/raft";
@@ -9,8 +9,9 @@ import { FailedStart } from "../failure/start-failure.js";
 import { prepareDirectories } from "./data-directory.js";
 import { hasSegments } from "./inspect.js";
 
-/** The log's directory may be the root of a volume, with other files in it. */
-const logFileName = /\.wal$|^next\.tmp$|^owner\./;
+/** What a start creates in the log's and the member's directory beside the state files. Both may hold an operator's files too. */
+const otherFileName = /\.wal$|^(next\.tmp|changes|space-probe)$/;
+const stateFiles = ["joining", "forced", "spare", "logOrigin", "generation", "recovered", "format"] as const;
 
 /** What decides whether a log that a failed start has created may go. */
 export type FailedFirstStart = Readonly<{
@@ -26,17 +27,39 @@ export class FirstStartFiles {
   readonly #created: readonly string[];
   /** Present once the directory is locked and has proved to hold no data. */
   #lock: DirectoryLock | undefined;
+  readonly #hadLockFile: boolean;
+  /** The paths that existed when the directory was locked. */
+  #found: ReadonlySet<string> = new Set();
+  #mayBeMember = false;
 
   /** Call it before the directories are created. */
   constructor(directories: Directories) {
     const { log, snapshots, member, data } = directories;
     this.#directories = directories;
     this.#created = [log, snapshots, member, data].filter((path) => !existsSync(path));
+    this.#hadLockFile = existsSync(join(member, "lock"));
   }
 
   locked(lock: DirectoryLock): void {
     const { log, snapshots } = this.#directories;
-    if (!hasSegments(log, new RealDisk()) && readdirSync(snapshots).length === 0) this.#lock = lock;
+    if (hasSegments(log, new RealDisk()) || readdirSync(snapshots).length > 0) return;
+    this.#lock = lock;
+    this.#found = new Set(this.#listShared());
+  }
+
+  /** Whether the directory is locked and held no data. */
+  get isFirstStart(): boolean {
+    return this.#lock !== undefined;
+  }
+
+  /** Call it before a cluster or a discovery service can learn of this member. From then on, `interrupt` removes nothing. */
+  mayBecomeMember(): void {
+    this.#mayBeMember = true;
+  }
+
+  /** For a process that a signal is about to end, at any point of its start. Never throws. */
+  interrupt(logger: Logger): void {
+    if (!this.#mayBeMember) this.discard({ isAlone: false, isRegistered: false }, logger);
   }
 
   /**
@@ -51,6 +74,7 @@ export class FirstStartFiles {
 
   /** @throws FailedStart. */
   createLogDirectory(): void {
+    this.mayBecomeMember();
     if (existsSync(this.#directories.log)) return;
     const result = prepareDirectories(this.#directories);
     if ("kind" in result) throw new FailedStart(result);
@@ -58,7 +82,7 @@ export class FirstStartFiles {
 
   /** For a start that has failed before any client was served. Its log and database must be closed. Never throws. */
   discard(start: FailedFirstStart, logger: Logger): void {
-    const [lock, { log, snapshots, member }] = [this.#lock, this.#directories];
+    const [lock, { log, snapshots }] = [this.#lock, this.#directories];
     this.#lock = undefined;
     if (lock === undefined) return;
     try {
@@ -66,9 +90,12 @@ export class FirstStartFiles {
       if (hasSegments(log, new RealDisk()) && this.#needsLog(files, start, logger)) return;
       // The database goes first: after a crash, a log can rebuild it.
       for (const name of readdirSync(snapshots)) rmSync(join(snapshots, name));
-      for (const name of existsSync(log) ? readdirSync(log) : []) if (logFileName.test(name)) rmSync(join(log, name));
-      const marks = (["joining", "forced", "spare"] as const).map((file) => files.path(file));
-      for (const path of [...marks, join(member, "changes"), lock.path]) rmSync(path, { force: true });
+      const statePaths = stateFiles.flatMap((file) => [files.path(file), `${files.path(file)}.tmp`]);
+      for (const path of this.#listShared()) {
+        const isOwn = statePaths.includes(path) || otherFileName.test(basename(path));
+        if (isOwn && !this.#found.has(path)) rmSync(path, { force: true });
+      }
+      if (!this.#hadLockFile) rmSync(lock.path, { force: true });
       lock.release();
       this.removeEmptyDirectories();
     } catch (error) {
@@ -78,6 +105,13 @@ export class FirstStartFiles {
 
   removeEmptyDirectories(): void {
     for (const path of this.#created) removeIfEmpty(path);
+  }
+
+  #listShared(): string[] {
+    const { log, member } = this.#directories;
+    return [log, member]
+      .filter((directory) => existsSync(directory))
+      .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)));
   }
 
   #needsLog(files: MemberFiles, { isAlone, isRegistered }: FailedFirstStart, logger: Logger): boolean {

@@ -30,7 +30,7 @@ function build(flags: readonly string[] = []) {
     signals: {
       pid: 100,
       on: (signal, run) => handlers.set(signal, run),
-      off: (signal) => handlers.delete(signal),
+      off: (signal, run) => handlers.get(signal) === run && handlers.delete(signal),
       raise: (signal) => said.push(`raise ${signal}`),
       outlivesTerminal: false,
       end: (code) => said.push(`exit ${code}`),

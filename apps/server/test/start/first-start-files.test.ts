@@ -56,10 +56,26 @@ describe("the files of a first start", () => {
   it("do not include directories and files that were there", async () => {
     const directories = directoriesOf(scratchDirectory(), scratchDirectory());
     mkdirSync(join(directories.log, "lost+found"));
-    const { files, data, log, createMember } = await begin(directories);
+    mkdirSync(directories.member);
+    for (const name of ["owner.txt", "owner.recovered"]) writeFileSync(join(directories.log, name), "");
+    writeFileSync(join(directories.member, "changes"), "");
+    const { files, member, log, createMember } = await begin(directories);
     await createMember(1);
+    for (const name of ["owner.generation", "owner.notes"]) writeFileSync(join(log, name), "");
     files.discard(withPeers, silentLogger);
-    expect([readdirSync(data), readdirSync(log)]).toEqual([[], ["lost+found"]]);
+    expect(readdirSync(member)).toEqual(["changes"]);
+    expect(readdirSync(log).sort()).toEqual(["lost+found", "owner.notes", "owner.recovered", "owner.txt"]);
+  });
+
+  it.each([
+    [undefined, false],
+    ["mayBecomeMember", true],
+    ["createLogDirectory", true],
+  ] as const)("stay at a signal only if the member may be known (after %s: %s)", async (step, isKept) => {
+    const { files, data, lock } = await begin();
+    if (step !== undefined) files[step]();
+    files.interrupt(silentLogger);
+    expect([existsSync(data), existsSync(lock.path)]).toEqual([isKept, isKept]);
   });
 
   it("do not include the data of an earlier start, also with another log directory", async () => {

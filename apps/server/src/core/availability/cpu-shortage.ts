@@ -6,17 +6,23 @@ import type { Timing } from "./timing.js";
 const { cpu: limits, link, time } = thresholds;
 
 /**
+ * A member is starved when it has lost much of the recent time, and not only in one pause.
+ * - `ending`: it has not been paused just now. Members that recover at different times must not act on that.
+ * - `severe`: it has lost more time than it ran.
+ */
+export type Starvation = "none" | "ending" | "present" | "severe";
+
+/**
  * Measures the time in which the main thread had work and did not run. Its own work, including garbage collection and
  * reads from disk, is no shortage: that would move to another member with the clients.
  */
 export class CpuShortage {
-  /** It has lost much of the recent time, and not only in one pause. */
-  isStarved = false;
+  starvation: Starvation = "none";
   /** It has been paused repeatedly, so its next silence is probably a pause too. */
   isPausing = false;
   /** It has just lost so much time that it could have missed a cut link. */
   wasPaused = false;
-  /** It has lost almost none. The gap to `isStarved` keeps members that are equally short from acting. */
+  /** It has lost almost none. The gap to starvation keeps members that are equally short from acting. */
   hasSpare = true;
   readonly #timing: Timing;
   /** The time that was lost before each tick of the window, oldest first. */
@@ -34,13 +40,18 @@ export class CpuShortage {
     if (lost.push(this.#lostSinceLastTick(nowMs, usage)) > windowMs / heartbeatMs) lost.shift();
     // A member without peers ticks less often.
     this.#last = peers.length > 0 ? { atMs: nowMs, usage } : undefined;
-    const pauses = lost.filter((ms) => ms > time.jitter * periodMs);
+    const isPause = (ms: number): boolean => ms > time.jitter * periodMs;
+    const pauses = lost.filter(isPause);
     const repeatedMs = sum(pauses) - Math.max(0, ...pauses);
     const latest = lost.slice(-Math.ceil((time.brief * periodMs) / heartbeatMs));
     this.wasPaused = latest.some((ms) => ms > link.cut * periodMs);
-    this.hasSpare = sum(lost) < time.jitter * windowMs;
+    // The latest ticks show a shortage that has just begun at all members.
+    this.hasSpare = [lost, latest].every((ticks) => sum(ticks) < time.jitter * ticks.length * heartbeatMs);
     this.isPausing = repeatedMs >= time.jitter * windowMs;
-    this.isStarved = this.isStarved ? this.isPausing : repeatedMs >= limits.starvedShare * windowMs;
+    const isStarved = this.starvation === "none" ? repeatedMs >= limits.starvedShare * windowMs : this.isPausing;
+    if (!isStarved) this.starvation = "none";
+    else if (!latest.some(isPause)) this.starvation = "ending";
+    else this.starvation = repeatedMs >= windowMs ? "severe" : "present";
   }
 
   #lostSinceLastTick(nowMs: number, usage: ThreadUsage): number {

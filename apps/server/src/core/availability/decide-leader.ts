@@ -151,7 +151,7 @@ function mayLead({ grade, status }: LinkView): boolean {
 
 /** The successor must commit without this member, and reach as many of the others. The evidence has lasted already. */
 function forCpu(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
-  if (!view.isMasking || !view.isStarved || isAppointed) return undefined;
+  if (!view.isMasking || view.starvation === "none" || isAppointed) return undefined;
   const reach = (link: LinkView): number => reachWithoutSelf(view, link, isUsable);
   const others = ownReach(view, isUsable) - 1;
   const best = bestOf(

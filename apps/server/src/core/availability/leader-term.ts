@@ -63,14 +63,14 @@ export class LeaderTerm {
     this.#conditions = conditions;
   }
 
-  #observe(nowMs: number, { stall, links, isStarved }: View, replication: Replication): LeaderView {
+  #observe(nowMs: number, { stall, links, starvation }: View, replication: Replication): LeaderView {
     const { electionMs } = this.#settings.timing;
     const isStalled = stall.cause !== undefined;
     const mayLeaveSlowDisk = nowMs >= this.#slowDiskFromMs;
     if (isStalled && !this.#wasStalled) this.#conditions = undefined;
     this.#wasStalled = isStalled;
     if (isStalled || mayLeaveSlowDisk) this.#poll(nowMs, isStalled ? time.brief * electionMs : slowDiskPollMs());
-    if (!isStarved && !links.some(({ grade }) => grade === "slow")) this.#isAppointed = false;
+    if (starvation === "none" && !links.some(({ grade }) => grade === "slow")) this.#isAppointed = false;
     if (this.#transfers > 0 && nowMs - this.#triedAtMs > 2 * limits.backoffFactorMax * electionMs) {
       this.#tried = [];
       this.#transfers = 0;

@@ -131,6 +131,7 @@ export class AvailabilityMachine {
   #observe(facts: Facts): View {
     const { self, timing, isMasking } = this.#settings;
     const { confState, leader, apply, isDiskFull, cpu } = facts;
+    const { starvation } = this.#cpu;
     this.#peers = this.links.views(facts);
     return {
       self,
@@ -144,7 +145,8 @@ export class AvailabilityMachine {
       lagMs: this.#lag.measure(this.#tickedMs, apply.index, this.#furthestPeerIndex(leader)),
       stall: this.stall,
       isDiskFull,
-      isStarved: this.#cpu.isStarved,
+      // A member that diverts its clients keeps doing so between its pauses.
+      starvation: starvation !== "none" && this.#service.cause === "cpu-starved" ? "severe" : starvation,
       isLimited: cpu.isThrottled || cpu.wasThrottled,
       isBackingOff: this.#tickedMs < this.#backoff.untilMs,
     };

@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import type { Starvation } from "./cpu-shortage.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { Settings } from "./facts.js";
 import type { LinkGrade } from "./link-report.js";
@@ -18,8 +19,8 @@ export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
     lagMs: number;
     stall: Pick<DiskStall, "cause" | "stage" | "waitMs">;
     isDiskFull: boolean;
-    /** It is short of CPU time, and its own CPU limit may be the cause. */
-    isStarved: boolean;
+    starvation: Starvation;
+    /** Its own CPU limit may be the cause of that. */
     isLimited: boolean;
     /** It has recently given up the leadership, or a leader. */
     isBackingOff: boolean;
@@ -59,8 +60,11 @@ export function reachWithoutSelf({ voters, self }: View, peer: LinkView, passes:
 }
 
 /** Whether a peer has the CPU time that this member lacks. Under a limit of its own, the load would throttle it too. */
-export function hasMoreCpu({ isStarved, isLimited }: View, { status }: LinkView): boolean {
-  return isStarved && status?.hasSpareCpu === true && (!isLimited || status.isUnlimited);
+export function hasMoreCpu({ starvation, isLimited }: View, { status }: LinkView): boolean {
+  if (starvation === "none" || starvation === "ending" || status === undefined) return false;
+  // A peer on a crowded host has nothing to spare, but is still far better if it is not often paused.
+  if (status.isUnlimited) return status.hasSpareCpu || (starvation === "severe" && !status.isThrottled);
+  return status.hasSpareCpu && !isLimited;
 }
 
 /** Whether the other voters that may be running are a quorum. */

@@ -230,7 +230,10 @@ export class Member {
     const member = (id: MemberId): Member => members[Number(id) - 1] as Member;
     if (action.kind === "send-report" && this.release !== "0.4") {
       const to = member(action.to);
-      const status = { ...action.report.status, ...(this.release === "0.5" && { hasSpareCpu: false }) };
+      const status = {
+        ...action.report.status,
+        ...(this.release === "0.5" && { hasSpareCpu: false, isUnlimited: false }),
+      };
       this.#send(to, action.report.paddingBytes, () => {
         if (to.release !== "0.4") to.machine.links.reported(this.id, { ...action.report, status }, this.#nowMs);
       });

@@ -1,5 +1,5 @@
 import { INVALID_SPAN_CONTEXT, trace } from "@opentelemetry/api";
-import { WatchRequest, WatchResponse } from "@quorate/proto";
+import { WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
 import { createMetricsHandler } from "../../src/http/http-handler.js";
@@ -148,7 +148,7 @@ describe("a member that is cut off", () => {
   it("gives a watch that is older than the last compaction a revision to resume from", async () => {
     const { harness, cluster, at, cutOff } = await started();
     const create = WatchRequest.encode({
-      requestUnion: { kind: "createRequest", value: { key: Buffer.from("quiet") } },
+      requestUnion: { kind: "createRequest", value: WatchCreateRequest.create({ key: Buffer.from("quiet") }) },
     });
     const watch = harness.stream(at, pathOf("Watch/Watch"), undefined, go());
     watch.receive(create);

@@ -119,7 +119,9 @@ describe("refusals", () => {
   it("of a write that may have been carried out are not followed by another", async () => {
     const failure = { status: 14, message: "connection lost", wasSent: true };
     const run = await runFake(["del", "a"], { answers: { "/etcdserverpb.KV/DeleteRange": () => failure } });
-    expect(run.stderr).toBe("Error: rpc error: code = Unavailable desc = connection lost\n");
+    expect(run.stderr).toBe(
+      "Error: rpc error: code = Unavailable desc = connection lost; the request may have been applied\n",
+    );
     expect(run.requests).toHaveLength(1);
   });
 

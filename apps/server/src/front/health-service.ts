@@ -1,6 +1,7 @@
 import {
   HealthCheckRequest,
   HealthCheckResponse,
+  HealthListRequest,
   HealthListResponse,
   HealthCheckResponse_ServingStatus as Serving,
 } from "@quorate/proto";
@@ -32,7 +33,8 @@ export class HealthService {
       if (status === Serving.SERVICE_UNKNOWN) return call.fail({ code: Code.NotFound, message: "unknown service" });
       call.reply(HealthCheckResponse.encode({ status }));
     });
-    services.unary(`${healthPath}List`, (call) => {
+    services.unary(`${healthPath}List`, (call, message) => {
+      if (decodeRequest(call, HealthListRequest, message) === undefined) return;
       const statuses = Object.values(names).map((key) => ({ key, value: { status: this.#statusOf(key) } }));
       call.reply(HealthListResponse.encode({ statuses }));
     });

@@ -26,7 +26,7 @@ const rows = [
 const withoutRow: Readonly<Record<string, readonly string[]>> = {
   "identity.test.ts or real-remedies.ts follows it": ["when a quorum is reachable", "To join the cluster again"],
   "beginnings.test.ts follows it": ["If the new cluster is intended"],
-  "peer-paths.test.ts follows it": ["Make the proxy of every member"],
+  "peer-paths.test.ts follows it": ["Make the proxy of every member", "have the proxy forward TCP"],
   "it reports progress, or warns a member that goes on": [
     "Recovering from snapshot",
     "Converting etcd's",

@@ -111,6 +111,7 @@ async function callOperations({ call }: Caller, leader: ChaosMember): Promise<vo
   await call("Maintenance/Defragment", {}, ["mvcc.defragment"]);
   await call("Maintenance/Snapshot", {}, ["core.snapshot"]);
   await call("Health/Check", {}, []);
+  await call("Health/List", {}, []);
   await call("Health/Watch", {}, [], { responses: 1 });
   await call("Insight/Top", {}, asks);
   await call("Insight/Traces", {}, asks);

@@ -229,6 +229,6 @@ describe("--join", () => {
     member.start();
     await until("the reason", () => member.log.includes("Check that --join lists client URLs of running members"));
     expect(member.log).not.toContain("Resolution note");
-    expect(readdirSync(dataOf(member, "member/wal"))).toEqual([]);
+    expect(readdirSync(dataOf(member, "member"))).not.toContain("wal");
   });
 });

@@ -32,6 +32,8 @@ export function checkStoreOptions(options: MvccOptions): void {
     compactionBatchLimit: 1,
     compactionSleepMs: 0,
     compactionRewriteBytes: 0,
+    compactionHashBytes: 0,
+    compactionVerifyBytes: 0,
     quotaBytes: 1,
   });
   const { path } = options;

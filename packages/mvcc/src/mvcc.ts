@@ -63,6 +63,13 @@ export type MvccOptions = Readonly<{
    * removing them in place. 0: whatever the cost. Default 8 MiB.
    */
   compactionRewriteBytes?: number | undefined;
+  /**
+   * Memory for the checksums with which the hash of a compaction skips unchanged records. They take less than 1% of the store's
+   * size before compression. With less than that, more of the neighbors of each removed record are read. 32 MiB.
+   */
+  compactionHashBytes?: number | undefined;
+  /** Each compaction reads and verifies this much of the unchanged records, in rotation. 16 MiB. */
+  compactionVerifyBytes?: number | undefined;
   /** The limit that the caller enforces on `chargedBytes`. Near it, compactions work in place. None by default. */
   quotaBytes?: number | undefined;
   /** Page size of a new file: 4096 (the default), 8192, 16384. */

@@ -87,9 +87,9 @@ function cacheBytesOf(options: MvccOptions): number {
 }
 
 function writerOf(options: MvccOptions): WriterSettings {
-  const { path, pageBytes = 4096 } = options;
+  const { path, pageBytes = 4096, threadYoungBytes, format, compactionHashBytes, compactionVerifyBytes } = options;
   const cacheBytes = options.caches?.writerPageBytes ?? Math.floor(cacheBytesOf(options) / 4);
-  return { path, pageBytes, cacheBytes, threadYoungBytes: options.threadYoungBytes, format: options.format };
+  return { path, pageBytes, cacheBytes, threadYoungBytes, format, compactionHashBytes, compactionVerifyBytes };
 }
 
 function openBlockFile(

@@ -45,11 +45,14 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   };
   // Half of the processes compact by rewriting the file, however little they remove.
   const compactionRewriteBytes = memory.checkpointBytes % 2 === 0 ? 0 : undefined;
+  // Two in five verify next to nothing in a compaction, so that its hash takes unchanged rows from the previous one.
+  const compactionVerifyBytes = memory.checkpointBytes % 5 < 2 ? 1 : undefined;
   // A third of them run one copy or scrub at a time, and count their store as too small for reader threads.
   const threads = memory.responseBytes % 3 === 0 ? { copyThreads: 1, availableBytes: 128 * mebibyte } : {};
   return {
     memory: { ...memory, ...threads },
     compactionRewriteBytes,
+    compactionVerifyBytes,
     scheduling,
     segmentBytesMax: memory.segmentBytes,
     // A watch response is fragmented from 512 KiB above the largest request.

@@ -40,6 +40,8 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     blockIndexBytes: share(64, 32),
     /** No smaller than the write buffer, or writes have to search that for their keys. */
     recentKeysBytes: cacheShare(32, 32),
+    /** The checksums with which a compaction's hash skips unchanged records. */
+    compactionHashBytes: share(64, 32),
     writerPageCacheBytes: share(128, 4),
     readerPageCacheBytes: share(128, 4),
     /** The read replica of each front thread. */

@@ -16,6 +16,7 @@ export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings)
       readerPageBytes: memory.readerPageCacheBytes,
     },
     blockFile: memory.blockFile,
+    compactionHashBytes: memory.compactionHashBytes,
     transactionBytes: memory.transactionBytes,
     checkpointBytes: memory.checkpointBytes,
     threadYoungBytes: memory.workerYoungBytes,

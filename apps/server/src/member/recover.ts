@@ -75,6 +75,7 @@ export async function recoverMember(
         compactionBatchLimit: settings.store.compactionBatchLimit,
         compactionSleepMs: settings.store.compactionSleepMs,
         compactionRewriteBytes: settings.store.compactionRewriteBytes,
+        compactionVerifyBytes: settings.store.compactionVerifyBytes,
       },
       { ...ports, fatal: ports.storeFailed ?? ports.fatal, tracer: layerTracer(ports, "mvcc") },
     );

@@ -59,7 +59,8 @@ describe("--memory-limit", () => {
 describe("divideMemory", () => {
   it.each([128, 256, 1024, 65_536])("gives what fills in normal operation at most a fifth of %d MiB", (limit) => {
     const budget = divideMemory(limit * mebibyte, { frontThreads: 0 });
-    const caches = budget.blockCacheBytes + budget.blockIndexBytes + budget.recentKeysBytes;
+    const caches =
+      budget.blockCacheBytes + budget.blockIndexBytes + budget.recentKeysBytes + budget.compactionHashBytes;
     const pages = budget.writerPageCacheBytes + budget.readerPageCacheBytes;
     expect(caches + pages + budget.writeBufferBytes + budget.logTailBytes).toBeLessThan((limit * mebibyte) / 5);
   });

@@ -8,12 +8,14 @@ import { FileGuard } from "./file/file-guard.js";
 import { checkIdentities, type FileIdentities, identifyDatabase } from "./file/file-identity.js";
 import { freeBytesBeside, realPathOf } from "./file/files.js";
 import { Gatherer } from "./read/gatherer.js";
+import { HashSummary } from "./read/hash-summary.js";
 import { Hasher } from "./read/hasher.js";
 import type { BodyJob, BodyOpened, BodyResult, HashRequest, RewriteState } from "./jobs.js";
 import { packHistory } from "./write/pack.js";
 import { rewriteLog } from "./rewrite/rewrite-log.js";
 import { Rewriter } from "./rewrite/rewriter.js";
 import { type Connection, openForWriting, type WriterSettings } from "./format/schema.js";
+import { type Content, SizeEstimate } from "./rewrite/size-estimate.js";
 import { SizeSurvey } from "./rewrite/size-survey.js";
 import { upgradeFormat } from "./write/upgrade.js";
 import { UsageScan } from "./read/usage-scan.js";
@@ -23,6 +25,7 @@ import { WrittenFile } from "./file/written-file.js";
 
 /** Where the index of SQLite's log counts the checkpointed frames. @see https://sqlite.org/walformat.html, `nBackfill`. */
 const checkpointedFramesAt = 96;
+const mebibyte = 1024 * 1024;
 
 /** What a job answers, before size and time are added. */
 type Outcome = Omit<BodyResult, "size" | "workMs">;
@@ -42,8 +45,13 @@ export class BodyExecutor {
   #compactor: Compactor;
   #converter: Converter | undefined;
   #hasher: Hasher | undefined;
+  /** Absent before the first hash of a compaction, and while one runs. */
+  #summary: HashSummary | undefined;
   #gatherer: Gatherer | undefined;
   #survey: SizeSurvey | undefined;
+  #estimate: SizeEstimate | undefined;
+  /** Of the records that compactions have removed in place, as they were stored. */
+  #removedBytes = 0;
 
   /** @throws MvccError when the file can not be opened. */
   constructor(settings: WriterSettings, freeBytes: (path: string) => number = freeBytesBeside) {
@@ -134,6 +142,7 @@ export class BodyExecutor {
         return this.#compactInPlace(job);
       case "upgrade":
         upgradeFormat(this.#db);
+        this.#estimate = undefined;
         this.#writer = new BodyWriter(this.#db);
         this.#compactor = new Compactor(this.#db);
         return {};
@@ -183,6 +192,7 @@ export class BodyExecutor {
   #rollBack(): void {
     if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
     this.#writer = new BodyWriter(this.#db);
+    this.#estimate = undefined;
   }
 
   #openWriteBack(): WriteBack {
@@ -211,14 +221,18 @@ export class BodyExecutor {
     const wanted = { path: this.#path, rows: slice.rows, pageBytes: this.#writer.size().pageBytes };
     const { rows, isShortOfSpace } = fitSlice(wanted, this.#freeBytes);
     return this.#writer.inTransaction(() => {
-      const file = { hasCompressed: this.#writer.state.savedBytes > 0, rewriteBytesMin: slice.rewriteBytesMin };
-      const { savings, ...outcome } = this.#compactor.advance({ ...slice, rows }, this.#writer.end(), file);
+      const found = (seq: number): void => this.#summary?.noteRemoved(seq, slice.to);
+      const file = { rewriteBytesMin: slice.rewriteBytesMin, found };
+      const { savings, bytes, ...outcome } = this.#compactor.advance({ ...slice, rows }, this.#writer.end(), file);
+      this.#removedBytes += bytes;
+      if (this.#summary?.isTooLarge) this.#summary = undefined;
       this.#writer.count(-outcome.removed, savings);
       return { ...outcome, isShortOfSpace };
     });
   }
 
   #convert(rows: number): void {
+    this.#estimate = undefined;
     this.#converter ??= new Converter(this.#db);
     const { unconvertedSeq, savings } = this.#converter.advance(this.#writer.state.unconvertedSeq, rows);
     this.#writer.writeState({ unconvertedSeq });
@@ -245,12 +259,23 @@ export class BodyExecutor {
 
   #advanceSurvey(begins: boolean): boolean {
     const size = this.#writer.size();
-    if (begins || this.#survey === undefined) this.#survey = new SizeSurvey(this.#db, size);
-    const slackPages = this.#survey.advance(size);
-    if (slackPages === undefined) return false;
-    this.#survey = undefined;
+    let slackPages = this.#estimate?.slackPages(size, this.#content());
+    if (slackPages === undefined) {
+      this.#estimate = undefined;
+      if (begins || this.#survey === undefined) this.#survey = new SizeSurvey(this.#db, size);
+      slackPages = this.#survey.advance(size);
+      if (slackPages === undefined) return false;
+      this.#survey = undefined;
+      this.#estimate = new SizeEstimate({ ...size, slackPages }, this.#content());
+    }
     this.#writer.inTransaction(() => this.#writer.writeSlack(slackPages));
     return true;
+  }
+
+  #content(): Content {
+    const { historyRows, bucketRows, lastSeq } = this.#writer.state;
+    const recordBytes = this.#writer.addedBytes - this.#removedBytes;
+    return { recordBytes, historyRows, bucketRows, lastSeq, keys: this.#writer.end().keyCount };
   }
 
   /** The old file's log is removed before the rename, so the file has to be complete by itself in case of a crash. */
@@ -269,6 +294,7 @@ export class BodyExecutor {
       this.#compactor = new Compactor(this.#db);
       this.#hasher?.reconnect(this.#db);
       this.#converter = this.#survey = undefined;
+      this.#estimate = new SizeEstimate(this.#writer.size(), this.#content());
       this.files = identifyDatabase(this.#path);
       guard.noteReplaced();
       return { rewrite, removed: size.historyRows - this.#writer.state.historyRows };
@@ -302,11 +328,25 @@ export class BodyExecutor {
   }
 
   #hash(request: HashRequest | undefined, rows: number): number | undefined {
-    if (request !== undefined) this.#hasher = new Hasher(this.#db, request, this.#writer.end());
+    if (request !== undefined) this.#hasher = this.#beginHash(request);
     assert(this.#hasher !== undefined, "a hash begins with its request");
     const hash = this.#hasher.advance(rows);
-    if (hash !== undefined) this.#hasher = undefined;
+    if (hash === undefined) return undefined;
+    this.#summary ??= this.#hasher.summary;
+    this.#hasher = undefined;
     return hash;
+  }
+
+  /** A requested hash reads everything. So does each one in format 1, where only a comparison of hashes finds corruption. */
+  #beginHash(request: HashRequest): Hasher {
+    const { pages, freePages, pageBytes, savedBytes, isConverted } = this.#writer.size();
+    if (!request.isCompaction || !isConverted) return new Hasher(this.#db, request, this.#writer.end());
+    const { compactionHashBytes = 32 * mebibyte, compactionVerifyBytes = 16 * mebibyte } = this.#settings;
+    const summary =
+      this.#summary ?? new HashSummary({ bytesMax: compactionHashBytes, verifyBytes: compactionVerifyBytes });
+    this.#summary = undefined;
+    const storeBytes = (pages - freePages) * pageBytes + savedBytes;
+    return new Hasher(this.#db, request, this.#writer.end(), { summary, storeBytes });
   }
 
   /** Writes the log file into the database file as far as readers allow, and syncs both. True when nothing is left. */

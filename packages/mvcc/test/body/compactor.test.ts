@@ -31,9 +31,7 @@ it("removes the same rows in several rounds when its memory is small", async () 
     const compactor = new Compactor(db, { foundBytesMax });
     let rounds = 0;
     for (let afterSeq: number | undefined = 0; afterSeq !== undefined; ) {
-      const slice = compactor.advance({ from: 0, to: end.lastRevision, afterSeq, rows: 7 }, end, {
-        hasCompressed: true,
-      });
+      const slice = compactor.advance({ from: 0, to: end.lastRevision, afterSeq, rows: 7 }, end, {});
       if (slice.rows > 0 && slice.removed > 0) rounds++;
       ({ afterSeq } = slice);
     }

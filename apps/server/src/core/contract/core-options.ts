@@ -89,6 +89,8 @@ export type StoreOptions = Readonly<{
   compactionSleepMs: number;
   /** As in `MvccOptions`; the store's default when absent. */
   compactionRewriteBytes?: number | undefined;
+  /** Unchanged records that each compaction verifies, in bytes; the store's default when absent. */
+  compactionVerifyBytes?: number | undefined;
   unsafeNoSync: boolean;
   /** The database is defragmented at the start if that frees so many MiB; 0 or absent: never. */
   defragmentMegabytes?: number | undefined;
@@ -145,6 +147,7 @@ export type MemoryOptions = Readonly<
   > & {
     limitBytes?: number;
     copyThreads?: number;
+    compactionHashBytes?: number;
     /** The memory of the container or the machine, which also holds the page cache. */
     availableBytes?: number;
     blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;

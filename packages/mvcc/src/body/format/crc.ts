@@ -36,17 +36,26 @@ export function closingChecksumOf(bytes: Uint8Array, start: number, end: number)
   return (register ^ beforeInitial) >>> 0;
 }
 
-/** x to the power of 8 * 2^n, modulo the polynomial. */
+/** x to the power of 8 * n, modulo the polynomial, for each short length n that has occurred. No power is 0. */
+const shortPowers = new Int32Array(16_384);
+/** x to the power of 8 * 2^n. */
 const bytePowers = [0x0080_0000];
 while (bytePowers.length < 32) bytePowers.push(multiply(bytePowers.at(-1) as number, bytePowers.at(-1) as number));
 
-/** The CRC-32C of two pieces together, from that of each and the length of the second. */
+/** The CRC-32C of two pieces together, from that of each and the length of the second, which is below 4 GiB. */
 export function combineCrc(first: number, second: number, secondBytes: number): number {
-  let shifted = first;
-  for (let rest = secondBytes, power = 0; rest !== 0; rest >>>= 1, power++) {
+  const short = secondBytes % shortPowers.length;
+  shortPowers[short] ||= shift(1 << 31, short);
+  return (shift(multiply(shortPowers[short] as number, first), secondBytes - short) ^ second) >>> 0;
+}
+
+/** Multiplies by x to the power of 8 * `bytes`. */
+function shift(crc: number, bytes: number): number {
+  let shifted = crc;
+  for (let rest = bytes, power = 0; rest !== 0; rest >>>= 1, power++) {
     if ((rest & 1) === 1) shifted = multiply(bytePowers[power] as number, shifted);
   }
-  return (shifted ^ second) >>> 0;
+  return shifted;
 }
 
 /** Multiplies two polynomials modulo the CRC's. The highest bit stands for x^0. */

@@ -76,6 +76,9 @@ export type WriterSettings = Readonly<{
   pageBytes: number;
   cacheBytes: number;
   threadYoungBytes?: number | undefined;
+  /** @see `MvccOptions` */
+  compactionHashBytes?: number | undefined;
+  compactionVerifyBytes?: number | undefined;
   /** Of a new file. The newest by default. */
   format?: DataFormat | undefined;
 }>;

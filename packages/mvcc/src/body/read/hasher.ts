@@ -3,6 +3,7 @@ import type { Statement } from "better-sqlite3";
 import type { HashRequest } from "../jobs.js";
 import { blankRecord } from "../../record/record.js";
 import { combineCrc } from "../format/crc.js";
+import type { HashSummary, Piece } from "./hash-summary.js";
 import { HistoryScan, type ScannedRow } from "./history-scan.js";
 import { isCompressedAt, originalAt } from "../format/record-decoder.js";
 import { type Connection, isBlankSql, rowKind } from "../format/schema.js";
@@ -15,9 +16,15 @@ const deletionMark = 0x74;
 /** Short records are gathered and hashed together, in pieces of this size. */
 const inputBytes = 65_536;
 const gatheredBytesMax = 1024;
-const revisionBytesMax = 18;
+const revisionBytes = 17;
 /** A scan reads about 1 MiB at a time. With one such read in each job, the thread would mostly wait for the next job. */
-const scansPerAdvanceMax = 4;
+const bytesPerAdvanceMax = 4 * 1024 * 1024;
+/** To take a piece from the summary costs a fraction of what reading a row does. */
+const piecesPerRow = 8;
+/** To begin a read costs as much as this many rows. */
+const rowsPerScan = 8;
+/** Without a summary, pieces end only so that their length has 32 bits. */
+const pieceBytesMax = 2 ** 30;
 const supersedersSql = "SELECT previous FROM history WHERE seq >= ? AND seq < ? AND previous <= ?";
 
 /** HashKV of a store that holds nothing: the name of etcd's bucket alone. */
@@ -31,24 +38,41 @@ export function emptyHash(): number {
  *
  * etcd skips records at or below the compaction revision that are not live at the hashed one. Here a row is live when no row up to
  * that revision supersedes it, which the first pass finds out from the `previous` of the rows since the last finished compaction.
+ *
+ * With the summary of the previous compaction, only the pieces that have lost a row since then are read, and the newer rows.
  * @see storage.md sections 1.1 to 1.4 (etcd 3.7.1).
  */
 export class Hasher {
+  /** Complete once the hash is known. Absent if none was given, or if this hash can neither use nor continue it. */
+  readonly summary: HashSummary | undefined;
   readonly #request: HashRequest;
   #scan: HistoryScan;
   #superseders: Statement;
-  readonly #superseded = new SeqSet();
+  readonly #superseded: SeqSet;
   /** The last place of the rows at or below the compaction revision; 0: all rows count. */
   readonly #compactedSeq: number;
   readonly #endSeq: number;
   readonly #keepSeq: number;
   #markSeq: number;
   #hashSeq = 1;
+  /** Rows are read up to just before this place. `#unchanged` follows them. */
+  #readEndSeq = 1;
+  #unchanged: Piece | undefined;
+  /** The superseded rows in order. `next` is the first that lies behind the pieces taken so far. */
+  #lost: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
   #hash = emptyHash();
+  /** The rows that follow those in `#hash`. Its CRC lacks what is still in `#input`. */
+  readonly #piece: Piece = { endSeq: 0, crc: 0, bytes: 0, isOutdated: false };
   readonly #input = Buffer.allocUnsafeSlow(inputBytes);
   #inputEnd = 0;
 
-  constructor(db: Connection, request: HashRequest, end: { lastSeq: number; lastRevision: number; keyCount: number }) {
+  /** @param earlier is for the hash of a compaction. Its summary is used up, also if the hash is never finished. */
+  constructor(
+    db: Connection,
+    request: HashRequest,
+    end: { lastSeq: number; lastRevision: number; keyCount: number },
+    earlier?: Readonly<{ summary: HashSummary; storeBytes: number }>,
+  ) {
     this.#request = request;
     this.#scan = new HistoryScan(db);
     this.#superseders = db.prepare(supersedersSql).pluck();
@@ -57,10 +81,13 @@ export class Hasher {
     const { upTo, compacted, finished } = request;
     this.#endSeq = seqOf(upTo + 1);
     this.#compactedSeq = compacted === undefined ? 0 : seqOf(compacted + 1) - 1;
-    this.#markSeq = this.#compactedSeq === 0 ? this.#endSeq : finished === undefined ? 1 : seqOf(finished + 1);
     const keepsNothing = this.#compactedSeq > 0 && !this.#keepsSomething(db, end.keyCount, seqOf(upTo));
     // With an empty keep set etcd hashes whatever compaction has left, which is what is live at the compaction revision.
     this.#keepSeq = keepsNothing ? this.#compactedSeq + 1 : this.#endSeq;
+    this.summary = keepsNothing ? undefined : earlier?.summary;
+    this.#superseded = (earlier && this.summary?.begin(upTo, earlier.storeBytes)) ?? new SeqSet();
+    const marksNothing = this.#compactedSeq === 0 && this.summary === undefined;
+    this.#markSeq = marksNothing ? this.#endSeq : finished === undefined ? 1 : seqOf(finished + 1);
   }
 
   /** Goes on in another file with the same rows. */
@@ -73,55 +100,108 @@ export class Hasher {
   advance(limit: number): number | undefined {
     if (this.#markSeq < this.#keepSeq) {
       const to = Math.min(this.#markSeq + limit, this.#keepSeq);
-      for (const seq of this.#superseders.all(this.#markSeq, to, this.#compactedSeq))
-        this.#superseded.add(seq as number);
+      // A summary also needs to know which of the newer rows the compaction removes.
+      const lastSeq = this.summary === undefined ? this.#compactedSeq : this.#endSeq;
+      for (const seq of this.#superseders.all(this.#markSeq, to, lastSeq)) this.#superseded.add(seq as number);
       this.#markSeq = to;
       return undefined;
     }
-    for (let scans = 0, rows = 0; scans < scansPerAdvanceMax && rows < limit; scans++) {
-      const scanned = this.#hashNext(limit - rows);
-      if (scanned === 0) return this.#hash;
-      rows += scanned;
+    for (const work = { rows: 0, bytes: 0 }; work.rows < limit && work.bytes < bytesPerAdvanceMax; ) {
+      if (this.#unchanged === undefined && this.#takeOldPiece()) work.rows += 1 / piecesPerRow;
+      else if (this.#hashSeq < this.#readEndSeq) this.#hashNext(work, Math.ceil(limit - work.rows));
+      else {
+        this.#endPiece();
+        if (this.#unchanged === undefined) {
+          this.summary?.end();
+          return this.#hash;
+        }
+        this.#append(this.#unchanged);
+        this.#hashSeq = this.#readEndSeq = this.#unchanged.endSeq;
+        this.#unchanged = undefined;
+      }
     }
     return undefined;
   }
 
-  /** @returns how many rows it has read. */
-  #hashNext(limit: number): number {
-    let rows = 0;
-    for (const row of this.#scan.slice(this.#hashSeq, this.#endSeq, limit)) {
-      rows++;
-      this.#hashSeq = row.seq + 1;
-      const isDropped =
-        row.seq <= this.#compactedSeq && (row.kind === rowKind.deletion || this.#superseded.has(row.seq));
-      if (!isDropped) this.#hashRow(row);
+  /** Extends the rows to read by the next piece of the summary, unless that is unchanged. @returns false after the last. */
+  #takeOldPiece(): boolean {
+    const piece = this.summary?.takeOld();
+    if (piece === undefined) this.#readEndSeq = this.#endSeq;
+    else if (this.#hasLostRowBefore(piece.endSeq) || piece.isOutdated)
+      this.#readEndSeq = Math.min(piece.endSeq, this.#endSeq);
+    else this.#unchanged = piece;
+    return piece !== undefined;
+  }
+
+  /** Whether a row between the previous call's place and this one is superseded. */
+  #hasLostRowBefore(endSeq: number): boolean {
+    if (this.#lost === undefined) {
+      const rest = this.#superseded.ascending();
+      this.#lost = { rest, next: rest.next().value };
     }
-    this.#hashInput();
-    return rows;
+    const lost = this.#lost;
+    const first = lost.next;
+    while (lost.next !== undefined && lost.next < endSeq) lost.next = lost.rest.next().value;
+    return lost.next !== first;
+  }
+
+  #hashNext(work: { rows: number; bytes: number }, limit: number): void {
+    const fromSeq = this.#hashSeq;
+    for (const row of this.#scan.slice(fromSeq, this.#readEndSeq, limit)) {
+      work.rows++;
+      work.bytes += row.end - row.start;
+      this.#hashSeq = row.seq + 1;
+      const isDead = row.kind === rowKind.deletion || this.#superseded.has(row.seq);
+      if (isDead && row.seq <= this.#compactedSeq) continue;
+      this.#hashRow(row);
+      this.#piece.isOutdated ||= isDead;
+    }
+    if (this.#hashSeq === fromSeq) this.#hashSeq = this.#readEndSeq;
+    work.rows += rowsPerScan;
   }
 
   /** A compressed record is not decompressed: its trailer has the CRC of the original. */
-  #hashRow({ main, sub, kind, bytes, start, end }: ScannedRow): void {
-    const input = this.#input;
-    if (this.#inputEnd + revisionBytesMax + gatheredBytesMax > inputBytes) this.#hashInput();
+  #hashRow({ seq, main, sub, kind, bytes, start, end }: ScannedRow): void {
+    const [input, piece] = [this.#input, this.#piece];
+    const isBlank = end - start === blankRecord.length; // its place counts, and it has no bytes
+    const original = !isBlank && isCompressedAt(bytes, end) ? originalAt(bytes, end) : undefined;
+    const rowBytes =
+      revisionBytes + Number(kind === rowKind.deletion) + (isBlank ? 0 : (original?.bytes ?? end - start));
+    if (!(this.summary?.fits(piece.bytes + rowBytes) ?? piece.bytes + rowBytes <= pieceBytesMax)) this.#endPiece();
+    piece.bytes += rowBytes;
+    piece.endSeq = seq + 1;
+    if (this.#inputEnd + revisionBytes + 1 + gatheredBytesMax > inputBytes) this.#hashInput();
     this.#inputEnd = writeRevision(input, this.#inputEnd, main, sub);
     if (kind === rowKind.deletion) input[this.#inputEnd++] = deletionMark;
-    if (end - start === blankRecord.length) return; // its place counts, and it has no bytes
-    if (isCompressedAt(bytes, end)) {
+    if (isBlank) return;
+    if (original !== undefined) {
       this.#hashInput();
-      const original = originalAt(bytes, end);
-      this.#hash = combineCrc(this.#hash, original.crc, original.bytes);
+      piece.crc = combineCrc(piece.crc, original.crc, original.bytes);
     } else if (end - start > gatheredBytesMax) {
       this.#hashInput();
-      this.#hash = crc32c(bytes.subarray(start, end), this.#hash);
+      piece.crc = crc32c(bytes.subarray(start, end), piece.crc);
     } else {
       input.set(bytes.subarray(start, end), this.#inputEnd);
       this.#inputEnd += end - start;
     }
   }
 
+  #endPiece(): void {
+    const piece = this.#piece;
+    if (piece.bytes === 0) return;
+    this.#hashInput();
+    this.#append(piece);
+    piece.crc = piece.bytes = 0;
+    piece.isOutdated = false;
+  }
+
+  #append(piece: Readonly<Piece>): void {
+    this.#hash = combineCrc(this.#hash, piece.crc, piece.bytes);
+    this.summary?.add(piece);
+  }
+
   #hashInput(): void {
-    if (this.#inputEnd > 0) this.#hash = crc32c(this.#input.subarray(0, this.#inputEnd), this.#hash);
+    if (this.#inputEnd > 0) this.#piece.crc = crc32c(this.#input.subarray(0, this.#inputEnd), this.#piece.crc);
     this.#inputEnd = 0;
   }
 
@@ -152,5 +232,5 @@ function writeRevision(out: Buffer, position: number, main: number, sub: number)
   out[position + 8] = underscore;
   out.writeUInt32BE(Math.floor(sub / 0x100000000), position + 9);
   out.writeUInt32BE(sub % 0x100000000, position + 13);
-  return position + 17;
+  return position + revisionBytes;
 }

@@ -2,7 +2,7 @@ import type { Statement } from "better-sqlite3";
 import { decoderOf } from "../format/body-state.js";
 import { corruption } from "../verify/corruption.js";
 import { noteGarbage } from "../threads/garbage.js";
-import { isStandIn, join, joinedRecord } from "./large-records.js";
+import { isStandIn, join, joinedRecord, joinedRecordBytesMax } from "./large-records.js";
 import type { RecordDecoder } from "../format/record-decoder.js";
 import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, givenLimit } from "../format/schema.js";
@@ -51,8 +51,9 @@ export class HistoryScan {
   /** The next rows from `fromSeq` on and before `endSeq`: at most `limit`, and one at least if there is any. */
   *slice(fromSeq: number, endSeq: number, limit: number, bytesMax = sliceBytesMax): Generator<ScannedRow> {
     let rows = Math.min(limit, Math.ceil(bytesMax / this.#averageBytes));
+    const isShort = (endSeq - fromSeq) * joinedRecordBytesMax <= bytesMax;
     // Earlier records may have been much smaller, and a slice is in memory twice.
-    while (rows > 1 && Number(this.#bytes.get(fromSeq, endSeq, rows)) > 1.5 * bytesMax) rows >>= 1;
+    while (!isShort && rows > 1 && Number(this.#bytes.get(fromSeq, endSeq, rows)) > 1.5 * bytesMax) rows >>= 1;
     const [bytes, text] = this.#rows.get(fromSeq, endSeq, rows) as [Uint8Array | null, string | null];
     if (bytes === null || text === null) return;
     const { starts, ends } = this.decoder.split(bytes);

@@ -18,6 +18,8 @@ const stepBytes = 768 * 1024;
  * need not keep copies of pages to take back a single statement, which `OR FAIL` tells it.
  */
 export class ChangeWriter {
+  /** Of all records that it has written, as they are stored. */
+  storedBytes = 0;
   readonly #fences: FenceKeeper;
   readonly #history: BulkInsert;
   readonly #latest: BulkInsert;
@@ -66,7 +68,9 @@ export class ChangeWriter {
       encoder?.encode(run, recordStart, recordEnd);
       if (encoder === undefined) rows.row(run, recordStart, recordEnd);
       else rows.row(encoder.bytes, encoder.start, encoder.end);
-      untilStep -= encoder === undefined ? recordEnd - recordStart : encoder.end - encoder.start;
+      const storedBytes = encoder === undefined ? recordEnd - recordStart : encoder.end - encoder.start;
+      untilStep -= storedBytes;
+      this.storedBytes += storedBytes;
       rows.count(firstSeq + place);
       rows.count(changes.main);
       rows.count(changes.sub);

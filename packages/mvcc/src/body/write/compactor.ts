@@ -12,6 +12,9 @@ import { SeqSet } from "./seq-set.js";
 /** One slice of a compaction to revision `to`: it goes on after `afterSeq` (0: begins), and removes up to so many rows. */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterSeq: number; rows: number }>;
 
+/** `found` is told of each row that has to go, before it goes. */
+type CompactedFile = Readonly<{ rewriteBytesMin?: number | undefined; found?: (seq: number) => void }>;
+
 /** What a row takes beside its record, about. */
 const rowOverheadBytes = 24;
 /** Bytes of records that one slice removes at most, about: their space is given back page by page. */
@@ -102,7 +105,9 @@ export class Compactor {
       .raw();
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
     this.#probe = prepareProbe(db);
-    this.#saved = db.prepare(`SELECT ${savingsSql(size)} FROM history h WHERE seq >= ? AND seq <= ?`).raw();
+    this.#saved = db
+      .prepare(`SELECT total(octet_length(record)), ${savingsSql(size)} FROM history h WHERE seq >= ? AND seq <= ?`)
+      .raw();
     this.#removeRows = db.prepare("DELETE FROM history WHERE seq >= ? AND seq <= ?");
     this.#removeSignpost = db.prepare("DELETE FROM versions WHERE key = ? AND main = ? AND seq = ?");
   }
@@ -120,13 +125,20 @@ export class Compactor {
   advance(
     slice: CompactionSlice,
     end: HistoryEnd,
-    file: Readonly<{ hasCompressed: boolean; rewriteBytesMin?: number | undefined }>,
-  ): { afterSeq: number | undefined; rows: number; removed: number; savings: Savings; removal?: Removal } {
+    file: CompactedFile,
+  ): {
+    afterSeq: number | undefined;
+    rows: number;
+    removed: number;
+    bytes: number;
+    savings: Savings;
+    removal?: Removal;
+  } {
     const walk = this.#walkOf(slice, end);
-    let [rows, gone] = [0, { removed: 0, savings: noSavings }];
+    let [rows, gone] = [0, { removed: 0, bytes: 0, savings: noSavings }];
     if (walk.doomed === undefined) {
       if (!walk.isOver) {
-        rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax));
+        rows = this.#look(walk, Math.min(slice.rows * lookedPerRemoved, lookedMax), file);
         const mayRewrite = walk.isOver && walk.leafBytes >= (file.rewriteBytesMin ?? Number.POSITIVE_INFINITY);
         const removal = mayRewrite && { bytes: walk.bytes, leafBytes: walk.leafBytes, runs: walk.found.countRuns() };
         if (removal) return { afterSeq: walk.afterSeq, rows, removal, ...gone };
@@ -136,7 +148,7 @@ export class Compactor {
         walk.doomed = { rest, next: rest.next().value };
       }
     }
-    if (walk.doomed !== undefined) gone = this.#remove(walk, walk.doomed, slice.rows, file);
+    if (walk.doomed !== undefined) gone = this.#remove(walk, walk.doomed, slice.rows);
     const isDone = walk.isOver && walk.doomed === undefined;
     if (isDone) this.#walk = undefined;
     return { afterSeq: isDone ? undefined : walk.afterSeq, rows, ...gone };
@@ -151,7 +163,7 @@ export class Compactor {
   }
 
   /** Finds what has to go, and removes signposts. @returns how many rows it has looked at. */
-  #look(walk: Walk, limit: number): number {
+  #look(walk: Walk, limit: number, file: CompactedFile): number {
     const [count, last, bytes, previous, isSound, posts, foundBytes, leafBytes] = this.#stretch.get(
       walk.afterSeq,
       limit,
@@ -162,9 +174,13 @@ export class Compactor {
     if (isSound === 0) throw corruption(this.#path, unsoundRow);
     walk.isOver = count < limit;
     if (last === null) return 0;
-    if (previous !== null) for (const seq of previous.split(",")) walk.found.add(Number(seq));
+    const add = (seq: number): void => {
+      walk.found.add(seq);
+      file.found?.(seq);
+    };
+    if (previous !== null) for (const seq of previous.split(",")) add(Number(seq));
     for (const [seq, main, kind, record] of this.#posts.all(`[${posts ?? ""}]`) as Post[]) {
-      if (kind === rowKind.deletion && main < walk.to) walk.found.add(seq);
+      if (kind === rowKind.deletion && main < walk.to) add(seq);
       this.#removeSignpost.run(keyOf(record ?? (this.#record.get(seq) as Uint8Array)), main, seq);
     }
     walk.afterSeq = last;
@@ -174,23 +190,22 @@ export class Compactor {
     return count;
   }
 
-  /** Removes the next rows of those that were found. @returns how many were still there, and how the savings of compression have changed. */
-  #remove(walk: Walk, doomed: NonNullable<Walk["doomed"]>, limit: number, file: Readonly<{ hasCompressed: boolean }>) {
+  /** Removes the next rows of those that were found. @returns how many were still there, the bytes of their records, and how the savings of compression have changed. */
+  #remove(walk: Walk, doomed: NonNullable<Walk["doomed"]>, limit: number) {
     let left = Math.max(1, Math.min(limit, Math.floor(sliceBytesMax / Math.max(walk.averageBytes, 1))));
-    let [removed, savedBytes, extremeBytes] = [0, 0, 0];
+    let [removed, bytes, savedBytes, extremeBytes] = [0, 0, 0, 0];
     while (doomed.next !== undefined && left > 0) {
       const first = doomed.next;
       let end = first;
       for (; doomed.next === end && left > 0; end++, left--) doomed.next = doomed.rest.next().value;
-      if (file.hasCompressed) {
-        const [saved, extreme] = this.#saved.get(first, end - 1) as [number, number];
-        savedBytes -= saved;
-        extremeBytes -= extreme;
-      }
+      const [stored, saved, extreme] = this.#saved.get(first, end - 1) as [number, number, number];
+      bytes += stored;
+      savedBytes -= saved;
+      extremeBytes -= extreme;
       removed += this.#removeRows.run(first, end - 1).changes;
     }
     if (doomed.next === undefined) Object.assign(walk, nothingFound());
-    return { removed, savings: { savedBytes, extremeBytes } };
+    return { removed, bytes, savings: { savedBytes, extremeBytes } };
   }
 
   #firstSeq(revision: number, end: HistoryEnd): number {

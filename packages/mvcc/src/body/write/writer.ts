@@ -62,6 +62,11 @@ export class BodyWriter {
     return stateOf(this.#meta);
   }
 
+  /** Of the records that this writer has added to the history, as they are stored. */
+  get addedBytes(): number {
+    return this.#changes?.storedBytes ?? 0;
+  }
+
   /** Reads all that is kept in memory: a few thousand rows, never the keys. */
   readOpened(): BodyOpened {
     const { fences } = this.#fences;

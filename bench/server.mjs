@@ -118,7 +118,8 @@ export class Server {
    *   for the peer port (false), `environment` to be added for the process.
    */
   constructor(side, binary, { members = 1, isSpread = false, tls = false, peerTls = false, environment = {} } = {}) {
-    Object.assign(this, { binary, count: members, isSpread, tls, peerTls });
+    Object.assign(this, { count: members, isSpread, tls, peerTls });
+    this.binary = binary;
     this.side = side;
     this.environment = environment;
     this.ways = [];

@@ -1,4 +1,4 @@
-// node bench/connections/churn.ts [--connections N] [--warm-up-minutes N] [--json FILE]
+// pnpm bench connection-churn [--connections N] [--warm-up-minutes N] [--json FILE]
 //
 // A member's memory over short connections, probes and watches from distinct addresses. There is no memory limit, since
 // that would force a plateau. Needs Go and openssl. The exit status is 1 if a client failed or memory has kept growing.

@@ -1,4 +1,4 @@
-// node bench/connections/main.ts [--peer PATH] [--json FILE]
+// pnpm bench connections [--peer PATH] [--most 10000] [--rounds 3] [--json FILE]
 //
 // TLS connections with a watch each: how many a member holds under a memory limit, and the CPU time until all of a burst are
 // served under a CPU limit. Needs root, Go, openssl and 12,000 open files. The exit status is 1 if a client was not served.
@@ -8,7 +8,13 @@ import { anonymousBytesOf, cpuSecondsOf, memberBinary } from "@quorate/tests-har
 import { type Burst, connectionsText, type Held } from "./report.ts";
 import { conditions, onStage, prepareTools, save } from "./stage.ts";
 
-const { values } = parseArgs({ options: { peer: { type: "string" }, json: { type: "string" } } });
+const text = { type: "string" } as const;
+const { values } = parseArgs({ options: { peer: text, most: text, rounds: text, json: text } });
+const [most, rounds] = [Number(values.most ?? 10_000), Number(values.rounds ?? 3)];
+if (![most, rounds].every((count) => Number.isInteger(count) && count > 0)) {
+  console.error("--most and --rounds must be whole numbers above 0");
+  process.exit(2);
+}
 const facts = conditions(values.peer);
 const tools = prepareTools();
 
@@ -35,7 +41,7 @@ function hold(mebibytes: number, count: number): Promise<Held> {
 }
 
 function burst(binary: string): Promise<Burst> {
-  const [count, millicores] = [1200, 200];
+  const [count, millicores] = [Math.min(1200, most), 200];
   return onStage({ binary, tools, limits: { millicores } }, async ({ member, run }) => {
     const before = cpuSecondsOf(member.pid);
     const served = await run("reconnect", count);
@@ -43,9 +49,9 @@ function burst(binary: string): Promise<Burst> {
   });
 }
 
-const held = [await hold(256, 1500), await hold(1024, 10_000)];
+const held = [await hold(256, Math.min(1500, most)), await hold(1024, most)];
 const [quorate, peer]: [Burst[], Burst[]] = [[], []];
-for (let round = 0; round < 3; round++) {
+for (let round = 0; round < rounds; round++) {
   // Both sides run at once, because the speed of a machine drifts. Their limits keep them apart.
   const [own, other] = await Promise.all([burst(memberBinary()), values.peer && burst(values.peer)]);
   quorate.push(own);

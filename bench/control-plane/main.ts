@@ -17,7 +17,6 @@ function refuse(problem: string): never {
 
 const text = { type: "string" } as const;
 const { values } = parseArgs({
-  args: process.argv.slice(3),
   options: { peer: text, scenario: text, members: text, nodes: text, seconds: text, json: text },
 });
 function count(name: "members" | "nodes" | "seconds", fallback: number): number {

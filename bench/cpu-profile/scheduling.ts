@@ -1,15 +1,15 @@
-// node bench/cpu-profile/scheduling.ts [--rows put-1,get-hot] [--seconds 3] [--functions] [--json FILE]
+// pnpm bench scheduling [--rows put-1,get-hot] [--seconds 3] [--functions] [--json FILE]
 //
 // The CPU time that fair scheduling and the accounting for `top` add to a request, in rows of `pnpm bench`.
 // Both shares come from one profile of the same processes, so the speed of the machine cancels out.
 import { writeFileSync } from "node:fs";
 import type { Profiler } from "node:inspector";
 import { parseArgs } from "node:util";
-import { askProbe, serverWithProbe } from "../ask-probe.mjs";
+import { askProbe, serverWithProbe } from "./ask-probe.mjs";
 import { runLoad } from "../load/unary.mjs";
 import { machineFacts, ownVersion } from "../machine.mjs";
 import { type SchedulingCost, schedulingTable } from "../report/scheduling.ts";
-import { rows, smallKeys } from "../rows.mjs";
+import { rows, smallKeys } from "../requests/rows.mjs";
 import { placeOf, selfTimesOf } from "./frames.ts";
 
 const defaultRows = [

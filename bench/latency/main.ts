@@ -1,4 +1,4 @@
-// node bench/latency/main.ts --peer PATH [--members 3] [--seconds 40] [--json FILE]
+// pnpm bench latency --peer PATH [--members 3] [--seconds 40] [--json FILE]
 //
 // One client's latency at three distances, beside the peer's. The warm-up and each distance take --seconds.
 import { spawn } from "node:child_process";

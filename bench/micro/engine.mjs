@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { createListener, GrpcServices, systemPorts } from "@quorate/transport";
 import { say } from "./measure.mjs";
 
-const load = join(import.meta.dirname, "..", "load.mjs");
+const load = join(import.meta.dirname, "../load/main.mjs");
 const services = new GrpcServices({ borrowsMessages: true });
 services.unary("/etcdserverpb.KV/Put", (call, message) => call.reply(message));
 const listener = createListener({ services, accepts: "grpcOnly" }, systemPorts());

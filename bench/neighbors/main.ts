@@ -18,7 +18,6 @@ import { defaultKeys, type Scenario, scenariosFor } from "./scenarios.ts";
 const text = { type: "string" } as const;
 const flag = { type: "boolean", default: false } as const;
 const { values } = parseArgs({
-  args: process.argv.slice(3),
   options: {
     peer: text,
     members: text,

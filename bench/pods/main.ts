@@ -20,7 +20,6 @@ import { PodsRun, type Shape } from "./workload.ts";
 const text = { type: "string" } as const;
 const flag = { type: "boolean", default: false } as const;
 const { values } = parseArgs({
-  allowPositionals: true,
   options: {
     peer: text,
     members: text,

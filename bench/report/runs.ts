@@ -1,5 +1,5 @@
 // Combines the full benchmark run with a later run of the headline rows.
-import { rows as definitions } from "../rows.mjs";
+import { rows as definitions } from "../requests/rows.mjs";
 
 export interface Row {
   id: string;

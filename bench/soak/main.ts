@@ -1,4 +1,4 @@
-// node bench/soak/main.ts --previous PATH [--minutes 45] [--nodes 30] [--json FILE]
+// pnpm bench soak --previous PATH [--minutes 45] [--nodes 30] [--json FILE]
 //
 // A cluster of the previous release grows from one member. Under a real control plane it is upgraded, rolled back and upgraded again,
 // and loses leaders, links and a member. It then runs undisturbed for two thirds of the time, because a restart would hide a leak.
@@ -36,7 +36,7 @@ const backupLagMs = 10_000;
 
 const { minutes, nodes, ...paths } = soakOptions({ minutes: 45, nodes: 30, previous: "", json: "" });
 if (paths.previous === "" || !(minutes > 0 && nodes >= 1)) {
-  console.error("usage: main.ts --previous PATH [--minutes N] [--nodes N] [--json FILE]");
+  console.error("usage: pnpm bench soak --previous PATH [--minutes N] [--nodes N] [--json FILE]");
   process.exit(2);
 }
 const previous = resolve(paths.previous);

@@ -6,8 +6,8 @@ import { explanations } from "../report/explanations.mjs";
 import { volumeText } from "../report/pods.ts";
 import { fillReadme } from "../report/readme.ts";
 import { currentResults, titleOf } from "../report/runs.ts";
-import { makeReport } from "../report.mjs";
-import { rows } from "../rows.mjs";
+import { makeReport } from "../report/main.mjs";
+import { rows } from "../requests/rows.mjs";
 
 describe("the report", () => {
   for (const [path, text] of Object.entries(makeReport())) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { rows } from "../rows.mjs";
+import { rows } from "../requests/rows.mjs";
 import { inTurns, oneByOne, runInBursts } from "../turns.mjs";
 
 const sides = [{ side: "a" }, { side: "b" }];

@@ -119,13 +119,13 @@ async function qualify({
       if (stage.results && outcome.hasSucceeded) {
         copyFileSync(resultFile, join(root, `bench/results/${stage.results}.json`));
         // An interrupted run must leave a manual that matches the results. A failure is reported at the end.
-        spawnSync(process.execPath, ["bench/report.mjs"], { cwd: root });
+        spawnSync(process.execPath, ["bench/report/main.mjs"], { cwd: root });
       }
       writeReport(root, report);
     });
   }
 
-  if (!isShort && !isStatus) execFileSync(process.execPath, ["bench/report.mjs"], { cwd: root, stdio: "inherit" });
+  if (!isShort && !isStatus) execFileSync(process.execPath, ["bench/report/main.mjs"], { cwd: root, stdio: "inherit" });
   const left = stages.filter(problem).length;
   if (isShort) console.log("\nA shortened run is not recorded, and qualifies nothing.");
   else

@@ -14,8 +14,8 @@ export type Stage = Readonly<{
 }>;
 
 const peer = '--peer "$PEER_ETCD"';
-const pods = `main.mjs pods ${peer}`;
-const plane = `main.mjs control-plane ${peer} --scenario`;
+const pods = `pods ${peer}`;
+const plane = `control-plane ${peer} --scenario`;
 
 /** By the name of their file in bench/results. */
 const benchmarks: Readonly<Record<string, string>> = {
@@ -23,15 +23,15 @@ const benchmarks: Readonly<Record<string, string>> = {
   "control-plane-three": `${plane} three`,
   "control-plane-small": `${plane} small`,
   "control-plane-tiny": `${plane} tiny`,
-  bench: `main.mjs ${peer}`,
-  connections: `connections/main.ts ${peer}`,
-  "connection-churn": "connections/churn.ts",
-  failover: `failover.ts ${peer}`,
-  latency: `latency/main.ts ${peer}`,
-  "gray-clients": `main.mjs gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,
-  neighbors: `main.mjs neighbors ${peer}`,
-  flood: `main.mjs neighbors ${peer} --members 3 --seconds 8 --scenarios puts,puts,puts,puts,puts`,
-  kubernetes: `kubernetes.mjs ${peer} --seconds 10`,
+  bench: `requests ${peer}`,
+  connections: `connections ${peer}`,
+  "connection-churn": "connection-churn",
+  failover: `failover ${peer}`,
+  latency: `latency ${peer}`,
+  "gray-clients": `gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,
+  neighbors: `neighbors ${peer}`,
+  flood: `neighbors ${peer} --members 3 --seconds 8 --scenarios puts,puts,puts,puts,puts`,
+  kubernetes: `kubernetes ${peer} --seconds 10`,
   pods,
   "pods-random": `${pods} --random`,
   "pods-3kb": `${pods} --pod-bytes 3000`,
@@ -39,23 +39,23 @@ const benchmarks: Readonly<Record<string, string>> = {
   "pods-volume": `${pods} --volume`,
   "pods-volume-random": `${pods} --volume --random`,
   // These look inside a process, which the executable does not allow. They run the same code on the same Node.
-  scale: "scale.mjs --minutes 60",
-  micro: "micro.mjs",
-  profile: "profile.mjs",
-  scheduling: "cpu-profile/scheduling.ts",
+  scale: "scale --minutes 60",
+  micro: "micro",
+  profile: "profile",
+  scheduling: "scheduling",
 };
 
-function measurement(name: string, script: string, more: Pick<Stage, "short" | "results">): Stage {
-  return { name, command: `node bench/${script} --json "$RESULT"`, ...more };
+function measurement(name: string, words: string, more: Pick<Stage, "short" | "results">): Stage {
+  return { name, command: `node bench/main.ts ${words} --json "$RESULT"`, ...more };
 }
 
 export const stages: readonly Stage[] = [
   { name: "reproducible", command: "sh scripts/qualify/build-again.sh" },
-  measurement("previous/footprint", 'footprint.ts --peer "$PREVIOUS"', { short: "--seconds 10" }),
-  measurement("previous/requests", 'release.ts --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
-  measurement("soak", 'soak/main.ts --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
+  measurement("previous/footprint", 'footprint --peer "$PREVIOUS"', { short: "--seconds 10" }),
+  measurement("previous/requests", 'release --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
+  measurement("soak", 'soak --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
   // Unlike a benchmark, it fails when a goal is missed. Its 48 runs take about 40 minutes.
-  measurement("gray-failures", `main.mjs gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
+  measurement("gray-failures", `gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
   // `copies` checks test data against files outside the repository.
   ...everything
     .filter(({ name }) => name !== "copies")

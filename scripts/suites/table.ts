@@ -222,6 +222,8 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "kubernetes-storage", 710, node("kubernetes-storage.ts"), [drivers, inPackages("mvcc")], { ...alone, needs: ["go"] }],
   ["slow", "partitions", 600, script("programs", "partitions"), [drivers, "tests/compat/{go,java,python,rust}/**", inServer("{core/availability,front/failover}")],
     { ...alone, needs: [...toolchains, "kubernetes", "postgres", "ip", "namespaces", "iptables", "connection-marks"] }],
+  ["slow", "benchmarks", 600, "node bench/test/short-runs.ts", ["bench/{*,!(report|test)/**/*}.{ts,mjs,go}", "bench/test/short-runs.ts"],
+    { ...alone, needs: ["go", "etcd", "kubernetes", "openssl", "ip", "namespaces", "tun", "cgroups"] }],
   ["release", "kubelet", 400, node("kubelet.ts"), [sandbox, "tests/system/{kubelet/**,podman.ts}", "scripts/{guides/extract.ts,release/container.sh}", "docs/{kubeadm,kubernetes}.md"],
     { ...alone, ...deployed("kubernetes", "kubeadm", "containerd", "podman", "helm", "coredns", "cgroup-v1"), skips: { "new-etcd": /needs etcd 3\.6/ } }],
   ["release", "etcd-releases", 2080, node("etcd-releases.ts"), ["tests/chaos/src/migration/**", "docs/migration.md"], { ...alone, needs: ["go", "etcd", "ip", "openssl"] }],

@@ -4,13 +4,13 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { runLarge } from "./load/large.mjs";
-import { runLoad } from "./load/unary.mjs";
-import { askProbe, serverWithProbe } from "./ask-probe.mjs";
-import { goStages } from "./go-client/stages.ts";
+import { runLarge } from "../load/large.mjs";
+import { runLoad } from "../load/unary.mjs";
+import { askProbe, serverWithProbe } from "../cpu-profile/ask-probe.mjs";
+import { goStages } from "../go-client/stages.ts";
 import { smallKeys } from "./rows.mjs";
-import { Server, Skipped } from "./server.mjs";
-import { inTurns, oneByOne, runInBursts } from "./turns.mjs";
+import { Server, Skipped } from "../server.mjs";
+import { inTurns, oneByOne, runInBursts } from "../turns.mjs";
 
 /** Until then memory is given back that nobody needs in a quiet time. A quick run does not wait for all of it. */
 const rest = ({ isQuick }) => sleep(isQuick ? 5000 : 20_000);
@@ -178,7 +178,7 @@ function putByCommand({ program, server }) {
 /** The command line as a single file: made of this checkout, as users get it. A peer's is one anyway. */
 function singleFileOf({ side, binary, server: { directory } }) {
   if (side !== "quorate") return commandOf(binary);
-  const script = join(import.meta.dirname, "../scripts/release/command-line.sh");
+  const script = join(import.meta.dirname, "../../scripts/release/command-line.sh");
   const made = spawnSync("sh", [script, directory], { encoding: "utf8" });
   if (made.status !== 0) throw new Skipped(`it cannot be made: ${made.stderr.trim().split("\n").at(-1)}`);
   const unpacked = spawnSync("tar", ["-xzf", made.stdout.trim(), "--strip-components=1", "-C", directory]);

@@ -1,9 +1,9 @@
 // The rows of the benchmark: what each measures, and where. Rows of one stage share a server; the stages are in stages.mjs.
 import { setTimeout as sleep } from "node:timers/promises";
-import { runLarge } from "./load/large.mjs";
-import { runLease } from "./load/lease.mjs";
-import { runLoad } from "./load/unary.mjs";
-import { runWatch } from "./load/watch.mjs";
+import { runLarge } from "../load/large.mjs";
+import { runLease } from "../load/lease.mjs";
+import { runLoad } from "../load/unary.mjs";
+import { runWatch } from "../load/watch.mjs";
 
 /** Keys of the stage "small". */
 export const smallKeys = 100_000;

@@ -6,8 +6,8 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { machineFacts } from "./machine.mjs";
-import { markdownTable } from "./table.mjs";
+import { machineFacts } from "../machine.mjs";
+import { markdownTable } from "../table.mjs";
 
 const text = { type: "string" };
 const { values } = parseArgs({ options: { only: text, keys: text, json: text } });
@@ -22,10 +22,7 @@ if (unknown.length > 0) {
 const date = new Date().toISOString();
 const rows = [];
 for (const name of wanted) {
-  const words = [
-    join(import.meta.dirname, "micro", `${name}.mjs`),
-    ...(values.keys === undefined ? [] : [values.keys]),
-  ];
+  const words = [join(import.meta.dirname, `${name}.mjs`), ...(values.keys === undefined ? [] : [values.keys])];
   const { status, stdout } = spawnSync(process.execPath, words, {
     encoding: "utf8",
     stdio: ["ignore", "pipe", "inherit"],

@@ -1,4 +1,4 @@
-// node bench/profile.mjs [--seconds 4] [--json FILE] [--keep DIRECTORY] [--ops put,get]
+// pnpm bench profile [--seconds 4] [--json FILE] [--keep DIRECTORY] [--ops put,get]
 //
 // Where the main thread's time goes in put and get at 400 in flight: runs a member with the probe in it, takes a processor profile under load, and prints
 // the self time by package and by function. `--keep` writes the profiles, for a browser's developer tools. Needs a built checkout.
@@ -6,17 +6,17 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { askProbe, serverWithProbe } from "./ask-probe.mjs";
-import { placeOf, selfTimesOf } from "./cpu-profile/frames.ts";
-import { runLoad } from "./load/unary.mjs";
-import { machineFacts } from "./machine.mjs";
-import { markdownTable } from "./table.mjs";
+import { placeOf, selfTimesOf } from "./frames.ts";
+import { runLoad } from "../load/unary.mjs";
+import { machineFacts } from "../machine.mjs";
+import { markdownTable } from "../table.mjs";
 
 const text = { type: "string" };
 const { values } = parseArgs({ options: { seconds: text, json: text, keep: text, ops: text } });
 const seconds = Number(values.seconds ?? 4);
 const keys = 100_000;
 const functionsShown = 12;
-const root = new URL("..", import.meta.url).href;
+const root = new URL("../..", import.meta.url).href;
 
 const natives = {
   "(garbage collector)": "garbage collection",

@@ -4,15 +4,15 @@
 // with 1 when they are not what it would make.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { scenarios } from "./control-plane/scenarios.ts";
-import { makeChart } from "./report/chart.ts";
-import { makeDowntimeChart } from "./report/downtime-chart.ts";
-import { makeFullResults, workloadsTable } from "./report/full-results.mjs";
-import { makeManual } from "./report/manual.ts";
-import { fillReadme, replaceBetween } from "./report/readme.ts";
-import { currentResults } from "./report/runs.ts";
+import { scenarios } from "../control-plane/scenarios.ts";
+import { makeChart } from "./chart.ts";
+import { makeDowntimeChart } from "./downtime-chart.ts";
+import { makeFullResults, workloadsTable } from "./full-results.mjs";
+import { makeManual } from "./manual.ts";
+import { fillReadme, replaceBetween } from "./readme.ts";
+import { currentResults } from "./runs.ts";
 
-const root = join(import.meta.dirname, "..");
+const root = join(import.meta.dirname, "../..");
 const read = (path) => readFileSync(join(root, path), "utf8");
 const results = (name) => JSON.parse(read(`bench/results/${name}.json`));
 

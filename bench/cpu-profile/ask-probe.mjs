@@ -3,7 +3,7 @@ import net from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { checkoutLauncher } from "@quorate/tests-harness";
-import { Server } from "./server.mjs";
+import { Server } from "../server.mjs";
 
 const probe = pathToFileURL(join(import.meta.dirname, "probe.mjs")).href;
 

@@ -1,0 +1,66 @@
+// Every benchmark, declared once. `pnpm bench NAME` runs a row, and the suite `benchmarks` runs the short form of each.
+import { join } from "node:path";
+import type { Need } from "../scripts/suites/needs.ts";
+
+export type Benchmark = Readonly<{
+  name: string;
+  /** Its program, below bench/. The comment at the top of that file is the text of `--help`. */
+  file: string;
+  measures: string;
+  /** The arguments of `--short`. Such a run shows that the program works; its figures mean little. */
+  short: readonly string[];
+  /** What the short run needs from the machine. */
+  needs: readonly Need[];
+}>;
+
+/** Where a benchmark needs another build, its short run compares this build with itself. */
+const build = join(import.meta.dirname, "../bin/quorate");
+const etcd = process.env.PEER_ETCD ?? "etcd";
+const network: Need[] = ["go", "ip", "namespaces", "tun"];
+const plane: Need[] = ["kubernetes", "openssl"];
+
+// biome-ignore format: one row for each benchmark
+const rows: readonly (readonly [name: string, file: string, measures: string, short: string, needs?: Need[]])[] = [
+  ["requests", "requests/main.mjs", "throughput, latency, CPU time and memory beside a peer (the default)", "--no-peer --quick --rows get-hot"],
+  ["latency", "latency/main.ts", "one client's latency at three distances", "--peer ETCD --seconds 1", [...network, "etcd"]],
+  ["neighbors", "neighbors/main.ts", "a well-behaved client beside a noisy one", "--scenarios puts --seconds 1 --keys 1000", ["go"]],
+  ["pods", "pods/main.ts", "gigabytes of Kubernetes pods, and maintenance on them", "--pods 10000 --pod-bytes 500 --phases list", ["go"]],
+  ["control-plane", "control-plane/main.ts", "the store's cost under a Kubernetes control plane", "--nodes 1 --seconds 2", plane],
+  ["kubernetes", "control-plane/kubernetes.mjs", "throughput and CPU time behind an API server", "--peer BUILD --seconds 1 --objects 50", plane],
+
+  ["gray-failures", "gray-failures/main.ts", "downtime while one member or link is faulty", "--scenarios quiet --warm-up 2s --fault 6s", network],
+  ["failover", "recovery/failover.ts", "time without writes after the leader is killed", "--rounds 1 --members 3"],
+  ["catch-up", "recovery/catch-up.mjs", "an empty member catching up", "--gigabytes 0.02 --seconds 0.5"],
+  ["repair", "recovery/repair.ts", "a scrub and a repair", "--megabytes 10"],
+  ["snapshot", "recovery/snapshot.mjs", "saving and restoring a snapshot", "--gigabytes 0.02 --seconds 0.5"],
+  ["restore", "recovery/restore.ts", "a base backup and its restore", "--sizes 10"],
+  ["migration", "migration/main.ts", "a rolling swap of etcd members", "--peer ETCD --size 10MB", ["etcd"]],
+
+  ["scale", "scale/main.mjs", "many watchers, leases, connections and keys", "--kinds leases --most 10000 --seconds 0.2"],
+  ["memory", "scale/memory.ts", "peak memory under a container's limit", "--keys 10000 --limits 0 --seconds 0.2"],
+  ["connections", "connections/main.ts", "TLS connections under memory and CPU limits", "--most 50 --rounds 1", ["go", "openssl", "cgroups"]],
+  ["connection-churn", "connections/churn.ts", "whether memory levels off over short connections", "--connections 100 --warm-up-minutes 0", ["go", "openssl"]],
+
+  ["release", "builds/release.ts", "CPU time per request against another build", "--peer BUILD --rows put-8 --copies 1"],
+  ["footprint", "builds/footprint.ts", "CPU time, memory, disk use and start time against another build", "--peer BUILD --seconds 1"],
+  ["builds", "builds/main.ts", "several builds through the Go client", "--loads single --turns 1 BUILD BUILD", ["go"]],
+  ["soak", "soak/main.ts", "upgrades, rollbacks and faults under a control plane", "--previous BUILD --minutes 3 --nodes 2", [...plane, "ip", "namespaces", "cgroups"]],
+
+  ["auth", "features/auth.mjs", "the cost of authentication", "--rounds 1 --seconds 0.2"],
+  ["backup-load", "features/backup-load.ts", "the cost of continuous backup", "--rounds 1 --seconds 0.2"],
+  ["tracing", "features/tracing.mjs", "the cost of tracing for unsampled requests", "--baseline BUILD --rounds 1 --n 200"],
+  ["gateway", "features/gateway.mjs", "the cost of the JSON gateway", "--rounds 1 --puts 500"],
+  ["front-threads", "features/front-threads.mjs", "the main thread's work with and without front threads", "--rounds 1 --seconds 0.1"],
+  ["embed", "features/embed.ts", "the start of an embedded member and cluster", "1"],
+
+  ["micro", "micro/main.mjs", "components in isolation", "--only codecs"],
+  ["caches", "micro/caches.ts", "the gain of each cache of the store", "--rounds 1 --share 0.02"],
+  ["profile", "cpu-profile/main.mjs", "CPU and allocation profiles of the main thread", "--ops put --seconds 0.5"],
+  ["scheduling", "cpu-profile/scheduling.ts", "the CPU time that fair scheduling adds to a request", "--rows get-hot --seconds 0.5"],
+];
+
+const programs: Readonly<Record<string, string>> = { BUILD: build, ETCD: etcd };
+
+export const benchmarks: readonly Benchmark[] = rows.map(([name, file, measures, short, needs = []]) => {
+  return { name, file, measures, needs, short: short.split(" ").map((word) => programs[word] ?? word) };
+});

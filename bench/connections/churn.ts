@@ -7,11 +7,12 @@ import { anonymousBytesOf, memberBinary } from "@quorate/tests-harness";
 import { churnText, growthOf } from "./report.ts";
 import { conditions, onStage, prepareTools, save } from "./stage.ts";
 
+/** Memory rises by design until the history for `top` is full, however fast the connections arrive. */
+const historyMinutes = 15;
 const { values } = parseArgs({
   options: {
     connections: { type: "string", default: "340000" },
-    // Memory rises by design until the 15 minutes of history for `top` are full, however fast the connections arrive.
-    "warm-up-minutes": { type: "string", default: "15" },
+    "warm-up-minutes": { type: "string", default: String(historyMinutes) },
     json: { type: "string" },
   },
 });
@@ -37,4 +38,6 @@ const result = await onStage({ binary: memberBinary(), tools: prepareTools(), li
 console.log(churnText(result));
 save(values.json, result);
 const { addedBytes, noiseBytes } = growthOf(result);
-if (result.failures !== 0 || addedBytes > noiseBytes) process.exitCode = 1;
+const isWarm = warmUpMinutes >= historyMinutes;
+if (!isWarm) console.log(`Growth is expected, and no failure, after a warm-up of less than ${historyMinutes} minutes.`);
+if (result.failures !== 0 || (isWarm && addedBytes > noiseBytes)) process.exitCode = 1;

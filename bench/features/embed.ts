@@ -2,7 +2,7 @@
 import { createRequire } from "node:module";
 
 type Started = { stop(): Promise<void> };
-const { startCluster, startMember } = createRequire(import.meta.url)("quorate") as Record<
+const { startCluster, startMember } = createRequire(import.meta.url)("../..") as Record<
   "startMember" | "startCluster",
   () => Promise<Started>
 >;

@@ -66,6 +66,7 @@ await until("the scrub", async () => (await integrity())?.scrubbing === false, {
 const scrubSeconds = secondsSince(scrubStartMs);
 
 await follower.stop("SIGTERM", 60_000);
+follower.explain("corruption", "restart");
 flipValue(database);
 follower.start();
 await client.call(rpcs.range, { key: Buffer.from("absent") }, patience);

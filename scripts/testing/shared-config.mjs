@@ -9,6 +9,7 @@ const hangMs = 600_000;
 /** "quick" under `npm test`, "long" under `npm run test:long`. A package's own `test` runs everything, in full. */
 const mode = process.env.QUORATE_TESTS;
 
+const testFiles = "test/**/*.test.{ts,tsx,mjs}";
 /** `npm test` runs such a file with fewer seeds or less data, so `npm run test:long` runs it again in full. */
 const runsShortened = /"fast-check"|QUORATE_TESTS/;
 /** Such a file replaces modules or global state, or measures the memory of its process. */
@@ -23,17 +24,20 @@ const skipReporter = {
 };
 const reporters = [...configDefaults.reporters, skipReporter];
 
-function skippedHeavyFiles() {
-  if (process.env.QUORATE_HEAVY !== "skip") return [];
+/** QUORATE_HEAVY=skip leaves out the heavy files, and QUORATE_HEAVY=only all others. */
+function skippedFiles() {
+  const wanted = process.env.QUORATE_HEAVY;
+  if (wanted !== "skip" && wanted !== "only") return [];
   const directory = process.cwd().split("/").slice(-2).join("/");
   // A library's README examples run in processes of their own.
   const examples = directory.startsWith("packages/") ? ["readme"] : [];
-  return [...(heavyTests[directory] ?? []), ...examples].map((pattern) => `test/${pattern}.test.{ts,mjs}`);
+  const heavy = [...(heavyTests[directory] ?? []), ...examples].map((pattern) => `test/${pattern}.test.{ts,mjs}`);
+  return wanted === "skip" ? heavy : globSync(testFiles, { exclude: heavy });
 }
 
 /** @param {RegExp} pattern */
 function testFilesWith(pattern) {
-  return globSync("test/**/*.test.{ts,tsx,mjs}").filter((file) => pattern.test(readFileSync(file, "utf8")));
+  return globSync(testFiles).filter((file) => pattern.test(readFileSync(file, "utf8")));
 }
 
 /**
@@ -52,7 +56,7 @@ export function sharedConfig({ long = [], exclude = defaultExclude, ...own } = {
     passWithNoTests: mode === (long.length > 0 ? "quick" : "long"),
     restoreMocks: true,
     unstubEnvs: true,
-    exclude: mode === "quick" ? [...exclude, ...long, ...skippedHeavyFiles()] : exclude,
+    exclude: mode === "quick" ? [...exclude, ...long, ...skippedFiles()] : exclude,
     ...(mode === "long" && { include: [...long, ...testFilesWith(runsShortened)] }),
     ...own,
   };

@@ -232,6 +232,9 @@ importers:
       '@quorate/server':
         specifier: workspace:*
         version: link:../apps/server
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../packages/testkit
       '@quorate/tests-data':
         specifier: workspace:*
         version: link:../tests/data
@@ -247,6 +250,9 @@ importers:
       '@quorate/wal':
         specifier: workspace:*
         version: link:../packages/wal
+      etcd3:
+        specifier: 1.1.2
+        version: 1.1.2
 
   packages/auth:
     dependencies:

@@ -30,6 +30,8 @@ export const goals: Readonly<Record<string, Goal>> = {
   "follower-lossy": { balanced: 1, others: 0 },
   "leader-delayed": { balanced: 2, others: 2 },
   "leader-mtu": { balanced: 2, others: 2 },
+  "leader-starved": { balanced: 3, others: 3 },
+  "follower-starved": { balanced: 1.5, others: 0 },
 };
 
 const bothLinks = (fault: string): string => `${fault} other-victim, ${fault} other-victim`;
@@ -50,15 +52,18 @@ const diagnoses: Readonly<Record<string, string>> = {
 /** The goals that a result misses. */
 export function missesOf(scenario: string, result: Result): string[] {
   const goal = { ...everywhere, ...goals[scenario] };
+  const isStarved = scenario.endsWith("-starved");
   const ofKind = (kind: Kind): (string | false)[] => {
     const [seen, downMax] = [result[kind], goal[kind]];
-    if (seen === undefined || downMax === undefined) return [];
+    if (seen === undefined) return [];
+    // A starved member can still serve its own clients.
+    if (downMax === undefined) return [isStarved && seen.failed + seen.lost_leases > 0 && `${kind}: failures`];
     return [
       seen.down_s > downMax && `${kind}: downtime`,
       seen.lost_leases > 0 && `${kind}: lost leases`,
       seen.watch_lag_s > watchLagSecondsMax && `${kind}: watch lag`,
       seen.put_ms > putMsMax && `${kind}: put latency`,
-      kind === "others" && seen.failed > 0 && `${kind}: failed requests`,
+      (isStarved || kind === "others") && seen.failed > 0 && `${kind}: failed requests`,
       (kind === "library" || kind === "proxied") && seen.failed_reads > 0 && `${kind}: failed reads`,
     ];
   };

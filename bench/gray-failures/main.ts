@@ -1,9 +1,10 @@
 // pnpm bench gray-failures [--peer PATH] [--scenarios a,b] [--runs 1] [--members 3] [--rtt 2ms] [--warm-up 10s] [--fault 30s]
 //                          [--clients library,proxied,gateway] [--bin FOLDER[,FOLDER...]] [--logs FOLDER] [--json FILE]
+// pnpm bench gray-failures --peer PATH --seeds 1-30     draws faults and clients instead; needs nginx and HAProxy
 //
 // What clients experience while one member or link is faulty. Each run has its own network and process namespaces.
-// The peer runs each scenario once. Exits with 1 if Quorate misses a goal or a run does not finish.
-import { type ChildProcess, spawn } from "node:child_process";
+// The peer runs each scenario once. Exits with 1 if Quorate misses a goal, a drawn client is worse off, or a run does not finish.
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -13,10 +14,11 @@ import { buildGoProgram, isolated, memberBinary } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { markdownTable } from "../table.mjs";
 import { goals, kinds, medianOf, missesOf, type Result } from "./goals.ts";
+import { compareSeed, describeSeed, type PlanResult, type SeedResult } from "./random.ts";
 
 const bin = dirname(memberBinary());
 const text = { type: "string" } as const;
-const { values } = parseArgs({
+const { values: given } = parseArgs({
   args: process.argv.slice(3),
   options: {
     peer: text,
@@ -24,13 +26,21 @@ const { values } = parseArgs({
     runs: { ...text, default: "1" },
     members: { ...text, default: "3" },
     rtt: { ...text, default: "2ms" },
-    "warm-up": { ...text, default: "10s" },
-    fault: { ...text, default: "30s" },
+    "warm-up": text,
+    fault: text,
+    seeds: text,
     clients: text,
     bin: { ...text, default: bin },
     logs: text,
     json: text,
   },
+});
+const isRandom = given.seeds !== undefined;
+const values = { "warm-up": isRandom ? "5s" : "10s", fault: isRandom ? "12s" : "30s", ...given };
+const seeds = (values.seeds?.split(",") ?? []).flatMap((range) => {
+  const [, first, last = first] = /^(\d{1,6})(?:-(\d{1,6}))?$/.exec(range) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  return length > 0 ? Array.from({ length }, (_, step) => Number(first) + step) : [Number.NaN];
 });
 const clientFlags = new Map([
   ["library", `-library=${join(import.meta.dirname, "library-clients.ts")}`],
@@ -49,6 +59,9 @@ const problems = [
   !/^([3-9]|1[01])$/.test(values.members) && "--members must be from 3 to 11",
   ![1, Number(values.members)].includes(servers.length) && "--bin takes one folder, or one for each member",
   peerVersion === "" && `--peer: "${values.peer} --version" printed no version`,
+  seeds.includes(Number.NaN) && "--seeds takes numbers and ranges, such as 1-30,45",
+  isRandom && values.peer === undefined && "--seeds needs --peer",
+  ...(isRandom ? ["nginx", "haproxy"] : []).map((name) => spawnSync(name, ["-v"]).status !== 0 && `--seeds needs ${name}`),
   ...durations.map((name) => !/^[\d.]+(ms|s|m)$/.test(values[name]) && `--${name} must be a duration, such as 8s`),
   ...servers.map((path) => !existsSync(path) && `--bin: ${path} does not exist`),
   ...clients.map((kind) => !clientFlags.has(kind) && `unknown client "${kind}"; choose from library, proxied, gateway`),
@@ -60,31 +73,64 @@ if (problems.length > 0) {
 }
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-gray-"));
-let running: ChildProcess | undefined;
+const running = new Set<ChildProcess>();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
 process.once("exit", () => {
-  running?.kill("SIGKILL");
+  for (const child of running) child.kill("SIGKILL");
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 });
 const program = buildGoProgram(directory, "bench/gray-failures/go/*.go");
 const shape = (["members", ...durations] as const).map((name) => `-${name}=${values[name]}`);
 const flags = [...shape, ...clients.flatMap((kind) => clientFlags.get(kind) ?? [])];
 
-async function runOnce(name: string, executables: string, scenario: string): Promise<Result> {
+async function runProgram<Output>(name: string, options: string[], executables: string, scenario = ""): Promise<Output> {
   const work = resolve(values.logs ?? directory, name);
   rmSync(work, { recursive: true, force: true });
+  const words = ["timeout", "600", program, ...options, executables, work, scenario];
+  const child = spawn("unshare", [...isolated, ...words], { stdio: ["ignore", "pipe", "inherit"] });
+  running.add(child);
+  child.on("error", ({ message }) => console.error(message));
+  const output = (await readText(child.stdout)).trim();
+  running.delete(child);
+  if (output === "") {
+    console.error(`${name} did not finish; --logs keeps the members' logs`);
+    process.exit(1);
+  }
+  for (const data of globSync(join(work, "m+([0-9])"))) rmSync(data, { recursive: true, maxRetries: 5 });
+  return JSON.parse(output);
+}
+
+async function runOnce(name: string, executables: string, scenario: string): Promise<Result> {
   // Other releases do not name faults, and the expected diagnoses are those of three members.
   const diagnosing =
     values.members === "3" && executables === join(bin, "etcd") ? [`-ctl=${join(bin, "quoratectl")}`] : [];
-  const words = ["timeout", "600", program, ...flags, ...diagnosing, executables, work, scenario];
-  const child = spawn("unshare", [...isolated, ...words], { stdio: ["ignore", "pipe", "inherit"] });
-  running = child;
-  child.on("error", ({ message }) => console.error(message));
-  const output = (await readText(child.stdout)).trim();
-  console.error(`${name} ${output || "did not finish; --logs keeps the members' logs"}`);
-  if (output === "") process.exit(1);
-  for (const data of globSync(join(work, "m+([0-9])"))) rmSync(data, { recursive: true, maxRetries: 5 });
-  return JSON.parse(output);
+  const result = await runProgram<Result>(name, [...flags, ...diagnosing], executables, scenario);
+  console.error(`${name} ${JSON.stringify(result)}`);
+  return result;
+}
+
+function writeJson(results: object): void {
+  if (values.json === undefined) return;
+  const about = { date: new Date().toISOString(), machine: machineFacts(), version: ownVersion, peer: peerVersion };
+  writeFileSync(values.json, `${JSON.stringify({ ...about, shape, ...results }, undefined, 2)}\n`);
+}
+
+if (isRandom) {
+  const peer = String(values.peer);
+  const helpers = [`-library=${join(import.meta.dirname, "etcd3-client.ts")}`, `-proxy=${peer}`];
+  const results: SeedResult[] = [];
+  for (const seed of seeds) {
+    const result = await compareSeed(seed, Number(values.members), (name, side, plan) => {
+      const options = [...shape, ...helpers, `-plan=${JSON.stringify(plan)}`];
+      return runProgram<PlanResult>(name, options, side === "peer" ? peer : servers.join());
+    });
+    results.push(result);
+    console.log(describeSeed(result));
+    writeJson({ seeds: results });
+  }
+  const failed = results.filter(({ harms }) => harms.length > 0).length;
+  console.log(`${results.length - failed} passed, ${failed} failed`);
+  process.exit(failed > 0 ? 1 : 0);
 }
 
 const sides = { quorate: servers.join(), ...(values.peer && { peer: values.peer }) };
@@ -112,8 +158,5 @@ const missed = rows.flatMap(({ scenario, side, median }) =>
   side === "quorate" ? missesOf(scenario, median).map((miss) => `${scenario}: ${miss}`) : [],
 );
 console.log([`\nmissed goals: ${missed.length}`, ...missed].join("\n"));
-if (values.json !== undefined) {
-  const about = { date: new Date().toISOString(), machine: machineFacts(), version: ownVersion, peer: peerVersion };
-  writeFileSync(values.json, `${JSON.stringify({ ...about, shape, rows }, undefined, 2)}\n`);
-}
+writeJson({ rows });
 process.exitCode = missed.length > 0 ? 1 : 0;

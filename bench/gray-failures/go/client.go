@@ -80,14 +80,21 @@ func (c *client) send(until context.Context, key string, pending *sync.WaitGroup
 }
 
 func (c *client) call(key string, isPut bool) {
-	history.Lock()
-	floor := history.newest
-	history.Unlock()
 	began := time.Now()
-	revision, err := c.do(key, isPut)
+	err := checked(isPut, func() (int64, error) { return c.do(key, isPut) })
 	history.Lock()
 	defer history.Unlock()
 	c.requests = append(c.requests, request{began, time.Since(began), isPut, err != nil})
+}
+
+// checked makes a request, and compares its revision with the history.
+func checked(isPut bool, do func() (revision int64, err error)) error {
+	history.Lock()
+	floor := history.newest
+	history.Unlock()
+	revision, err := do()
+	history.Lock()
+	defer history.Unlock()
 	if err == nil && isPut {
 		if _, isKnown := history.acknowledged[revision]; isKnown || revision <= floor {
 			history.wrong++
@@ -96,6 +103,7 @@ func (c *client) call(key string, isPut bool) {
 	} else if err == nil && revision < floor {
 		history.wrong++
 	}
+	return err
 }
 
 // watch requires a leader and starts again after an error, as kube-apiserver's do.

@@ -16,8 +16,8 @@ type report struct {
 }
 
 // startLibraryClients runs clients of the TypeScript library in one child process. They are measured here, like all others.
-func startLibraryClients(script string, count int, endpoints []string) (clients []*client) {
-	command := exec.Command("node", append([]string{script}, endpoints...)...)
+func startLibraryClients(script string, count int, arguments []string) (clients []*client) {
+	command := exec.Command("node", append([]string{script}, arguments...)...)
 	command.Stderr = os.Stderr
 	input, output := json.NewEncoder(must(command.StdinPipe())), json.NewDecoder(must(command.StdoutPipe()))
 	must(0, command.Start())

@@ -18,6 +18,10 @@ func toPeers(f fault) func(*cluster, int) {
 }
 func toAll(f fault) func(*cluster, int) { return func(c *cluster, victim int) { c.toAll(victim, f) } }
 
+func starved(runs, pauses time.Duration) func(*cluster, int) {
+	return func(c *cluster, victim int) { go c.starve(victim, runs, pauses) }
+}
+
 var scenarios = map[string]scenario{
 	"quiet":             {true, func(*cluster, int) {}},
 	"leader-killed":     {true, func(c *cluster, victim int) { c.stop(victim, syscall.SIGKILL) }},
@@ -28,6 +32,8 @@ var scenarios = map[string]scenario{
 	"follower-lossy":    {false, toPeers(fault{loss: 0.15})},
 	"leader-delayed":    {true, toPeers(fault{delay: 200 * time.Millisecond})},
 	"leader-mtu":        {true, toPeers(fault{largestPacket: 1400})},
+	"leader-starved":    {true, starved(70*time.Millisecond, 630*time.Millisecond)},
+	"follower-starved":  {false, starved(70*time.Millisecond, 630*time.Millisecond)},
 	"one-link-cut":      {false, func(c *cluster, victim int) { c.between(victim, c.leader, cut) }},
 	"leader-deaf": {true, func(c *cluster, victim int) {
 		for other := range c.members {

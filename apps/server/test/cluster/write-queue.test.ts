@@ -42,6 +42,22 @@ it.each([
   expect([lost.isOver, new Set(calls.map(({ status }) => status?.code))]).toEqual([false, new Set([0])]);
 });
 
+it("keeps a steady load of expensive writes flowing when its link becomes slow", async () => {
+  const { harness, follower } = await start();
+  const { cluster } = harness;
+  for (const other of harness.founders.filter((id) => id !== follower)) {
+    cluster.network.impair(follower, other, { delayMs: 200 });
+    cluster.network.impair(other, follower, { delayMs: 200 });
+  }
+  let queuedMax = 0;
+  for (let count = 0; count < 150; count++) {
+    harness.begin(follower, "KV/Put", { key: "p", value: "x".repeat(count < 30 ? 100 : 30_000) });
+    await cluster.advance(20);
+    queuedMax = Math.max(queuedMax, harness.member(follower).core.load().queuedWrites);
+  }
+  expect(queuedMax).toBeLessThan(10);
+});
+
 it("proposes a lone client's burst at once, after it has kept the member busy", async () => {
   const { harness, follower, flood } = await start();
   const queuedOfBurst = async () => {

@@ -72,6 +72,11 @@ const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
 /** While apply is idle, the window grows by its minimum for each such time that the oldest write has waited. */
 const waitStepMs = 32;
+/**
+ * Beyond a heartbeat interval the wait is one for a slow link or disk, and this part of it is added, up to so many minimum
+ * windows. Rare writes run cold code, so a few dozen a second would otherwise fill the window until they time out.
+ */
+const longWait = { share: 1 / 8, growthMax: 128 };
 /** In parts of the request timeout: the wait after which a write is overdue, and how long the queue then counts as such. */
 const overdue = { after: 1 / 4, lasts: 1 / 16 };
 /** With more in flight, bandwidth is the likely limit, and a larger window would only delay the other clients. */
@@ -282,9 +287,15 @@ export class WriteQueue implements RequestOwner {
     if (excessMs < 0 && this.#inFlightCount < inFlightMax.window) return true;
     if (this.#parts.progress.backlog > 0) return false;
     if (this.#mayBeLost(nowMs)) return true;
-    const allowedMs = ((nowMs - this.#oldest.proposedMs) / waitStepMs) * this.#windowMsMin;
-    if (this.#inFlightCount < inFlightMax.window) return excessMs < allowedMs;
+    const waitedMs = nowMs - this.#oldest.proposedMs;
+    const allowedMs = (waitedMs / waitStepMs) * this.#windowMsMin;
+    if (this.#inFlightCount < inFlightMax.window) return excessMs < Math.max(allowedMs, this.#longWaitMs(waitedMs));
     return this.#inFlightCount < inFlightMax.waiting && this.#inFlightMs < allowedMs;
+  }
+
+  #longWaitMs(waitedMs: number): number {
+    if (this.#inFlightBytes > overdueBytesMax) return 0;
+    return Math.min(longWait.share * (waitedMs - this.#heartbeatMs), longWait.growthMax * this.#windowMsMin);
   }
 
   #isHeld(nowMs: number): boolean {

@@ -202,7 +202,8 @@ export class ClientSide {
     const { limits, http } = this.#config;
     if (call.kind !== "unary" || (tookMs <= limits.slowRequestMs && !http.isDebug)) return;
     const level = http.isDebug ? "debug" : "warn";
-    if (level === "warn" && !this.#warnings.take(endedMs, this.cpuLimit?.isThrottled === true)) return;
+    const isShortOfTime = this.cpuLimit?.isThrottled === true || this.#front?.failover.isServing === false;
+    if (level === "warn" && !this.#warnings.take(endedMs, isShortOfTime)) return;
     logRequestStats({ call, answer, tookMs, endedWallMs: clock.wallMs() }, { logger, level });
   };
 

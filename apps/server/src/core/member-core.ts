@@ -92,7 +92,7 @@ export class MemberCore implements CoreLink {
   }
 
   /** Whether this member takes requests. */
-  get availability(): Pick<Kernel["availability"], "service"> {
+  get availability(): Pick<Kernel["availability"], "service" | "isStarved"> {
     return this.#kernel.availability;
   }
 

@@ -13,6 +13,8 @@ export type LoadSample = Readonly<{
   activeMs: number;
   cpuWaitMs: number;
   isThrottled: boolean;
+  /** The process is often stopped, as by its host. The kernel does not count that as a wait. */
+  isStarved?: boolean;
   usedBytes: number;
   /** Includes unused buffers that have not been collected yet. */
   bufferBytes: number;
@@ -117,7 +119,7 @@ function withLoad(history: History, sample: LoadSample): History {
   const { last } = history;
   const next = { ...history, last: sample, excess: { ...history.excess } };
   const isContended = sample.cpuWaitMs - last.cpuWaitMs > turbofan.waitShareMax * (sample.atMs - last.atMs);
-  next.contendedSamples = isContended ? history.contendedSamples + 1 : 0;
+  next.contendedSamples = isContended || sample.isStarved === true ? history.contendedSamples + 1 : 0;
   for (const name of ["entries", "cpuMs", "activeMs"] as const) {
     const { perMs, burst } = lightLoad[name];
     const added = sample[name] - last[name] - perMs * (sample.atMs - last.atMs);

@@ -27,6 +27,7 @@ export class Runtime {
   readonly #host: RuntimeHost;
   readonly #clock: Clock;
   #store: Store | undefined;
+  #isStarved = (): boolean => false;
   #history: Decision["history"] | undefined;
   #timer: Timer | undefined;
   #isReceivingSnapshot = false;
@@ -39,7 +40,8 @@ export class Runtime {
     this.#decide();
   }
 
-  opened(store: Store): void {
+  opened(store: Store, isStarved = (): boolean => false): void {
+    this.#isStarved = isStarved;
     this.#store = store;
     this.#history = undefined; // The work of the start says nothing about the load.
     this.#decide();
@@ -75,6 +77,7 @@ export class Runtime {
       activeMs: host.activeMs(),
       cpuWaitMs: host.cpuWaitMs(),
       isThrottled: host.isThrottled(),
+      isStarved: this.#isStarved(),
       usedBytes: host.usedBytes(),
       bufferBytes: host.bufferBytes(),
       bytesPerKey: store === undefined ? 0 : this.#bytesPerKey(store),

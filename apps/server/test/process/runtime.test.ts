@@ -48,7 +48,7 @@ function start(given = {}) {
     host,
     runtime,
     applied,
-    open: () => runtime.opened(store),
+    open: (isStarved?: () => boolean) => runtime.opened(store, isStarved),
     changesOf: (name: keyof RuntimeSettings) =>
       applied.map((settings) => settings[name]).filter((value, at, all) => value !== all[at - 1]),
     /** @returns the actions meanwhile. */
@@ -113,6 +113,14 @@ describe("the settings", () => {
       return applied.filter(({ runsTurbofan }) => runsTurbofan).length / applied.length;
     };
     expect([await runs(500), await runs(100), await runs(0, 50)]).toEqual([1 / 8, 1, 1]);
+  });
+
+  it("give it as little while the member is starved, although the kernel reports no wait", async () => {
+    const { applied, open, run } = start();
+    open(() => true);
+    applied.length = 0;
+    await run(20);
+    expect(applied.filter(({ runsTurbofan }) => runsTurbofan).length / applied.length).toBe(1 / 8);
   });
 });
 

@@ -68,6 +68,10 @@ export class Availability implements LinkObserver {
     return this.#machine.service;
   }
 
+  get isStarved(): boolean {
+    return this.#machine.isStarved;
+  }
+
   linkTo(peer: MemberId): LinkSummary | undefined {
     return this.#machine.peers.find(({ id }) => id === peer);
   }

@@ -64,6 +64,11 @@ export class AvailabilityMachine {
     return this.#service;
   }
 
+  /** Whether or not another member is better off. */
+  get isStarved(): boolean {
+    return this.#cpu.starvation !== "none";
+  }
+
   /** The links as of the last decision. */
   get peers(): readonly LinkView[] {
     return this.#peers;

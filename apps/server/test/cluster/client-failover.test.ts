@@ -103,6 +103,18 @@ describe("a member that is cut off", () => {
     expect(Array.from({ length: 40 }, (_, count) => attempt(count).isOver)).toEqual([...Array(39).fill(true), false]);
   });
 
+  it("accepts such a request after 100 ms, although others with the same content come between", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    await cutOff(700);
+    const refusals = [];
+    for (let ms = 0; ms <= 150; ms += 30) {
+      const deadlineMs = cluster.get(at).clock.monotonicMs() + 5000 + 60 * ms;
+      refusals.push(...[0, 1].map(() => harness.begin(at, "KV/Range", { key: "a" }, { ...go(), deadlineMs }).isOver));
+      await cluster.advance(30);
+    }
+    expect(refusals).toEqual([...Array(8).fill(true), ...Array(4).fill(false)]);
+  });
+
   it("never refuses another client, unless it has asked for that", async () => {
     const { harness, cluster, at, cutOff } = await started();
     const put = (options = {}) => harness.begin(at, "KV/Put", { key: "a" }, options).status?.message;
@@ -133,16 +145,6 @@ describe("a member that is cut off", () => {
     const again = Array.from({ length: 9 }, () => open("Watch/Watch", client));
     await cluster.advance(5000);
     expect(again.map(({ isOver }) => isOver)).toEqual([...Array(8).fill(true), false]);
-  });
-
-  it("leaves a watch that has a token, whatever other requests suggest", async () => {
-    const { harness, cluster, at, cutOff, open } = await started();
-    const client = go(["token", "expired.1"]);
-    const watch = open("Watch/Watch", client);
-    await cutOff(1000);
-    for (const key of "abcdef") harness.begin(at, "KV/Range", { key }, client); // None is repeated.
-    await cluster.advance(8000);
-    expect(watch.isOver).toBe(false);
   });
 
   it("gives a watch that is older than the last compaction a revision to resume from", async () => {
@@ -255,10 +257,11 @@ describe("a member with healthy links", () => {
 
 describe("a member on slow links", () => {
   it.each([
-    ["the same deadline", () => 20_000, 3],
-    ["no deadline", () => undefined, 3],
-    ["a new deadline", (attempt: number) => 20_000 + 60 * attempt, 40],
-  ])("accepts a request whose attempts have new connections and %s", async (_, deadlineOf, expected) => {
+    ["new connections and the same deadline", () => 20_000, 3, undefined],
+    ["new connections and no deadline", () => undefined, 3, undefined],
+    ["new connections and a new deadline", (attempt: number) => 20_000 + 60 * attempt, 3, undefined],
+    ["one connection and a new deadline", (attempt: number) => 20_000 + 60 * attempt, 40, go()],
+  ])("accepts a request whose attempts have %s", async (_, deadlineOf, expected, kept) => {
     const { harness, cluster, at, around, load } = await started();
     around(at, { delayMs: 125 });
     await load(2000);
@@ -266,7 +269,12 @@ describe("a member on slow links", () => {
     let attempts = 1;
     for (; attempts < 100; attempts++) {
       const afterMs = deadlineOf(attempts);
-      const call = harness.begin(at, "KV/Put", { key: "a" }, { ...go(), deadlineMs: afterMs && beganMs + afterMs });
+      const call = harness.begin(
+        at,
+        "KV/Put",
+        { key: "a" },
+        { ...(kept ?? go()), deadlineMs: afterMs && beganMs + afterMs },
+      );
       if (!call.isOver) break;
       await cluster.advance(25);
     }

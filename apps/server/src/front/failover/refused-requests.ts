@@ -37,8 +37,12 @@ export class RefusedRequests {
     const gapMs = deadlineMs === undefined && !canComplete ? retryGapMs : Number.POSITIVE_INFINITY;
     const request = this.#continue(`${content} ${Math.floor((deadlineMs ?? 0) / deadlineStepMs)}`, nowMs, gapMs);
     if (request === undefined) return "accepted";
-    if (nowMs - request.firstMs >= (prospect === "degraded" ? degradedReturnMs : returnMs)) return "returned";
+    const hasReturned = (series: Series | undefined): boolean =>
+      series === undefined || nowMs - series.firstMs >= (prospect === "degraded" ? degradedReturnMs : returnMs);
+    if (hasReturned(request)) return "returned";
     // A proxy may give each attempt a new deadline. On one connection that looks like a poll, which must not fail here.
+    if (isNewConnection === true && hasReturned(this.#continue(`${content} proxied`, nowMs, retryGapMs)))
+      return "returned";
     if (deadlineMs !== undefined && (canComplete || isNewConnection === true)) {
       const alike = this.#continue(`${content}`, nowMs, memoryMs);
       if (alike === undefined || alike.count % refusalsInRow === 0) return "accepted";

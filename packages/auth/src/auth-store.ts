@@ -15,7 +15,7 @@ import {
   type User,
 } from "./records.js";
 import { Rights } from "./rights.js";
-import type { Login, TokenProvider } from "./token-provider.js";
+import type { Login, TokenOutlook, TokenProvider } from "./token-provider.js";
 
 const firstRevision = 1 as AuthRevision;
 
@@ -231,6 +231,11 @@ export class AuthStore {
   /** The entry of the log that brings a token; undefined when the token is of a kind that every member knows by itself. */
   entryOfToken(token: string): LogIndex | undefined {
     return this.#tokens.entryOf(token);
+  }
+
+  /** Whether the holder of a token would still have a valid one after a reconnection. @returns undefined if that is unknown. */
+  outlookOfToken(token: string): TokenOutlook | undefined {
+    return this.#tokens.outlookOf?.(token);
   }
 
   // Questions. `undefined` as identity is somebody without credentials.

@@ -3,7 +3,7 @@ import { createSigner, createVerifier } from "fast-jwt";
 import { AuthError } from "./auth-error.js";
 import { type JwtKeyFiles, type JwtMethod, jwtMethods, readJwtKeys } from "./jwt-keys.js";
 import type { AuthRevision, Identity } from "./records.js";
-import type { Login, TokenProvider } from "./token-provider.js";
+import { type Login, nonceLengthOf, type TokenOutlook, type TokenProvider } from "./token-provider.js";
 
 export type JwtTokensOptions = Readonly<{
   method: JwtMethod;
@@ -13,8 +13,8 @@ export type JwtTokensOptions = Readonly<{
   rememberedMax?: number;
 }>;
 
-type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; nbf?: unknown }>;
-type Verified = Readonly<{ identity: Identity; endsSeconds: number }>;
+type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; nbf?: unknown; renewal?: unknown }>;
+type Verified = Readonly<{ identity: Identity; endsSeconds: number; isRenewal: boolean }>;
 
 /**
  * Signed tokens with the claims `username`, `revision` and `exp`. Any member that has the key knows them, also after a restart. They cannot be
@@ -49,10 +49,15 @@ export class JwtTokens implements TokenProvider {
     return this.#sign === undefined;
   }
 
-  issue({ user, revision }: Pick<Login, "user" | "revision">): string {
+  issue({ user, revision, nonce }: Pick<Login, "user" | "revision"> & Partial<Pick<Login, "nonce">>): string {
     if (this.#sign === undefined) throw new AuthError({ code: "auth/cannot-sign" });
     const exp = Math.floor((this.#clock.wallMs() + this.#options.ttlMs) / 1000);
-    return this.#sign({ username: user, revision, exp });
+    return this.#sign({
+      username: user,
+      revision,
+      exp,
+      ...(nonce?.length === nonceLengthOf(true) && { renewal: true }),
+    });
   }
 
   identify(token: string): Identity | undefined {
@@ -69,6 +74,12 @@ export class JwtTokens implements TokenProvider {
   }
 
   entryOf(): undefined {}
+
+  outlookOf(token: string): TokenOutlook | undefined {
+    const nowSeconds = this.#clock.wallMs() / 1000;
+    const known = this.#verified.get(token) ?? this.#read(token, nowSeconds);
+    return known && { isRenewal: known.isRenewal, validForMs: Math.max(0, 1000 * (known.endsSeconds - nowSeconds)) };
+  }
 
   endUser(): void {}
 
@@ -91,7 +102,7 @@ export class JwtTokens implements TokenProvider {
       user: username,
       revision: Math.min(Math.trunc(revision), Number.MAX_SAFE_INTEGER) as AuthRevision,
     };
-    return { identity, endsSeconds: exp ?? Number.POSITIVE_INFINITY };
+    return { identity, endsSeconds: exp ?? Number.POSITIVE_INFINITY, isRenewal: claims.renewal === true };
   }
 
   #remember(token: string, verified: Verified): void {

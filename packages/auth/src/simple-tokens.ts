@@ -1,6 +1,6 @@
 import { checkInteger, checkNumber, checkType, type Clock, type LogIndex, type Random } from "@quorate/common";
 import type { AuthRevision, Identity } from "./records.js";
-import type { Login, TokenProvider } from "./token-provider.js";
+import { type Login, nonceLengthOf, type TokenOutlook, type TokenProvider } from "./token-provider.js";
 
 export type SimpleTokensOptions = Readonly<{
   /** A token ends when it has not been used for this long. Default 300_000. */
@@ -71,6 +71,11 @@ export class SimpleTokens implements TokenProvider {
     return index === undefined ? undefined : (Number(index) as LogIndex);
   }
 
+  /** Each member lets a token expire by itself, so none can vouch for the others. */
+  outlookOf(token: string): TokenOutlook {
+    return { isRenewal: token.indexOf(".") === nonceLengthOf(true), validForMs: 0 };
+  }
+
   endUser(user: string): void {
     for (const [text, token] of this.#tokens) if (token.identity.user === user) this.#tokens.delete(text);
   }
@@ -112,14 +117,15 @@ export class SimpleTokens implements TokenProvider {
 }
 
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-const nonceLetters = 16;
 
 /**
  * The secret part of a simple token: whoever knows it speaks for the user.
  * @param random has to be a source that nobody can predict.
+ * @param options `isRenewal` marks the token of a client that already had one.
  */
-export function makeNonce(random: Pick<Random, "integer">): string {
+export function makeNonce(random: Pick<Random, "integer">, options?: Readonly<{ isRenewal: boolean }>): string {
+  const length = nonceLengthOf(options?.isRenewal === true);
   let nonce = "";
-  for (let i = 0; i < nonceLetters; i++) nonce += letters[random.integer(0, letters.length - 1)];
+  for (let i = 0; i < length; i++) nonce += letters[random.integer(0, letters.length - 1)];
   return nonce;
 }

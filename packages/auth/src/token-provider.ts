@@ -11,6 +11,21 @@ export type Login = Readonly<{
   index: LogIndex;
 }>;
 
+/** Whether the holder of a token would still have a valid one after a reconnection, to any member. */
+export type TokenOutlook = Readonly<{
+  /** It replaced another token, so its holder can log in by itself. */
+  isRenewal: boolean;
+  /** How much longer every member accepts it, as far as this member knows. */
+  validForMs: number;
+}>;
+
+const nonceLetters = 16;
+
+/** The nonce of a renewal has one more letter. That needs no new field in the log, and etcd accepts any length. */
+export function nonceLengthOf(isRenewal: boolean): number {
+  return isRenewal ? nonceLetters + 1 : nonceLetters;
+}
+
 /** Makes tokens and knows whom they speak for. */
 export interface TokenProvider {
   /** True: a member knows a token only when it has issued the same one itself, so each has to carry out every login. */
@@ -26,6 +41,8 @@ export interface TokenProvider {
    * before it can say that the token is not valid.
    */
   entryOf(token: string): LogIndex | undefined;
+  /** Does not count as a use of the token. Absent or undefined: nothing is known. */
+  outlookOf?(token: string): TokenOutlook | undefined;
   /** The password has changed or the user is gone: tokens made for it before end, where that is possible. */
   endUser(user: string): void;
   /** Ends all tokens, where that is possible. */

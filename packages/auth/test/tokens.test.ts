@@ -112,6 +112,19 @@ describe("JwtTokens", () => {
     expect(new JwtTokens({ method }, files(pair), { clock }).identify(token)).toBeUndefined();
   });
 
+  it("tells whether a token replaced another one, and how long every member accepts it", () => {
+    const clock = new HandClock();
+    const nonces = [false, true].map((isRenewal) => makeNonce({ integer: () => 0 }, { isRenewal }));
+    const outlooksOf = (tokens: JwtTokens | SimpleTokens) =>
+      nonces.map((nonce) => tokens.outlookOf(tokens.issue(login("u", revision, nonce))));
+    const signed = new JwtTokens({ method: "ES256", ttlMs: 10_000 }, files(p256), { clock });
+    const outlooks = (validForMs: number) => [false, true].map((isRenewal) => ({ isRenewal, validForMs }));
+    expect([outlooksOf(signed), outlooksOf(new SimpleTokens({}, { clock }))]).toEqual([outlooks(10_000), outlooks(0)]);
+    const token = signed.issue(login("u", revision));
+    clock.nowMs = 10_000;
+    expect([signed.outlookOf(token), signed.outlookOf("made up")]).toEqual([undefined, undefined]);
+  });
+
   it("verifies with the public key alone, and then signs nothing", () => {
     const clock = new HandClock();
     const token = new JwtTokens({ method: "RS256" }, files(rsa), { clock }).issue(login("u", revision));

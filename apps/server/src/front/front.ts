@@ -348,7 +348,7 @@ export class Front {
     if (call !== undefined) {
       this.#calls.delete(serial);
       this.#largeReplies.forget(serial);
-      return call.isOver ? endCancelled(call) : this.fail(call, fault);
+      return call.isOver ? endCancelled(call) : this.fail(call, this.failover.faultFor(call, fault));
     }
     this.#watchReaders.get(serial)?.end(fault);
     this.#watchReaders.delete(serial);

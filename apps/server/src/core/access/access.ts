@@ -81,6 +81,11 @@ export class Access {
     return index !== undefined && index > applied ? index : undefined;
   }
 
+  /** Whether a caller's token replaced an earlier one. */
+  hasRenewed({ token }: Caller): boolean {
+    return token !== undefined && this.#state.auth.outlookOfToken(token)?.isRenewal === true;
+  }
+
   /** Why a question is not answered, or undefined. Only to be asked while `isEnabled`. */
   findRefusal(question: ClientQuestion): Fault | undefined {
     const { caller } = question;

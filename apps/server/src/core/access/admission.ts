@@ -19,6 +19,8 @@ type AdmissionParts = Readonly<{
  * valid.
  */
 const waitingMax = 20_000;
+/** A watch stream with more requests than this waits no longer than any other call. */
+const heldMax = 1000;
 
 /**
  * Looks at what fronts say while authorization is on. Reads that wait for a leader are looked at
@@ -148,7 +150,8 @@ export class Admission {
     const index = access.entryToAwait(caller, progress.applied.index);
     if (index === undefined || this.#waiting >= waitingMax) return false;
     this.#waiting++;
-    const run = (): void => {
+    const run = (isApplied: boolean): void => {
+      if (!isApplied && this.#waitsLonger(message)) return progress.whenApplied(index, this.#waitMs, run);
       this.#waiting--;
       // What is still unknown comes back with an empty token, which is never valid and waits for
       // nothing.
@@ -160,5 +163,13 @@ export class Admission {
     };
     progress.whenApplied(index, this.#waitMs, run);
     return true;
+  }
+
+  /** A Go client has just logged in at another member, perhaps to move its watches. A refusal would close them all. */
+  #waitsLonger(message: ToCore): boolean {
+    if (message.kind !== "watch-open" || message.logsInAgain !== true || this.#parts.progress.isStopped) return false;
+    const held = this.#held.get(message.stream) ?? [];
+    const isOpen = !held.some(({ kind }) => kind === "watch-close");
+    return isOpen && held.length < heldMax && this.#parts.access.hasRenewed(message.caller);
   }
 }

@@ -6,6 +6,8 @@ import type { Caller } from "../contract/core-link.js";
 import type { Access } from "./access.js";
 
 const outdatedTokensMax = 1024;
+/** Covers a reconnection, and the difference between the members' clocks. */
+const moveMs = 30_000;
 
 /** Who may watch which keys: when a watcher is made, and as long as it lives. */
 export class WatchAccess {
@@ -50,6 +52,27 @@ export class WatchAccess {
     const passwordHash = auth.user(identity.user)?.passwordHash;
     if (passwordHash === undefined) return undefined;
     return () => this.#isRefused(caller) && auth.user(identity.user)?.passwordHash === passwordHash;
+  }
+
+  /**
+   * For a stream of the Go client that is opened now. That client closes its watches if it cannot resume them.
+   * @returns a check that is true if another member would accept its credentials. `mayLogIn` is false for a proxy, which
+   *   has only its client's token.
+   */
+  moveCheck(caller: Caller): (mayLogIn: boolean) => boolean {
+    const auth = this.#auth;
+    const { token } = caller;
+    if (token === undefined) return () => true;
+    const user = auth.outlookOfToken(token)?.isRenewal === true ? this.#identityOf(caller)?.user : undefined;
+    const hashOf = (): string | undefined => (user === undefined ? undefined : auth.user(user)?.passwordHash);
+    const passwordHash = hashOf();
+    return (mayLogIn) => {
+      if (!auth.isEnabled) return true;
+      // Its login would fail with the old password, however long its token lasts.
+      if (passwordHash !== hashOf()) return false;
+      if (passwordHash !== undefined && mayLogIn) return true;
+      return (auth.outlookOfToken(token)?.validForMs ?? 0) >= moveMs && !this.#isRefused(caller);
+    };
   }
 
   /** Whether a caller is refused for its credentials, whatever its permissions are. */

@@ -194,7 +194,8 @@ export class Logins implements RequestOwner {
     const { serial, user, caller = anybody, trace } = login;
     const { flows, writes, proposals } = this.#parts;
     login.limit = this.#limit(serial);
-    const body = InternalAuthenticateRequest.encode({ name: user, simpleToken: makeNonce(this.#random) });
+    const simpleToken = makeNonce(this.#random, { isRenewal: caller.token !== undefined });
+    const body = InternalAuthenticateRequest.encode({ name: user, simpleToken });
     const entry = encodeEntry(EntryField.authenticate, body, { proposer: this.#parts.ids.proposer, serial });
     const signed = signEntry(entry, { user: "", revision });
     // Issuing a JWT takes long, and one comparison can let in thousands of logins.

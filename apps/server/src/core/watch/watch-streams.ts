@@ -74,6 +74,8 @@ export type Watch = {
   /** The user that it was made for; undefined if authorization was off then. */
   readonly user: string | undefined;
   readonly progressNotify: boolean;
+  /** It has the options with which etcd's gRPC proxy watches. */
+  readonly mayBeProxied: boolean;
   readonly fragment: boolean;
   readonly stream: Stream;
   readonly observer: WatcherObserver | undefined;
@@ -90,6 +92,8 @@ type Stream = {
   readonly caller: Caller;
   /** True once its credentials are invalid and another login would help. */
   readonly needsLogin: (() => boolean) | undefined;
+  /** Whether another member would accept its credentials. Undefined: its client deals with a refusal itself. */
+  readonly mayMove: ((mayLogIn: boolean) => boolean) | undefined;
   readonly compactedAtOpen: Revision | undefined;
   readonly flow: Flow;
   /** The last request that created a watcher. Time spent on catching up is attributed to it. */
@@ -223,6 +227,7 @@ export class WatchStreams {
       id,
       caller,
       needsLogin: logsInAgain === true ? this.#access.loginCheck(caller) : undefined,
+      mayMove: logsInAgain === true ? this.#access.moveCheck(caller) : undefined,
       compactedAtOpen: this.#mvcc.compactedRevision,
       flow: this.#flows.of(caller),
       request: undefined,
@@ -389,8 +394,10 @@ export class WatchStreams {
   #move(id: number): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.large !== undefined) return;
+    const watches = [...stream.watches.values()];
+    if (stream.mayMove?.(!watches.some(({ mayBeProxied }) => mayBeProxied)) === false) return;
     const isBehind = ({ watcher }: Watch): boolean => watcher === undefined || this.#hub.isCatchingUp(watcher);
-    if (![...stream.watches.values()].some(isBehind)) this.#endResumably(stream, { code: "server/try-another-member" });
+    if (!watches.some(isBehind)) this.#endResumably(stream, { code: "server/try-another-member" });
   }
 
   #endResumably(stream: Stream, fault: Fault): void {
@@ -430,6 +437,7 @@ export class WatchStreams {
       allotment,
       user,
       progressNotify,
+      mayBeProxied: progressNotify && request.prevKv,
       fragment,
       observer,
       stream,

@@ -11,6 +11,7 @@ import { retryHabitOf } from "./retry-habit.js";
 
 const tryAnother: Fault = { code: "server/try-another-member" };
 const watchPath = "/etcdserverpb.Watch/Watch";
+const loginPath = "/etcdserverpb.Auth/Authenticate";
 /** The level from which streams of a method are moved. Others, such as snapshots, stay. */
 const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   ["/etcdserverpb.Lease/LeaseKeepAlive", ServiceLevel.movingKeepAlives],
@@ -104,9 +105,19 @@ export class ClientFailover {
   }
 
   /**
+   * The error that a call gets for a fault. The Go client logs in before it resumes its watches, and closes them if its
+   * last attempt ends with one of etcd's timeout errors. After a refusal it starts again.
+   */
+  faultFor(call: Partial<CallInfo>, fault: Fault): Fault {
+    if (call.path !== loginPath || call.deadlineMs !== undefined || !fault.code.startsWith("server/timed-out"))
+      return fault;
+    return hasToken(call as CallInfo) && retryHabitOf(call as CallInfo) === "retries" ? tryAnother : fault;
+  }
+
+  /**
    * A stream has begun.
    * @param end ends it, and what belongs to it.
-   * @param endResumably ends a watch stream if its client can be given a revision that has not been compacted.
+   * @param endResumably ends a watch stream if its client can resume it, with a revision that has not been compacted and valid credentials.
    */
   join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: () => void): void {
     if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
@@ -204,9 +215,7 @@ export class ClientFailover {
   }
 
   #shouldMove({ call, staysIn }: Stream): boolean {
-    if (this.isServing || staysIn === this.#outage || !this.#movesStream(call) || !this.#mayMove(call)) return false;
-    // The Go client closes its watches if their token has expired or its new login fails. No member can rule that out.
-    return !(call.path === watchPath && hasToken(call) && retryHabitOf(call) === "retries");
+    return !this.isServing && staysIn !== this.#outage && this.#movesStream(call) && this.#mayMove(call);
   }
 
   #move(stream: Stream): void {
@@ -217,7 +226,8 @@ export class ClientFailover {
       this.#connectionOf(call).streamEnded(this.#nowMs);
       this.#trace(call);
     }
-    if (endResumably !== undefined && compactedRevision !== this.#front.state.compactedRevision) endResumably();
+    const needsCheck = hasToken(call) || compactedRevision !== this.#front.state.compactedRevision;
+    if (endResumably !== undefined && needsCheck) endResumably();
     else stream.end(tryAnother);
   }
 

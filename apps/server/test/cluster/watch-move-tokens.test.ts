@@ -1,0 +1,89 @@
+import type { MemberId } from "@quorate/common";
+import { WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
+import { Metadata } from "@quorate/transport";
+import { describe, expect, it } from "vitest";
+import { clusters } from "../support/clusters.js";
+import { newConnection } from "../support/fake-call.js";
+import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
+import { pathOf } from "../support/method-codec.js";
+
+const mustStart = clusters();
+const go = (token: string) => ({ metadata: goMetadata(["token", token]), connection: newConnection() });
+const account = { name: "root", password: "secret" };
+
+async function started() {
+  const { harness, cluster, leader, followers } = await faulty(await mustStart());
+  const [at] = followers;
+  await harness.must(leader, "Auth/UserAdd", account);
+  await harness.must(leader, "Auth/UserGrantRole", { user: "root", role: "root" });
+  await harness.must(leader, "Auth/AuthEnable", {});
+  const logIn = async (options = {}) =>
+    (await harness.must(leader, "Auth/Authenticate", account, options)).token as string;
+  const first = await logIn();
+  const watchAt = async (member: MemberId, token: string, more = {}) => {
+    const watch = harness.stream(member, pathOf("Watch/Watch"), undefined, go(token));
+    const value = WatchCreateRequest.create({ key: Buffer.from("a"), ...more });
+    watch.receive(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
+    await cluster.advance(50);
+    return watch;
+  };
+  const cutOff = (forMs: number) => {
+    cluster.network.partition([[at]]);
+    return cluster.advance(forMs);
+  };
+  return { harness, cluster, leader, at, first, renew: () => logIn(go(first)), watchAt, cutOff };
+}
+
+describe("a Go watch with a token, at a member that is cut off", () => {
+  it("moves only if its client logs in by itself", async () => {
+    const { at, first, renew, watchAt, cutOff } = await started();
+    const renewed = await renew();
+    const proxied = { progressNotify: true, prevKv: true };
+    const watches = [await watchAt(at, renewed), await watchAt(at, first), await watchAt(at, renewed, proxied)];
+    await cutOff(8000);
+    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined]);
+  });
+
+  it("stays if its password has been changed", async () => {
+    const { harness, cluster, leader, at, first, renew, watchAt, cutOff } = await started();
+    const watch = await watchAt(at, await renew());
+    await harness.must(leader, "Auth/UserChangePassword", { name: "root", password: "other" }, go(first));
+    await cluster.advance(200);
+    await cutOff(8000);
+    expect(watch.isOver).toBe(false);
+  });
+
+  it("is not refused for a token that another member has issued meanwhile", async () => {
+    const { cluster, at, renew, watchAt, cutOff } = await started();
+    await cutOff(0);
+    const watch = await watchAt(at, await renew());
+    await cluster.advance(20_000);
+    expect([watch.isOver, watch.take()]).toEqual([false, []]);
+    cluster.network.heal();
+    await cluster.advance(3000);
+    expect(watch.take().map((message) => WatchResponse.decode(message))[0]).toMatchObject({
+      created: true,
+      canceled: false,
+    });
+  });
+
+  it("waits for such a token only with a bounded number of requests", async () => {
+    const { cluster, at, renew, watchAt, cutOff } = await started();
+    await cutOff(0);
+    const watch = await watchAt(at, await renew());
+    const progress = WatchRequest.encode({ requestUnion: { kind: "progressRequest", value: {} } });
+    for (let count = 0; count < 1000; count++) watch.receive(progress);
+    await cluster.advance(1200);
+    expect(WatchResponse.decode(watch.take()[0] as Uint8Array).cancelReason).toContain("invalid auth token");
+  });
+
+  it("survives a login that times out, because its client tries again after a refusal", async () => {
+    const { harness, cluster, at, first, cutOff } = await started();
+    await cutOff(0);
+    const clients = [go(first), { metadata: new Metadata([["token", first]]) }, { metadata: goMetadata() }];
+    const logins = clients.map((client) => harness.begin(at, "Auth/Authenticate", account, client));
+    await cluster.advance(8000);
+    const timedOut = "etcdserver: request timed out";
+    expect(logins.map(({ status }) => status?.message)).toEqual([refusal.message, timedOut, timedOut]);
+  });
+});

@@ -859,6 +859,9 @@ importers:
 
   tests/sim:
     dependencies:
+      '@quorate/auth':
+        specifier: workspace:*
+        version: link:../../packages/auth
       '@quorate/backup':
         specifier: workspace:*
         version: link:../../packages/backup

@@ -20,7 +20,8 @@ export type ClientKind = Readonly<{
   holdsLock?: boolean;
 }>;
 
-export type Plan = Faults & Readonly<{ hasAuth: boolean; clients: readonly ClientKind[] }>;
+/** `leader` is the place of the member that is given the leadership before the faults. */
+export type Plan = Faults & Readonly<{ hasAuth: boolean; leader?: number; clients: readonly ClientKind[] }>;
 
 const clientCount = 10;
 /** Longer than any fault. */

@@ -11,7 +11,8 @@ const { kv } = new Etcd3({ hosts: process.argv.slice(3) });
 
 async function execute({ kind, key }: Order): Promise<string> {
   const options = timeoutMs > 0 ? { deadline: Date.now() + timeoutMs } : {};
-  if (kind === "put") return (await kv.put({ key: Buffer.from(key), value: randomBytes(200) }, options)).header.revision;
+  if (kind === "put")
+    return (await kv.put({ key: Buffer.from(key), value: randomBytes(200) }, options)).header.revision;
   return kind === "get" ? (await kv.range({ key: Buffer.from(key) }, options)).header.revision : "0";
 }
 

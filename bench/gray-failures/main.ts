@@ -61,7 +61,9 @@ const problems = [
   peerVersion === "" && `--peer: "${values.peer} --version" printed no version`,
   seeds.includes(Number.NaN) && "--seeds takes numbers and ranges, such as 1-30,45",
   isRandom && values.peer === undefined && "--seeds needs --peer",
-  ...(isRandom ? ["nginx", "haproxy"] : []).map((name) => spawnSync(name, ["-v"]).status !== 0 && `--seeds needs ${name}`),
+  ...(isRandom ? ["nginx", "haproxy"] : []).map(
+    (name) => spawnSync(name, ["-v"]).status !== 0 && `--seeds needs ${name}`,
+  ),
   ...durations.map((name) => !/^[\d.]+(ms|s|m)$/.test(values[name]) && `--${name} must be a duration, such as 8s`),
   ...servers.map((path) => !existsSync(path) && `--bin: ${path} does not exist`),
   ...clients.map((kind) => !clientFlags.has(kind) && `unknown client "${kind}"; choose from library, proxied, gateway`),
@@ -83,7 +85,12 @@ const program = buildGoProgram(directory, "bench/gray-failures/go/*.go");
 const shape = (["members", ...durations] as const).map((name) => `-${name}=${values[name]}`);
 const flags = [...shape, ...clients.flatMap((kind) => clientFlags.get(kind) ?? [])];
 
-async function runProgram<Output>(name: string, options: string[], executables: string, scenario = ""): Promise<Output> {
+async function runProgram<Output>(
+  name: string,
+  options: string[],
+  executables: string,
+  scenario = "",
+): Promise<Output> {
   const work = resolve(values.logs ?? directory, name);
   rmSync(work, { recursive: true, force: true });
   const words = ["timeout", "600", program, ...options, executables, work, scenario];

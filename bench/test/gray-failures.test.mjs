@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { drawPlan } from "../gray-failures/draw-plan.ts";
 import { medianOf, missesOf } from "../gray-failures/goals.ts";
+import { compareSeed } from "../gray-failures/random.ts";
 
 const fine = { down_s: 0, failed: 0, failed_reads: 0, put_ms: 9, get_ms: 5, watch_lag_s: 0, lost_leases: 0 };
 
@@ -22,5 +24,42 @@ describe("the goals of gray-failures", () => {
   it("takes medians, but keeps a wrong result of any run", () => {
     const run = (down_s, wrong) => ({ elections: 1, wrong, balanced: { ...fine, down_s } });
     assert.deepEqual(medianOf([run(10, 1), run(0, 0), run(2, 0)]), run(2, 1));
+  });
+});
+
+describe("the random mode of gray-failures", () => {
+  const seed = 3;
+  const { clients } = drawPlan(seed, 3);
+  const pinned = clients.findIndex(({ endpoints }) => endpoints.join() === "0");
+  const balanced = clients.findIndex(({ endpoints, route }) => endpoints.length === 3 && route === "direct");
+  /** `suffers` says whether the client at `at` loses its watch in a run. */
+  const compare = async (at, suffers) => {
+    const { pairs, harms } = await compareSeed(seed, 3, async (name) => ({
+      wrong: 0,
+      leader: 1,
+      clients: clients.map((_, index) => ({ errors: {}, ...(index === at && suffers(name) && { watchLostBy: "x" }) })),
+    }));
+    return [pairs.length, harms.length];
+  };
+
+  it("reports a harm only if three pairs show it", async () => {
+    assert.deepEqual(await compare(balanced, () => true), [1, 0]);
+    assert.deepEqual(await compare(balanced, (name) => /quorate-[12]/.test(name)), [3, 0]);
+    assert.deepEqual(await compare(balanced, (name) => /quorate/.test(name)), [3, 1]);
+  });
+
+  it("excuses only a client that does not reach the new leader, and only as far as the peer under that leader", async () => {
+    assert.deepEqual(await compare(pinned, (name) => /quorate|moved/.test(name)), [3, 0]);
+    assert.deepEqual(await compare(pinned, (name) => /quorate/.test(name)), [3, 1]);
+    assert.deepEqual(await compare(balanced, (name) => /quorate|moved/.test(name)), [3, 1]);
+  });
+
+  it("draws every library, route and kind of fault within thirty seeds", () => {
+    const plans = Array.from({ length: 30 }, (_, at) => drawPlan(1 + at, 3));
+    const count = (values) => new Set(values).size;
+    const all = plans.flatMap((plan) => plan.clients);
+    const faults = plans.flatMap(({ links, members }) => [...links, ...members]).flatMap(Object.keys);
+    assert.equal(count(all.map(({ library, route }) => `${library} ${route}`)), 14);
+    assert.equal(count(faults), 10);
   });
 });

@@ -21,6 +21,7 @@ const (
 // A plan is the type Plan of ../draw-plan.ts. It names members by their place, and the leader is the first.
 type plan struct {
 	HasAuth bool
+	Leader  int // the place of the member that is given the leadership before the faults
 	Links   []struct {
 		From, To, DelayMs, LargestPacket int
 		Loss, BytesPerSecond             float64
@@ -40,8 +41,12 @@ func runPlan() {
 	must(0, json.Unmarshal([]byte(*planJSON), &p))
 	c, endpoints := startCluster()
 	c.findLeader()
-	memberAt := func(place int) int { return (c.leader + place) % *size }
+	first := c.leader
+	memberAt := func(place int) int { return (first + place) % *size }
 	ctx := context.Background()
+	if target := memberAt(p.Leader); target != first {
+		must(c.pinned[first].MoveLeader(ctx, must(c.pinned[target].Status(ctx, clientURL(target))).Header.MemberId))
+	}
 	if p.HasAuth {
 		must(c.pinned[0].UserAdd(ctx, "root", password))
 		must(c.pinned[0].UserGrantRole(ctx, "root", "root"))
@@ -74,9 +79,15 @@ func runPlan() {
 	c.suffer(p, memberAt)
 	time.Sleep(recovery)
 	endLoad()
+	if p.HasAuth {
+		for member := range c.pinned {
+			c.pinned[member] = &client{Client: operator}
+		}
+	}
+	c.findLeader()
 	time.AfterFunc(drain, cancelRequests)
 	pending.Wait()
-	json.NewEncoder(os.Stdout).Encode(map[string]any{"clients": conclude(clients, operator), "wrong": history.wrong})
+	json.NewEncoder(os.Stdout).Encode(map[string]any{"clients": conclude(clients, operator), "wrong": history.wrong, "leader": (c.leader - first + *size) % *size})
 }
 
 // suffer injects the plan's faults, and returns when they have ended.

@@ -13,8 +13,12 @@ export const root: Caller = { certificateName: "root" };
 /** A connection that the server can recognize from call to call, and the metadata of its client library. */
 export type Connection = Readonly<{ peer: PeerInfo; metadata: Metadata }>;
 
+/** It shows root's certificate, which counts unless a call has a token. */
 export function connect(host: number, metadata: Readonly<Record<string, string>>): Connection {
-  return { peer: { ...peer, remoteAddress: `10.0.2.${host}` }, metadata: new Metadata(Object.entries(metadata)) };
+  return {
+    peer: { ...peer, remoteAddress: `10.0.2.${host}`, commonName: "root" },
+    metadata: new Metadata(Object.entries(metadata)),
+  };
 }
 
 /** The client of a call. */

@@ -60,6 +60,8 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     /** Periods of faults in which liveness was checked, and the attempts that members sent elsewhere. */
     livenessEpisodes?: number;
     redirects?: number;
+    /** Clients that were worse off with masking, but no worse than if the new leader had led from the start. */
+    clientsLeftBehind?: number;
     /** Decisions that members made under memory pressure. */
     highPressure?: number;
     criticalPressure?: number;

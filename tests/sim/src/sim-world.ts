@@ -1,3 +1,4 @@
+import { SimpleTokens } from "@quorate/auth";
 import type { MemberId } from "@quorate/common";
 import { type MvccPorts, isDamage } from "@quorate/mvcc";
 import { calmNetwork, type NetworkFaults, type MemberWorld, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
@@ -91,6 +92,8 @@ export class SimWorld {
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
         return open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness, {
           ...this.#storePorts(world),
+          // The tokens of drawn clients expire during their faults.
+          ...(this.setting.clientsSeed !== undefined && { tokens: new SimpleTokens({ ttlMs: 4000 }, world) }),
           memory: this.setting.hasMemoryPressure ? this.runtimes.start(world.clock, this.random.fork()) : undefined,
           ...this.archive?.portsOf(world),
         });

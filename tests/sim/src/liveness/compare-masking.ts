@@ -1,4 +1,4 @@
-import type { Plan } from "../plan.js";
+import type { Setting } from "../plan.js";
 import { type RunResult, runPlan } from "../run-plan.js";
 import type { Experience } from "./generated-clients.js";
 import { livenessPlan } from "./liveness-plan.js";
@@ -6,31 +6,52 @@ import { livenessPlan } from "./liveness-plan.js";
 /** Two runs diverge, so a client may fail this many further requests, and those that it sends in this time. */
 const margin = { requests: 2, ms: 1000 };
 
-/** Runs the same clients and faults with and without fault masking. Fails if masking leaves a client worse off. */
+/**
+ * Runs the same clients and faults with and without fault masking. Fails if masking leaves a client worse off.
+ *
+ * The leadership can move only at the cost of the clients that do not reach the new leader. Their published bound is
+ * what they would experience without masking, had that member led from the start.
+ */
 export async function compareMasking(seed: number, keep?: (line: string) => void): Promise<RunResult> {
   const { setting, ...plan } = livenessPlan(seed);
-  const planOf = (masksFaults: boolean): Plan => ({
-    ...plan,
-    setting: { ...setting, livenessEpisodes: undefined, watchers: 0, masksFaults, clientsSeed: seed + 13_000_027 },
-  });
-  const unmasked = await runPlan(planOf(false), keep);
+  const common = { ...setting, livenessEpisodes: undefined, watchers: 0, clientsSeed: seed + 13_000_027 };
+  const run = (more: Partial<Setting>) => runPlan({ ...plan, setting: { ...common, ...more } }, keep);
+  const unmasked = await run({ masksFaults: false });
   if (unmasked.failure !== undefined) return unmasked;
-  const masked = await runPlan(planOf(true), keep);
-  if (masked.failure !== undefined) return masked;
-  const [clients, baselines] = [masked.generated?.clients ?? [], unmasked.generated?.clients ?? []];
-  const harms = clients.flatMap((client, at) => harmOf(client, baselines[at] as Experience) ?? []);
-  const simulatedMs = masked.counts.simulatedMs + unmasked.counts.simulatedMs;
-  const text = `${harms.join("; ")}. Faults: ${masked.generated?.faults}`;
+  const masked = await run({ masksFaults: true });
+  if (masked.failure !== undefined || masked.generated === undefined) return masked;
+  const { clients, leaders, faults, redirects } = masked.generated;
+  const harmsBeside = ({ generated }: RunResult) =>
+    clients.map((client, at) => harmsOf(client, generated?.clients[at] as Experience));
+  const harms = harmsBeside(unmasked);
+  const harmed = harms.filter(({ size }) => size > 0).length;
+  let simulatedMs = masked.counts.simulatedMs + unmasked.counts.simulatedMs;
+  for (const leader of leaders) {
+    const isLeftBehind = (at: number): boolean => harms[at]?.size !== 0 && !clients[at]?.members.includes(leader);
+    if (!clients.some((_, at) => isLeftBehind(at))) continue;
+    const moved = await run({ masksFaults: false, leaderDuringFaults: Number(leader) });
+    if (moved.failure !== undefined) return moved;
+    simulatedMs += moved.counts.simulatedMs;
+    for (const [at, remaining] of harmsBeside(moved).entries())
+      if (isLeftBehind(at)) harms[at] = new Map([...(harms[at] ?? [])].filter(([what]) => remaining.has(what)));
+  }
+  const texts = harms.flatMap((ofClient) => [...ofClient.values()]);
+  const clientsLeftBehind = harmed - harms.filter(({ size }) => size > 0).length;
+  const text = `${texts.join("; ")}. Faults: ${faults}; leaders ${leaders}`;
   const failure =
-    harms.length === 0 ? undefined : { rule: "no-client-worse-off", text, atMs: masked.counts.simulatedMs };
-  return { ...masked, counts: { ...masked.counts, simulatedMs, redirects: masked.generated?.redirects ?? 0 }, failure };
+    texts.length === 0 ? undefined : { rule: "no-client-worse-off", text, atMs: masked.counts.simulatedMs };
+  return { ...masked, counts: { ...masked.counts, simulatedMs, redirects, clientsLeftBehind }, failure };
 }
 
-function harmOf({ kind, errors, watchLostBy }: Experience, baseline: Experience): string | undefined {
+function harmsOf({ kind, errors, watchLostBy, hasLostLock }: Experience, baseline: Experience): Map<string, string> {
   const client = `the client ${JSON.stringify(kind).replaceAll('"', "")}`;
+  const harms = new Map<string, string>();
   if (watchLostBy !== undefined && baseline.watchLostBy === undefined)
-    return `${client} lost its watch: ${watchLostBy}`;
-  const allowed = baseline.errors.length + margin.requests + Math.floor(margin.ms / kind.everyMs);
-  if (errors.length <= allowed) return undefined;
-  return `${client} failed ${errors.length} requests instead of ${baseline.errors.length}: ${[...new Set(errors)]}`;
+    harms.set("watch", `${client} lost its watch: ${watchLostBy}`);
+  if (hasLostLock && !baseline.hasLostLock) harms.set("lock", `${client} lost its lease and lock`);
+  if (errors.length > baseline.errors.length + margin.requests + Math.floor(margin.ms / kind.everyMs)) {
+    const counts = `${errors.length} requests instead of ${baseline.errors.length}`;
+    harms.set("requests", `${client} failed ${counts}: ${[...new Set(errors)]}`);
+  }
+  return harms;
 }

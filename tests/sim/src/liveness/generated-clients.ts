@@ -1,12 +1,23 @@
 import type { MemberId } from "@quorate/common";
+import {
+  AuthenticateRequest,
+  AuthenticateResponse,
+  AuthUserAddRequest,
+  AuthUserGrantRoleRequest,
+  LeaseGrantRequest,
+  MoveLeaderRequest,
+} from "@quorate/proto";
 import { SimulatedRandom } from "@quorate/testkit";
 import type { Connection } from "../call.js";
 import { keyName } from "../client-work.js";
+import { SimFailure } from "../sim-failure.js";
+import type { CallEnd, SimWorld } from "../sim-world.js";
 import { type ClientKind, drawClient } from "./draw-clients.js";
 import { describeFaults, drawFaults, type Faults, type Roles } from "./draw-faults.js";
+import { GoSession, sessionTtlSeconds } from "./go-session.js";
 import { GoWatch } from "./go-watch.js";
 import { findRoles, injectFaults, type Parts } from "./liveness.js";
-import { RetryingClient } from "./retrying-client.js";
+import { account, RetryingClient } from "./retrying-client.js";
 
 const clientCount = 8;
 const warmUpMs = 3000;
@@ -15,8 +26,21 @@ const recoveryMs = 2000;
 const drainMs = 12_000;
 
 /** What one client has experienced. */
-export type Experience = Readonly<{ kind: ClientKind; errors: readonly string[]; watchLostBy: string | undefined }>;
-export type GeneratedRun = Readonly<{ faults: string; clients: readonly Experience[]; redirects: number }>;
+export type Experience = Readonly<{
+  kind: ClientKind;
+  /** The members that its requests reach while all run. */
+  members: readonly MemberId[];
+  errors: readonly string[];
+  watchLostBy: string | undefined;
+  hasLostLock: boolean;
+}>;
+export type GeneratedRun = Readonly<{
+  faults: string;
+  clients: readonly Experience[];
+  redirects: number;
+  /** Those that led at some time during the faults, the last one first. */
+  leaders: readonly MemberId[];
+}>;
 
 /** Runs drawn clients through one episode of drawn faults. The seed alone decides both, and when each request is sent. */
 export async function runGeneratedClients(parts: Parts, seed: number): Promise<GeneratedRun> {
@@ -28,35 +52,70 @@ export async function runGeneratedClients(parts: Parts, seed: number): Promise<G
   const voters = [leader, ...unordered.filter((id) => id !== leader)];
   const faults = drawAnyFaults({ leader, voters, learners: [] }, random);
   const forMs = random.pick([2500, 12_000, 20_000]);
+  const kinds = Array.from({ length: clientCount }, (_, at) =>
+    drawClient(voters.length, random, { mayFlood: at === 0 }),
+  );
+  const ask = askerOf(world, leader);
+  await ask("Auth/UserAdd", AuthUserAddRequest.encode(account));
+  await ask("Auth/UserGrantRole", AuthUserGrantRoleRequest.encode({ user: account.name, role: "root" }));
+  await ask("Auth/AuthEnable", new Uint8Array());
+  const { token } = AuthenticateResponse.decode(await ask("Auth/Authenticate", AuthenticateRequest.encode(account)));
+  for (const at of kinds.keys())
+    await ask("Lease/LeaseGrant", LeaseGrantRequest.encode({ ID: BigInt(1 + at), TTL: BigInt(sessionTtlSeconds) }));
+  const { leaderDuringFaults } = world.setting;
+  if (leaderDuringFaults !== undefined)
+    await ask("Maintenance/MoveLeader", MoveLeaderRequest.encode({ targetID: BigInt(leaderDuringFaults) }));
+
   const untilMs = world.nowMs() + warmUpMs + forMs + recoveryMs;
   const merged = new Map<string, Connection>();
-  const running = Array.from({ length: clientCount }, (_, at) => {
-    const kind = drawClient(voters.length, random);
+  const running = kinds.map((kind, at) => {
     const endpoints = kind.endpoints.map((place) => voters[place] as MemberId);
     const own = { host: 1 + at, endpoints, merged, random: new SimulatedRandom(seed + 1 + at) };
-    const client = new RetryingClient(parts, { ...kind, ...own, timeoutMs: kind.timeoutMs ?? "none" });
-    client.run(kind.everyMs, untilMs);
+    const fixed = kind.credentials === "fixed-token" ? { token } : {};
+    const client = new RetryingClient(parts, { ...kind, ...own, ...fixed, timeoutMs: kind.timeoutMs ?? "none" });
     const key = kind.watch === "busy" ? keyName(0) : "quiet";
-    const watch = kind.watch === "none" ? undefined : new GoWatch(world, key, () => client.route());
-    watch?.open();
-    return { kind, client, watch };
+    const watch = kind.watch === "none" ? undefined : new GoWatch(world, client, { ...kind, key });
+    client.logIn(() => watch?.open());
+    client.run(kind.everyMs, untilMs);
+    const session = kind.holdsLock ? new GoSession(world, client, BigInt(1 + at)) : undefined;
+    return { kind, members: kind.route === "balancer" ? endpoints.slice(0, 1) : endpoints, client, watch, session };
   });
   await cluster.advance(warmUpMs - 1000);
   work.run(leader, { kind: "compact", revisionsBack: 0 });
   await cluster.advance(1000);
   injectFaults(parts, faults, forMs, random);
-  await cluster.advance(forMs);
+  const leaders: MemberId[] = [];
+  for (let ms = 0; ms < forMs; ms += 500) {
+    await cluster.advance(500);
+    leaders.unshift(...[world.leader() ?? []].flat());
+  }
   cluster.network.heal();
-  await cluster.advance(recoveryMs + drainMs);
+  await cluster.advance(recoveryMs + drainMs / 3);
+  for (const { session } of running) session?.stop();
+  await cluster.advance((2 * drainMs) / 3);
   for (const { watch } of running) watch?.stop();
   return {
     faults: `${forMs} ms; voters ${voters}; ${describeFaults(faults)}`,
     redirects: running.reduce((sum, { client }) => sum + client.redirects, 0),
-    clients: running.map(({ kind, client, watch }) => ({
+    leaders: [...new Set(leaders)],
+    clients: running.map(({ kind, members, client, watch, session }) => ({
       kind,
+      members,
       errors: [...client.outcomes.flatMap(({ error }) => error ?? []), ...Array(client.pending).fill("no response")],
       watchLostBy: watch?.lostBy,
+      hasLostLock: session?.isLost === true,
     })),
+  };
+}
+
+/** For an operator's calls before the faults, which must succeed. */
+function askerOf(world: SimWorld, at: MemberId): (method: string, message: Uint8Array) => Promise<Uint8Array> {
+  return async (method, message) => {
+    const end = await world.cluster.finished(
+      new Promise<CallEnd>((ended) => world.unary(at, `/etcdserverpb.${method}`, message, ended)),
+    );
+    if ("message" in end) return end.message;
+    throw new SimFailure("converges", `${method} failed without a fault: ${JSON.stringify(end)}`);
   };
 }
 

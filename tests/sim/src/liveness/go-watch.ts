@@ -1,8 +1,7 @@
-import type { MemberId } from "@quorate/common";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
 import { Code, type Status } from "@quorate/transport";
-import type { Connection } from "../call.js";
 import type { SimWorld } from "../sim-world.js";
+import type { RetryingClient } from "./retrying-client.js";
 
 /** The longest pause of the Go client between two attempts to open a stream. */
 const retryMs = 100;
@@ -13,29 +12,31 @@ export class GoWatch {
   lostBy: string | undefined;
   readonly #world: SimWorld;
   readonly #key: Uint8Array;
-  readonly #route: () => Readonly<{ at: MemberId; connection: Connection }>;
+  readonly #client: RetryingClient;
+  readonly #requiresLeader: boolean;
   #nextRevision = 0n;
   #close: (() => void) | undefined;
   #isStopped = false;
 
-  /** @param route chooses the member and the connection of each attempt. */
-  constructor(world: SimWorld, key: string, route: () => Readonly<{ at: MemberId; connection: Connection }>) {
+  constructor(world: SimWorld, client: RetryingClient, options: Readonly<{ key: string; requiresLeader: boolean }>) {
     this.#world = world;
-    this.#key = Buffer.from(key);
-    this.#route = route;
+    this.#client = client;
+    this.#key = Buffer.from(options.key);
+    this.#requiresLeader = options.requiresLeader;
   }
 
   open(): void {
     if (this.#isStopped) return;
-    const { at, connection } = this.#route();
-    const stream = this.#world.stream(at, "/etcdserverpb.Watch/Watch", {
-      connection,
-      message: (message) => this.#received(WatchResponse.decode(message)),
-      ended: (status) => this.#ended(status),
+    const listener = {
+      message: (message: Uint8Array) => this.#received(WatchResponse.decode(message)),
+      ended: (status: Status | undefined) => this.#ended(status),
+    };
+    this.#client.stream("/etcdserverpb.Watch/Watch", this.#requiresLeader, listener, (stream) => {
+      this.#close = stream.close;
+      if (this.#isStopped) return stream.close();
+      const value = WatchCreateRequest.create({ key: this.#key, startRevision: this.#nextRevision });
+      stream.write(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
     });
-    this.#close = stream.close;
-    const value = WatchCreateRequest.create({ key: this.#key, startRevision: this.#nextRevision });
-    stream.write(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
   }
 
   stop(): void {
@@ -43,9 +44,9 @@ export class GoWatch {
     this.#close?.();
   }
 
-  #received({ header, created, canceled, events }: WatchResponse): void {
+  #received({ header, created, canceled, cancelReason, events }: WatchResponse): void {
     const revision = header?.revision ?? 0n;
-    if (canceled) this.lostBy ??= "compaction";
+    if (canceled) this.lostBy ??= cancelReason || "compaction";
     else if (!created) this.#nextRevision = (events.at(-1)?.kv?.modRevision ?? revision) + 1n;
     else if (this.#nextRevision === 0n) this.#nextRevision = revision;
   }

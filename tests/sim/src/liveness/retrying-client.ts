@@ -1,15 +1,16 @@
 import type { MemberId } from "@quorate/common";
-import { PutResponse, RangeRequest, RangeResponse } from "@quorate/proto";
+import { AuthenticateRequest, AuthenticateResponse, PutResponse, RangeRequest, RangeResponse } from "@quorate/proto";
 import type { SimulatedRandom } from "@quorate/testkit";
-import { Code } from "@quorate/transport";
+import { Code, Metadata } from "@quorate/transport";
 import { type Connection, connect } from "../call.js";
 import { isRefused, keyName } from "../client-work.js";
 import type { OperationLog } from "../operation-log.js";
-import type { CallEnd, SimWorld } from "../sim-world.js";
+import type { CallEnd, SimWorld, StreamClient } from "../sim-world.js";
 import { encodePut, keyStateOf, spanOf } from "../wire.js";
-import type { Route } from "./draw-clients.js";
+import type { ClientKind, Route } from "./draw-clients.js";
 
 export const timeoutMs = 5000;
+export const account = { name: "root", password: "a word" };
 const pauseMs = 25;
 /** Stands for no deadline. It is longer than any episode. */
 const foreverMs = 120_000;
@@ -37,15 +38,25 @@ type Options = Readonly<{
   /** The connections of the merging proxy. */
   merged?: Map<string, Connection>;
   timeoutMs?: number | "none";
+  /** Default: those of the library. */
+  attempts?: number;
+  credentials?: ClientKind["credentials"];
+  /** The fixed token. */
+  token?: string;
   /** Decides what is sent, and when. Default: the world's. */
   random?: SimulatedRandom;
 }>;
 type Call = Readonly<{
+  path: string;
   isWrite: boolean;
+  hasDeadline: boolean;
+  requiresLeader?: boolean;
   message: Uint8Array;
   untilMs: number;
   ended(end: CallEnd, at: MemberId): void;
 }>;
+
+export type Stream = ReturnType<SimWorld["stream"]>;
 
 /** Sends unique writes and linearizable reads, and picks endpoints and retries as etcd's Go client does. */
 export class RetryingClient {
@@ -58,6 +69,8 @@ export class RetryingClient {
   readonly #random: SimulatedRandom;
   readonly #connections: Map<string, Connection>;
   #picks = 0;
+  /** From its last login. */
+  #token: string | undefined;
 
   constructor({ world, log }: { world: SimWorld; log: OperationLog }, options: Options) {
     this.#world = world;
@@ -67,8 +80,41 @@ export class RetryingClient {
     this.#connections = (options.route === "merging" ? options.merged : undefined) ?? new Map();
   }
 
+  /** @param done gets the error of the last attempt. */
+  logIn(
+    done: (error: string | undefined) => void,
+    limits?: Pick<Call, "untilMs" | "hasDeadline" | "requiresLeader">,
+  ): void {
+    if (this.#options.credentials !== "password") return done(undefined);
+    const ended = (end: CallEnd): void => {
+      if ("message" in end) this.#token = AuthenticateResponse.decode(end.message).token;
+      done(errorOf(end));
+    };
+    const request = { path: "/etcdserverpb.Auth/Authenticate", message: AuthenticateRequest.encode(account) };
+    const unlimited = { untilMs: this.#world.nowMs() + foreverMs, hasDeadline: false };
+    this.#attempt({ ...request, isWrite: false, ...unlimited, ...limits, ended }, 1);
+  }
+
+  /**
+   * Logs in, as the Go client does before each stream, and opens one.
+   * @param client also gets the error of a failed login, with the code `Unknown` if it is one of etcd's own.
+   */
+  stream(path: string, requiresLeader: boolean, client: StreamClient, opened: (stream: Stream) => void): void {
+    const open = (error: string | undefined): void => {
+      if (error !== undefined)
+        return client.ended({
+          code: error.startsWith("etcdserver:") ? Code.Unknown : Code.Unavailable,
+          message: error,
+        });
+      const token = path.endsWith("/Watch") ? (this.#token ?? this.#options.token) : this.#token;
+      const { at, connection } = this.#route(token, requiresLeader);
+      opened(this.#world.stream(at, path, { ...client, connection }));
+    };
+    this.logIn(open, { untilMs: this.#world.nowMs() + foreverMs, hasDeadline: false, requiresLeader });
+  }
+
   /** The member and the connection of the next attempt. */
-  route(): Readonly<{ at: MemberId; connection: Connection }> {
+  #route(token: string | undefined, requiresLeader = false): Readonly<{ at: MemberId; connection: Connection }> {
     const { endpoints, library, host, route = "direct" } = this.#options;
     const ready = endpoints.filter((member) => this.#world.cluster.find(member) !== undefined);
     const at = (ready[route === "balancer" ? 0 : this.#picks++ % ready.length] ?? endpoints[0]) as MemberId;
@@ -76,7 +122,9 @@ export class RetryingClient {
     const kept = route === "splitting" || route === "resetting" ? undefined : this.#connections.get(key);
     const connection = kept ?? connect(route === "direct" ? host : proxyHost, libraries[library].metadata);
     this.#connections.set(key, connection);
-    return { at, connection };
+    const own = { ...(token !== undefined && { token }), ...(requiresLeader && { hasleader: "true" }) };
+    const metadata = new Metadata(Object.entries({ ...libraries[library].metadata, ...own }));
+    return { at, connection: { ...connection, metadata } };
   }
 
   /** Sends at a steady average rate, without waiting for responses. */
@@ -109,7 +157,8 @@ export class RetryingClient {
     };
     const { timeoutMs: ownMs = timeoutMs } = this.#options;
     this.pending++;
-    this.#attempt({ isWrite, message, untilMs: beganMs + (ownMs === "none" ? foreverMs : ownMs), ended }, 1);
+    const limits = { untilMs: beganMs + (ownMs === "none" ? foreverMs : ownMs), hasDeadline: ownMs !== "none" };
+    this.#attempt({ path: `/etcdserverpb.KV/${isWrite ? "Put" : "Range"}`, isWrite, message, ...limits, ended }, 1);
   }
 
   /** Some values are larger than a packet. */
@@ -120,21 +169,28 @@ export class RetryingClient {
 
   #attempt(call: Call, attempt: number): void {
     const world = this.#world;
-    const { endpoints, library, route = "direct" } = this.#options;
-    const { at, connection } = this.route();
+    const { endpoints, library, route = "direct", attempts = libraries[library].attempts } = this.#options;
+    const { at, connection } = this.#route(this.#token, call.requiresLeader);
     // Behind a balancer or a proxy the client knows one endpoint, and pauses after each attempt.
     const quorum = route === "direct" ? Math.floor(endpoints.length / 2) + 1 : 1;
     const ended = (end: CallEnd): void => {
       if (isRedirect(end)) this.redirects++;
       const waitMs = attempt % quorum === 0 ? pauseMs : 0;
-      const isLast = attempt >= libraries[library].attempts || world.nowMs() + waitMs >= call.untilMs;
+      const isLast = attempt >= attempts || world.nowMs() + waitMs >= call.untilMs;
+      if (!isLast && "status" in end && end.status.code === Code.Unauthenticated) {
+        const { untilMs, hasDeadline } = call;
+        const goesOn = (error: string | undefined) => error === undefined && world.nowMs() < untilMs;
+        const loggedIn = (error: string | undefined) =>
+          goesOn(error) ? this.#attempt(call, attempt + 1) : call.ended(end, at);
+        return this.logIn(loggedIn, { untilMs, hasDeadline });
+      }
       if (isLast || !isRetryable(end, call.isWrite)) return call.ended(end, at);
       world.cluster.clock.after(waitMs, () => this.#attempt(call, attempt + 1));
     };
     const leftMs = call.untilMs - world.nowMs();
-    world.unary(at, `/etcdserverpb.KV/${call.isWrite ? "Put" : "Range"}`, call.message, ended, {
+    world.unary(at, call.path, call.message, ended, {
       timeoutMs: route === "resetting" ? Math.min(leftMs, 15_000) : leftMs,
-      hasDeadline: route === "resetting" || this.#options.timeoutMs !== "none",
+      hasDeadline: route === "resetting" || call.hasDeadline,
       connection,
     });
   }

@@ -34,6 +34,15 @@ async function started() {
   return { harness, cluster, leader, at, first, renew: () => logIn(go(first)), watchAt, cutOff };
 }
 
+it("keeps a Go keep-alive stream with a token as long as etcd does, because its next login may take longer than its lease", async () => {
+  const { harness, cluster, at, renew, cutOff } = await started();
+  const metadata = goMetadata(["token", await renew()], ["hasleader", "true"]);
+  const stream = harness.stream(at, pathOf("Lease/LeaseKeepAlive"), undefined, { metadata });
+  await cutOff(0);
+  await cluster.until(() => stream.isOver, 6000);
+  expect(stream.status?.message).toBe("etcdserver: no leader");
+});
+
 describe("a Go watch with a token, at a member that is cut off", () => {
   it("moves only if its client logs in by itself", async () => {
     const { at, first, renew, watchAt, cutOff } = await started();

@@ -9,6 +9,7 @@ import {
   hasMoreCpu,
   isConnected,
   isGood,
+  isNeeded,
   isQuorum,
   isUsable,
   leaderLink,
@@ -113,7 +114,7 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
     const better = links.filter((link) => mayLead(link) && reach(link) > than && isQuorum(view, reach(link)));
     return bestOf(better, (link) => [-tried.lastIndexOf(link.id), reach(link), reachOf(view, link, isConnected)])?.id;
   };
-  const mayStepDown = !isBackingOff && mayOthersBeQuorum(view);
+  const mayStepDown = !isBackingOff && mayOthersBeQuorum(view) && !isNeeded(view);
 
   const better = reachingMore(usable, isGood);
   if (better !== undefined && !isQuorum(view, usable)) {

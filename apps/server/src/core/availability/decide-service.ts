@@ -5,6 +5,7 @@ import type { LinkView } from "./link.js";
 import {
   hasMoreCpu,
   isConnected,
+  isNeeded,
   isQuorum,
   isUsable,
   leaderLink,
@@ -76,23 +77,6 @@ function findCauseWithoutLeader(view: View): ServiceCause {
   const isLeftOut = leader !== undefined || leaderlessMs > thresholds.leader.election * timing.periodMs;
   // A report this recent was sent after the silence of a cut link began.
   return isLeftOut && hasHealthyPeer(view, thresholds.link.cut) ? "no-leader" : "none";
-}
-
-/**
- * Whether the last reports show a quorum, but none without this member. The others then have the same outage.
- * After a silence of a request timeout, an absent member may have returned unseen.
- */
-function isNeeded(view: View): boolean {
-  const running = view.links.filter(({ isRefusing }) => !isRefusing);
-  const areConnected = (one: LinkView, other: LinkView): boolean => {
-    const [newer, older] = one.ageMs <= other.ageMs ? [one, other] : [other, one];
-    return newer.status?.links.get(older.id) !== "cut";
-  };
-  const hasQuorum = (peer: LinkView): boolean =>
-    isQuorum(view, running.filter((other) => areConnected(peer, other)).length);
-  const wasHeard = (grade: LinkGrade, { isRefusing, ageMs }: LinkView): boolean =>
-    isConnected(grade) || (!isRefusing && ageMs < view.timing.requestTimeoutMs);
-  return reachesQuorum(view, wasHeard) && !running.some(hasQuorum);
 }
 
 function levelOf(view: View, cause: ServiceCause): ServiceLevel {

@@ -72,6 +72,23 @@ export function mayOthersBeQuorum(view: View): boolean {
   return isQuorum(view, view.links.filter(({ isRefusing }) => !isRefusing).length);
 }
 
+/**
+ * Whether the last reports show a quorum, but none without this member. The others then have the same outage.
+ * After a silence of a request timeout, an absent member may have returned unseen.
+ */
+export function isNeeded(view: View): boolean {
+  const running = view.links.filter(({ isRefusing }) => !isRefusing);
+  const areConnected = (one: LinkView, other: LinkView): boolean => {
+    const [newer, older] = one.ageMs <= other.ageMs ? [one, other] : [other, one];
+    return newer.status?.links.get(older.id) !== "cut";
+  };
+  const hasQuorum = (peer: LinkView): boolean =>
+    isQuorum(view, running.filter((other) => areConnected(peer, other)).length);
+  const wasHeard = (grade: LinkGrade, { isRefusing, ageMs }: LinkView): boolean =>
+    isConnected(grade) || (!isRefusing && ageMs < view.timing.requestTimeoutMs);
+  return reachesQuorum(view, wasHeard) && !running.some(hasQuorum);
+}
+
 export function leaderLink({ links, leader }: View): LinkView | undefined {
   return links.find(({ id }) => id === leader);
 }

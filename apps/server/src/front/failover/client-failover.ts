@@ -190,6 +190,8 @@ export class ClientFailover {
     // Renewals need neither this member's disk nor its log, only a way to the leader.
     const { cause } = this.#front.state.service;
     if (call.path !== watchPath && cause !== "no-quorum" && cause !== "no-leader") return false;
+    // The Go client logs in before its next stream, and that does need them.
+    if (call.path !== watchPath && hasToken(call) && retryHabitOf(call) === "retries") return false;
     const level = streamLevels.get(call.path);
     return level !== undefined && this.#level >= level;
   }

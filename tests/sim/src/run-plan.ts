@@ -62,6 +62,10 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     redirects?: number;
     /** Clients that were worse off with masking, but no worse than if the new leader had led from the start. */
     clientsLeftBehind?: number;
+    /** Clients that failed more requests on a link with too little bandwidth, while all clients together failed no more. */
+    clientsCrowdedOut?: number;
+    /** Clients that were worse off with such a link and no healthy quorum. */
+    clientsWithoutQuorum?: number;
     /** Decisions that members made under memory pressure. */
     highPressure?: number;
     criticalPressure?: number;

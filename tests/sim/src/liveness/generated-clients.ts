@@ -36,6 +36,9 @@ export type Experience = Readonly<{
 }>;
 export type GeneratedRun = Readonly<{
   faults: string;
+  hasHealthyQuorum: boolean;
+  /** A link has less bandwidth than the clients may need. */
+  hasNarrowLink: boolean;
   clients: readonly Experience[];
   redirects: number;
   /** Those that led at some time during the faults, the last one first. */
@@ -96,6 +99,8 @@ export async function runGeneratedClients(parts: Parts, seed: number): Promise<G
   for (const { watch } of running) watch?.stop();
   return {
     faults: `${forMs} ms; voters ${voters}; ${describeFaults(faults)}`,
+    hasHealthyQuorum: faults.healthy.length > voters.length / 2,
+    hasNarrowLink: faults.links.some(({ fault }) => fault !== "reset" && fault.bytesPerSecond !== undefined),
     redirects: running.reduce((sum, { client }) => sum + client.redirects, 0),
     leaders: [...new Set(leaders)],
     clients: running.map(({ kind, members, client, watch, session }) => ({

@@ -108,7 +108,14 @@ export class RetryingClient {
         });
       const token = path.endsWith("/Watch") ? (this.#token ?? this.#options.token) : this.#token;
       const { at, connection } = this.#route(token, requiresLeader);
-      opened(this.#world.stream(at, path, { ...client, connection }));
+      const note = (text: string): void =>
+        this.#world.note(`${path} of client ${this.#options.host} at ${at}: ${text}`);
+      note("opens");
+      const ended: StreamClient["ended"] = (status) => {
+        note(status?.message ?? "lost");
+        client.ended(status);
+      };
+      opened(this.#world.stream(at, path, { ...client, ended, connection }));
     };
     this.logIn(open, { untilMs: this.#world.nowMs() + foreverMs, hasDeadline: false, requiresLeader });
   }

@@ -24,9 +24,7 @@ if (words.includes("--help")) {
   console.log(given === undefined ? usage : comment.replace(/^\/\/ ?/gm, "").trimEnd());
 } else {
   const rest = words.filter((word) => word !== "--short");
-  // This program expects its own name before its arguments.
-  const ownName = benchmark.name === "gray-failures" ? [benchmark.name] : [];
-  process.argv = [process.execPath, file, ...ownName, ...(rest.length < words.length ? benchmark.short : []), ...rest];
+  process.argv = [process.execPath, file, ...(rest.length < words.length ? benchmark.short : []), ...rest];
   await import(pathToFileURL(file).href);
   // Idle connections and timers of a finished benchmark must not keep it running.
   process.exit();

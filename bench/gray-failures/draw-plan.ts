@@ -41,7 +41,9 @@ export function drawPlan(seed: number, members: number): Plan {
     clients: Array.from({ length: clientCount }, (_, at) => {
       // Only the Go client logs in again by itself. Each client in Node is a process, so there is one at most.
       const library = hasAuth || at > 2 ? "go" : at === 0 ? "node" : "http";
-      return drawClient(library, random.chance(0.7) ? victim : random.integer(0, members - 1), members, random);
+      const kind = drawClient(library, random.chance(0.7) ? victim : random.integer(0, members - 1), members, random);
+      // With several floods, two cores would be the worst fault.
+      return at === clientCount - 1 ? { ...kind, everyMs: random.pick([20, 50, 250]) } : kind;
     }),
   };
 }
@@ -83,7 +85,7 @@ function drawClient(
     route: random.pick(library === "http" ? routes : [...routes, "grpc-proxy" as const]),
     endpoints: Array.from({ length: random.pick([1, 1, 2, members]) }, (_, step) => (first + step) % members),
     timeoutMs: random.pick([0, 100, 500, 2000, 5000, 5000, 60_000]),
-    everyMs: random.pick([20, 100, 250, 250, 1000, 1000, 3000, 10_000]),
+    everyMs: random.pick([100, 250, 250, 1000, 1000, 1000, 3000, 10_000]),
   };
   if (library !== "go") return common;
   return {

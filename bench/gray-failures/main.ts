@@ -19,7 +19,6 @@ import { compareSeed, describeSeed, type PlanResult, type SeedResult } from "./r
 const bin = dirname(memberBinary());
 const text = { type: "string" } as const;
 const { values: given } = parseArgs({
-  args: process.argv.slice(3),
   options: {
     peer: text,
     scenarios: text,

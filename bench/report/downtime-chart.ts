@@ -20,6 +20,8 @@ const titles: Readonly<Record<string, string>> = {
   "follower-lossy": "a follower's links lose packets",
   "leader-mtu": "the leader's links drop large packets",
   "leader-delayed": "the leader's links are slow",
+  "leader-starved": "the leader is short of CPU time",
+  "follower-starved": "a follower is short of CPU time",
 };
 
 export function makeDowntimeChart(run: GrayRun & { peer?: string; shape: readonly string[] }): string {

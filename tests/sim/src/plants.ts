@@ -137,7 +137,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "crc32(call.path))",
     to: "(connection.salt ??= crc32(String(nowMs))))",
     why: "a request is not recognized when a proxy repeats it on a new connection",
-    firstSeed: 27,
+    firstSeed: 9,
     needsComparison: true,
   },
   "refuse-unknown-client": {
@@ -145,7 +145,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: 'return habit === "moves";',
     to: 'return habit === "moves" || this.#level === ServiceLevel.refusingAll;',
     why: "a member that could serve refuses a client that does not retry",
-    firstSeed: 9,
+    firstSeed: 11,
     needsComparison: true,
   },
   "move-watch-without-revision": {
@@ -153,6 +153,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "endResumably !== undefined &&",
     to: "false &&",
     why: "a watch is moved although its client would resume before the last compaction",
+    firstSeed: 9,
     needsComparison: true,
   },
   "append-in-another-term": {

@@ -66,6 +66,10 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     clientsCrowdedOut?: number;
     /** Clients that were worse off with such a link and no healthy quorum. */
     clientsWithoutQuorum?: number;
+    /** Clients that were worse off only by writes in flight at a member that needed a snapshot from a new leader. */
+    clientsBehindSnapshot?: number;
+    /** Clients that were worse off in one pair of runs, and not in all its repetitions. */
+    unrepeatedHarms?: number;
     /** Decisions that members made under memory pressure. */
     highPressure?: number;
     criticalPressure?: number;

@@ -147,6 +147,19 @@ describe("a member that is cut off", () => {
     expect(again.map(({ isOver }) => isOver)).toEqual([...Array(8).fill(true), false]);
   });
 
+  it("moves keep-alive streams only once in half a minute while its links flap", async () => {
+    const { cluster, cutOff, open } = await started();
+    const moves = [];
+    for (const healthyMs of [2000, 30_000, 0]) {
+      const keepAlive = open("Lease/LeaseKeepAlive", go(["hasleader", "true"]));
+      await cutOff(2400);
+      moves.push(keepAlive.isOver);
+      cluster.network.heal();
+      await cluster.advance(healthyMs);
+    }
+    expect(moves).toEqual([true, false, true]);
+  });
+
   it("gives a watch that is older than the last compaction a revision to resume from", async () => {
     const { harness, cluster, at, cutOff } = await started();
     const create = WatchRequest.encode({

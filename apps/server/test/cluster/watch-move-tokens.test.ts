@@ -76,6 +76,14 @@ describe("a Go watch with a token, at a member that is cut off", () => {
     });
   });
 
+  it("logs in again, once, if this member has missed its token", async () => {
+    const { at, watchAt } = await started();
+    const missed = `${"a".repeat(17)}.1`;
+    expect((await watchAt(at, missed)).status?.code).toBe(14);
+    const [response] = (await watchAt(at, missed)).take();
+    expect(WatchResponse.decode(response as Uint8Array).cancelReason).toContain("invalid auth token");
+  });
+
   it("waits for such a token only with a bounded number of requests", async () => {
     const { cluster, at, renew, watchAt, cutOff } = await started();
     await cutOff(0);

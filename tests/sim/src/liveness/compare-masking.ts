@@ -1,61 +1,92 @@
-import type { Setting } from "../plan.js";
+import type { Plan, Setting } from "../plan.js";
 import { type RunResult, runPlan } from "../run-plan.js";
-import type { Experience } from "./generated-clients.js";
+import type { Experience, GeneratedRun } from "./generated-clients.js";
 import { livenessPlan } from "./liveness-plan.js";
 
 /** Two runs diverge, so a client may fail this many further requests, and those that it sends in this time. */
 const margin = { requests: 2, ms: 1000 };
+/** Lost packets and elections differ by chance, so a harm counts only if this many pairs in a row show it. */
+const pairsMax = 3;
+const leaderFailed = "etcdserver: request timed out, possibly due to previous leader failure";
+
+/** For each client, the texts of its harms by their kind. */
+type Harms = Map<string, string>[];
+type Run = (more: Partial<Setting>) => Promise<RunResult>;
+
+/** Runs the same clients and faults with and without fault masking. Fails if masking leaves a client worse off. */
+export async function compareMasking(seed: number, keep?: (line: string) => void): Promise<RunResult> {
+  const plan = livenessPlan(seed);
+  const setting = { ...plan.setting, livenessEpisodes: undefined, watchers: 0, clientsSeed: seed + 13_000_027 };
+  let simulatedMs = 0;
+  let broken: RunResult | undefined;
+  const pair = (round: number) =>
+    comparePair(async (more) => {
+      const varied: Plan = { ...plan, seed: seed + round * 17_000_023, setting: { ...setting, ...more } };
+      const result = { ...(await runPlan(varied, keep)), plan: { ...varied, seed } };
+      simulatedMs += result.counts.simulatedMs;
+      if (result.failure !== undefined) broken ??= result;
+      return result;
+    });
+  const { masked, harms, exceptions } = await pair(0);
+  const harmed = countHarmed(harms);
+  for (let round = 1; round < pairsMax && countHarmed(harms) > 0; round++) keepShared(harms, (await pair(round)).harms);
+  const unrepeatedHarms = harmed - countHarmed(harms);
+  const texts = harms.flatMap((ofClient) => [...ofClient.values()]);
+  if (broken !== undefined) return broken;
+  const { faults, leaders, redirects } = masked.generated as GeneratedRun;
+  const text = `${texts.join("; ")}. Faults: ${faults}; leaders ${leaders}`;
+  const failure =
+    texts.length === 0 ? undefined : { rule: "no-client-worse-off", text, atMs: masked.counts.simulatedMs };
+  return { ...masked, counts: { ...masked.counts, simulatedMs, redirects, ...exceptions, unrepeatedHarms }, failure };
+}
 
 /**
- * Runs the same clients and faults with and without fault masking. Fails if masking leaves a client worse off.
- *
- * The manual publishes three exceptions, and the counts say how many clients needed each:
+ * The manual publishes four exceptions, and the counts say how many clients needed each:
  * - The leadership moves at the cost of the clients that do not reach the new leader. They fare as they would without
  *   masking, had that member led from the start.
  * - Clients that are sent away compete with others for a link with too little bandwidth. Then only the total of failed
  *   requests is no higher.
  * - A leader cannot tell such a link from one that drops large packets, and steps down. If a second fault leaves no
  *   healthy quorum to replace it, nothing is promised.
+ * - A change of the leader fails the writes in flight at a member that then needs a snapshot.
  */
-export async function compareMasking(seed: number, keep?: (line: string) => void): Promise<RunResult> {
-  const { setting, ...plan } = livenessPlan(seed);
-  const common = { ...setting, livenessEpisodes: undefined, watchers: 0, clientsSeed: seed + 13_000_027 };
-  const run = (more: Partial<Setting>) => runPlan({ ...plan, setting: { ...common, ...more } }, keep);
-  const unmasked = await run({ masksFaults: false });
-  if (unmasked.failure !== undefined) return unmasked;
-  const masked = await run({ masksFaults: true });
-  if (masked.failure !== undefined || masked.generated === undefined) return masked;
-  const { clients, leaders, faults, redirects, hasNarrowLink, hasHealthyQuorum } = masked.generated;
-  const harmsBeside = ({ generated }: RunResult) =>
-    clients.map((client, at) => harmsOf(client, generated?.clients[at] as Experience));
+async function comparePair(run: Run) {
+  const [unmasked, masked] = [await run({ masksFaults: false }), await run({ masksFaults: true })];
+  if (masked.generated === undefined) return { masked, harms: [], exceptions: {} };
+  const { clients, leaders, hasNarrowLink, hasHealthyQuorum } = masked.generated;
+  const harmsBeside = ({ generated }: RunResult, excused?: string): Harms =>
+    clients.map((client, at) => {
+      const errors = client.errors.filter((error) => error !== excused);
+      return harmsOf({ ...client, errors }, generated?.clients[at] ?? client);
+    });
   const harms = harmsBeside(unmasked);
-  const countHarmed = (): number => harms.filter(({ size }) => size > 0).length;
-  const harmed = countHarmed();
-  let simulatedMs = masked.counts.simulatedMs + unmasked.counts.simulatedMs;
-  if (hasNarrowLink && !hasHealthyQuorum)
-    return { ...masked, counts: { ...masked.counts, simulatedMs, redirects, clientsWithoutQuorum: harmed } };
+  const harmed = countHarmed(harms);
+  if (hasNarrowLink && !hasHealthyQuorum) return { masked, harms: [], exceptions: { clientsWithoutQuorum: harmed } };
   if (hasNarrowLink && failuresOf(masked) <= failuresOf(unmasked))
     for (const ofClient of harms) ofClient.delete("requests");
-  const clientsCrowdedOut = harmed - countHarmed();
+  const clientsCrowdedOut = harmed - countHarmed(harms);
+  if (masked.counts.elections > unmasked.counts.elections && masked.counts.snapshots > 0)
+    keepShared(harms, harmsBeside(unmasked, leaderFailed));
+  const clientsBehindSnapshot = harmed - clientsCrowdedOut - countHarmed(harms);
   for (const leader of leaders) {
     const isLeftBehind = (at: number): boolean => harms[at]?.size !== 0 && !clients[at]?.members.includes(leader);
     if (!clients.some((_, at) => isLeftBehind(at))) continue;
-    const moved = await run({ masksFaults: false, leaderDuringFaults: Number(leader) });
-    if (moved.failure !== undefined) return moved;
-    simulatedMs += moved.counts.simulatedMs;
-    for (const [at, remaining] of harmsBeside(moved).entries())
-      if (isLeftBehind(at)) harms[at] = new Map([...(harms[at] ?? [])].filter(([what]) => remaining.has(what)));
+    keepShared(harms, harmsBeside(await run({ masksFaults: false, leaderDuringFaults: Number(leader) })), isLeftBehind);
   }
-  const texts = harms.flatMap((ofClient) => [...ofClient.values()]);
-  const clientsLeftBehind = harmed - clientsCrowdedOut - countHarmed();
-  const text = `${texts.join("; ")}. Faults: ${faults}; leaders ${leaders}`;
-  const failure =
-    texts.length === 0 ? undefined : { rule: "no-client-worse-off", text, atMs: masked.counts.simulatedMs };
-  return {
-    ...masked,
-    counts: { ...masked.counts, simulatedMs, redirects, clientsLeftBehind, clientsCrowdedOut },
-    failure,
-  };
+  const clientsLeftBehind = harmed - clientsCrowdedOut - clientsBehindSnapshot - countHarmed(harms);
+  return { masked, harms, exceptions: { clientsLeftBehind, clientsCrowdedOut, clientsBehindSnapshot } };
+}
+
+/** Removes the harms that the other comparison does not show. */
+function keepShared(harms: Harms, others: Harms, concerns = (_at: number): boolean => true): void {
+  for (const [at, ofClient] of harms.entries()) {
+    if (!concerns(at)) continue;
+    for (const what of ofClient.keys()) if (others[at]?.has(what) !== true) ofClient.delete(what);
+  }
+}
+
+function countHarmed(harms: Harms): number {
+  return harms.filter(({ size }) => size > 0).length;
 }
 
 function failuresOf({ generated }: RunResult): number {

@@ -37,6 +37,7 @@ export class GoSession {
     const message = (bytes: Uint8Array): void => {
       this.isLost ||= LeaseKeepAliveResponse.decode(bytes).TTL <= 0n;
       this.#renewedAtMs = this.#world.nowMs();
+      this.#world.note(`lease ${this.#id} is ${this.isLost ? "gone" : "renewed"}`);
     };
     const ended = (): void => {
       this.#stream = undefined;

@@ -68,6 +68,7 @@ export class RetryingClient {
   readonly #options: Options;
   readonly #random: SimulatedRandom;
   readonly #connections: Map<string, Connection>;
+  readonly #streamed = new Set<string>();
   #picks = 0;
   /** From its last login. */
   #token: string | undefined;
@@ -107,6 +108,9 @@ export class RetryingClient {
           message: error,
         });
       const token = path.endsWith("/Watch") ? (this.#token ?? this.#options.token) : this.#token;
+      // Where a stream begins must not depend on timing, which differs between the runs that are compared.
+      if (!this.#streamed.has(path)) this.#picks = this.#options.host + path.length;
+      this.#streamed.add(path);
       const { at, connection } = this.#route(token, requiresLeader);
       const note = (text: string): void =>
         this.#world.note(`${path} of client ${this.#options.host} at ${at}: ${text}`);

@@ -48,6 +48,8 @@ export class WatchAccess {
     if (!auth.isEnabled) return () => this.#isRefused(caller);
     // A client that comes without valid credentials would do so again and again.
     const identity = this.#identityOf(caller);
+    // A member that has caught up from a snapshot lacks the tokens that were issued meanwhile.
+    if (identity === undefined && this.#access.hasRenewed(caller) && this.#takeRetry(caller)) return () => true;
     if (identity === undefined || (this.#isRefused(caller) && !this.#takeRetry(caller))) return undefined;
     const passwordHash = auth.user(identity.user)?.passwordHash;
     if (passwordHash === undefined) return undefined;

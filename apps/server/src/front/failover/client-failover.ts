@@ -18,6 +18,8 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   [watchPath, ServiceLevel.movingWatches],
 ]);
 const sweepMs = 1000;
+/** After keep-alive streams have been moved, those that are still here stay in further outages within this time. */
+const keepAliveRestMs = 30_000;
 /** With more addresses to remember, the streams of further ones are accepted. */
 const addressesMax = 4096;
 /** A member with one of these causes completes no request before its outage ends. */
@@ -47,6 +49,7 @@ export class ClientFailover {
   #requests = new RefusedRequests();
   readonly #addresses = new Map<string, RefusedConnection>();
   #hasMovedLeaderStream = false;
+  #keepAliveMove = { outage: 0, atMs: Number.NEGATIVE_INFINITY };
   #connections = new WeakMap<PeerInfo, RefusedConnection>();
   #outage = 0;
   #timer: Timer | undefined;
@@ -109,8 +112,7 @@ export class ClientFailover {
    * last attempt ends with one of etcd's timeout errors. After a refusal it starts again.
    */
   faultFor(call: Partial<CallInfo>, fault: Fault): Fault {
-    if (call.path !== loginPath || call.deadlineMs !== undefined || !fault.code.startsWith("server/timed-out"))
-      return fault;
+    if (call.path !== loginPath || !fault.code.startsWith("server/timed-out")) return fault;
     return hasToken(call as CallInfo) && retryHabitOf(call as CallInfo) === "retries" ? tryAnother : fault;
   }
 
@@ -189,11 +191,20 @@ export class ClientFailover {
   #movesStream(call: RefusableCall): boolean {
     // Renewals need neither this member's disk nor its log, only a way to the leader.
     const { cause } = this.#front.state.service;
-    if (call.path !== watchPath && cause !== "no-quorum" && cause !== "no-leader") return false;
-    // The Go client logs in before its next stream, and that does need them.
-    if (call.path !== watchPath && hasToken(call) && retryHabitOf(call) === "retries") return false;
+    const isKeepAlive = call.path !== watchPath;
+    if (isKeepAlive && cause !== "no-quorum" && cause !== "no-leader") return false;
+    if (isKeepAlive && retryHabitOf(call) === "retries" && this.#keepsKeepAlive(call)) return false;
     const level = streamLevels.get(call.path);
     return level !== undefined && this.#level >= level;
+  }
+
+  /**
+   * A move drops the Go client's renewals in flight, and it waits up to a second before the next. On a flapping link that
+   * can happen in every cycle. With a token it also logs in first, which takes longer than a renewal at a slow member.
+   */
+  #keepsKeepAlive(call: RefusableCall): boolean {
+    const { outage, atMs } = this.#keepAliveMove;
+    return hasToken(call) || (outage !== this.#outage && this.#nowMs - atMs < keepAliveRestMs);
   }
 
   #sweepLater(): void {
@@ -225,6 +236,7 @@ export class ClientFailover {
     if (!stream.isMoving) {
       stream.isMoving = true;
       this.#hasMovedLeaderStream ||= requiresLeader(call);
+      if (call.path !== watchPath) this.#keepAliveMove = { outage: this.#outage, atMs: this.#nowMs };
       this.#connectionOf(call).streamEnded(this.#nowMs);
       this.#trace(call);
     }

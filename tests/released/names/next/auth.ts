@@ -1,0 +1,1 @@
+export type { TokenOutlook } from "@quorate/auth";

@@ -1,4 +1,3 @@
-import { createHash, type Hash } from "node:crypto";
 import {
   AssertionError,
   equalBytes,
@@ -12,10 +11,11 @@ import { Code } from "../grpc/status.js";
 import { hex } from "./handshake.js";
 import type { IncomingStream } from "./peer-calls.js";
 import type { ServiceHost } from "./service-host.js";
+import { crcOffer, createDigest, type SnapshotDigest } from "./snapshot-digest.js";
 import { decodeSenderFrame, encodeReceiverFrame, type SenderFrame } from "./snapshot-frames.js";
 
 /** A digest of the bytes from `from` to `upTo` of the snapshot with that header. */
-type Digest = { readonly header: Uint8Array; readonly from: number; upTo: number; hash: Hash };
+type Digest = { readonly header: Uint8Array; readonly from: number; upTo: number; hash: SnapshotDigest };
 
 /** The snapshots that come in, one from each member at a time. */
 export class SnapshotReceivers {
@@ -156,8 +156,10 @@ class SnapshotReceive {
     this.startMs = host.clock.monotonicMs();
     this.metric = host.metrics.snapshotBegins("receive", from);
     const known = this.digests.get(from);
-    const isKnown = known !== undefined && known.upTo === this.takenBytes && equalBytes(known.header, header);
-    const fresh = { header, from: this.takenBytes, upTo: this.takenBytes, hash: createHash("sha256") };
+    const digestKind = call.metadata.get(crcOffer[0]) === crcOffer[1] ? "crc32c" : "sha256";
+    const isKnown =
+      known?.hash.kind === digestKind && known.upTo === this.takenBytes && equalBytes(known.header, header);
+    const fresh = { header, from: this.takenBytes, upTo: this.takenBytes, hash: createDigest(digestKind) };
     this.running = isKnown && known.from !== this.takenBytes ? [known, fresh] : [fresh];
     this.digests.set(from, this.running[0] as Digest);
     const digestFrom = (this.running[0] as Digest).from;
@@ -167,7 +169,7 @@ class SnapshotReceive {
       "incoming-snapshot-bytes": sizeBytes,
       "received-bytes": this.takenBytes,
     });
-    call.send(encodeReceiverFrame({ kind: "begun", receivedBytes: this.takenBytes, digestFrom }));
+    call.send(encodeReceiverFrame({ kind: "begun", receivedBytes: this.takenBytes, digestFrom, digestKind }));
   }
 
   private async write(offset: number, first: Uint8Array): Promise<void> {

@@ -1,4 +1,3 @@
-import { createHash, type Hash } from "node:crypto";
 import {
   type Clock,
   free,
@@ -17,6 +16,7 @@ import { peerMethods } from "./lane-stream.js";
 import type { OutgoingStream, StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
+import { crcOffer, createDigest, type DigestKind, type SnapshotDigest } from "./snapshot-digest.js";
 import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
 
 /** How to get to the peer. */
@@ -48,9 +48,9 @@ export class SnapshotSender {
   private changed: (() => void) | undefined;
   private stallTimer: Timer | undefined;
   private digestFrom = 0;
-  private hash: Hash = createHash("sha256");
+  private hash = createDigest("crc32c");
   /** The digest up to each place from which the receiver may have to go on. */
-  private readonly digests = new Map<number, Hash>();
+  private readonly digests = new Map<number, SnapshotDigest>();
 
   constructor(route: SnapshotRoute, source: SnapshotSource, ports: Ports) {
     this.member = route.member;
@@ -108,7 +108,7 @@ export class SnapshotSender {
       this.lastReason = (error as Error).message; // a URL or a certificate that cannot be used: perhaps later
       return "broken";
     }
-    const request = { path: peerMethods.snapshot, metadata: this.route.headers };
+    const request = { path: peerMethods.snapshot, metadata: new Map([...this.route.headers, crcOffer]) };
     const call = client.stream(request, {
       message: (bytes) => {
         if (this.outcome === undefined) this.answered(bytes);
@@ -176,7 +176,7 @@ export class SnapshotSender {
       if (this.hasBegun) return this.end("broken", "malformed answer");
       this.hasBegun = true;
       this.takenBytes = frame.receivedBytes;
-      this.goOnDigesting(frame.receivedBytes, frame.digestFrom);
+      this.goOnDigesting(frame.receivedBytes, frame.digestFrom, frame.digestKind);
     } else this.takenBytes = Math.max(this.takenBytes, frame.receivedBytes);
     for (const offset of this.digests.keys()) if (offset < this.takenBytes) this.digests.delete(offset);
     this.watch();
@@ -184,10 +184,10 @@ export class SnapshotSender {
   }
 
   /** The digest goes on where the receiver's does, when we have it up to there; else it counts from there. */
-  private goOnDigesting(offset: number, digestFrom: number): void {
-    const known = digestFrom === this.digestFrom ? this.digests.get(offset) : undefined;
+  private goOnDigesting(offset: number, digestFrom: number, kind: DigestKind): void {
+    const known = digestFrom === this.digestFrom && kind === this.hash.kind ? this.digests.get(offset) : undefined;
     if (known === undefined) this.digestFrom = offset;
-    this.hash = known?.copy() ?? createHash("sha256");
+    this.hash = known?.copy() ?? createDigest(kind);
     this.digests.clear();
     this.digests.set(offset, this.hash.copy());
   }

@@ -17,7 +17,8 @@ const senders: readonly SenderFrame[] = [
   { kind: "end", digestFrom: 7, digest: Buffer.alloc(32, 5) },
 ];
 const receivers: readonly ReceiverFrame[] = [
-  { kind: "begun", receivedBytes: 5, digestFrom: 3 },
+  { kind: "begun", receivedBytes: 5, digestFrom: 3, digestKind: "sha256" },
+  { kind: "begun", receivedBytes: 5, digestFrom: 3, digestKind: "crc32c" },
   { kind: "taken", receivedBytes: large },
 ];
 

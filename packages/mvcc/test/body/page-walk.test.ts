@@ -2,9 +2,11 @@ import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
+import { checksumsOf } from "../../src/body/file/files.js";
 import { crossCheck } from "../../src/body/verify/cross-check.js";
 import { checkLiveFile } from "../../src/body/verify/live-check.js";
 import { arePagesSound } from "../../src/body/verify/page-walk.js";
+import { checkInOnePass } from "../../src/body/verify/single-pass.js";
 import { verifyRows } from "../../src/body/verify/verify.js";
 import { entriesOf, fragment, putAll } from "../support/fragment.js";
 import { mustOpen, removeScratch, scratchDirectory } from "../support/open.js";
@@ -16,12 +18,13 @@ afterEach(() => {
 });
 
 /** A file with free pages, free blocks, and overflow pages of tables and indexes. */
-async function fragmented(pageBytes: number) {
+async function fragmented(pageBytes: number, largeBytes = 12_000) {
   const path = `${scratchDirectory()}/db`;
   const store = mustOpen({ path, pageBytes, compactionSleepMs: 0 });
   const entries = entriesOf(300, (data, n) => ({
     key: data.bytes(n % 40 ? 20 : 1500),
-    value: data.bytes(data.int(0, n % 20 ? 200 : 12_000)),
+    value:
+      n % 70 === 1 ? data.value({ bytes: 9000, kind: "json" }) : data.bytes(data.int(0, n % 20 ? 200 : largeBytes)),
   }));
   await fragment(store, entries);
   await compactFully(store, store.revision);
@@ -75,6 +78,65 @@ it("agrees with SQLite about the pages after a flipped bit", async () => {
     writeSync(file.descriptor, bytes, at, 1, at);
   }
   expect(verdicts.size).toBe(2);
+});
+
+function resultOf<T>(slices: Generator<unknown, T>): T {
+  for (;;) {
+    const slice = slices.next();
+    if (slice.done === true) return slice.value;
+  }
+}
+
+it.each([512, 4096, 65_536])("finds the checksums of the pieces in one pass (pages of %i)", async (pageBytes) => {
+  const { db, file } = await fragmented(pageBytes, 400_000);
+  const expected = resultOf(checksumsOf(file.descriptor, file.sizeBytes));
+  expect(expected.length).toBeGreaterThan(1);
+  expect(checkInOnePass(db, file, () => {})).toEqual(expected);
+});
+
+it("accepts in one pass only what the separate checks accept, after a flipped bit", async () => {
+  const { path, bytes, file } = await fragmented(512);
+  const data = new DataGenerator(Number(process.env.SEED ?? 1));
+  const counts = { accepted: 0, refused: 0 };
+  const outcomeOf = (check: (db: Database.Database) => readonly number[] | undefined) => {
+    const db = new Database(path, { readonly: true });
+    try {
+      const checksums = check(db);
+      crossCheck(db);
+      return checksums;
+    } catch {
+      return undefined;
+    } finally {
+      db.close();
+    }
+  };
+  const runs = Number(process.env.RUNS ?? (process.env.QUORATE_TESTS === "quick" ? 60 : 300));
+  for (let run = 0; run < runs; run++) {
+    const at = data.int(512, bytes.length - 1);
+    writeSync(file.descriptor, Buffer.of(bytes.readUInt8(at) ^ (1 << data.int(0, 7))), 0, 1, at);
+    const separately = outcomeOf((db) => {
+      resultOf(verifyRows(db, { decodes: false }));
+      return arePagesSound(db, file, () => {}) ? resultOf(checksumsOf(file.descriptor, file.sizeBytes)) : undefined;
+    });
+    const inOnePass = outcomeOf((db) => {
+      resultOf(verifyRows(db, { decodes: false, skipsRecords: true }));
+      return checkInOnePass(db, file, () => {});
+    });
+    expect(inOnePass, `byte ${at}`).toEqual(separately);
+    counts[inOnePass === undefined ? "refused" : "accepted"]++;
+    writeSync(file.descriptor, bytes, at, 1, at);
+  }
+  expect(Math.min(counts.accepted, counts.refused)).toBeGreaterThan(runs / 10);
+}, 120_000);
+
+it.each(["main", "sub", "kind", "previous", "size", "checksum"])("refuses in one pass a changed %s", async (column) => {
+  const { path, file } = await fragmented(4096);
+  new Database(path)
+    .exec(`UPDATE history SET ${column} = ifnull(${column}, 0) + 1 WHERE seq = 2; PRAGMA wal_checkpoint`)
+    .close();
+  const db = new Database(path, { readonly: true });
+  expect([arePagesSound(db, file, () => {}), checkInOnePass(db, file, () => {})]).toEqual([true, undefined]);
+  db.close();
 });
 
 function integrityOf(db: Database.Database): string {

@@ -1,6 +1,8 @@
 import { crossCheck } from "./cross-check.js";
 import { checksumsOf } from "../file/files.js";
+import { isConverted } from "../format/body-state.js";
 import { arePagesSound } from "./page-walk.js";
+import { checkInOnePass } from "./single-pass.js";
 import { closeOnError, type Connection, openForReading, openWhole } from "../format/schema.js";
 import type { JobHost, Slices } from "../jobs.js";
 import { verifyRows, verifyStructure } from "./verify.js";
@@ -28,11 +30,14 @@ export function* checkLiveFile(request: LiveCheckRequest, host: JobHost): Slices
   const db = holdState(request.checked);
   try {
     host.report(0);
-    const checksums = yield* checksumsOf(request.descriptor, request.sizeBytes);
+    yield;
     openWhole(request.checked, () => {}); // The receiver makes this check of the header.
-    yield* verifyRows(db, { decodes: false });
+    const rest = (): void => host.rest?.();
+    const checked = isConverted(db) ? checkInOnePass(db, request, rest) : undefined;
+    const checksums = checked ?? (yield* checksumsOf(request.descriptor, request.sizeBytes));
+    yield* verifyRows(db, { decodes: false, skipsRecords: checked !== undefined });
     // Only SQLite declares pages corrupt, and it names the cause.
-    if (arePagesSound(db, request, () => host.rest?.())) crossCheck(db);
+    if (checked !== undefined || arePagesSound(db, request, rest)) crossCheck(db);
     else verifyStructure(db);
     return checksums;
   } finally {

@@ -12,6 +12,8 @@ const lockByte = 2 ** 30;
 /** By the code of a value. 0 is null, and 7 is a float. */
 const numberBytes = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
 const depthMax = 20;
+/** SQLite stores no longer row. */
+const rowBytesMax = 2 ** 31;
 const pagesPerSlice = 256;
 
 type File = Readonly<{ descriptor: number; sizeBytes: number }>;
@@ -19,12 +21,25 @@ type Cursor = { readonly page: Buffer; at: number };
 type Column = Readonly<{ type: string; isRequired: number }>;
 /** `isTable`: its keys are rowids. An index has no `columns`. */
 type Tree = {
+  readonly name: string;
   readonly root: number;
   readonly columns: readonly Column[];
   readonly isTable: boolean;
   leafDepth?: number;
   lastRowid: number;
 };
+
+/** Texts and blobs are views, which the next row overwrites. */
+export type RowValue = number | null | Uint8Array;
+
+/** Checks the content of a file while its pages are walked. Whatever it throws counts as unsound. */
+export type ContentCheck = Readonly<{
+  /** Is called once for each page of the file, in any order. */
+  page(position: number, bytes: Uint8Array): void;
+  /** A table with rowids. */
+  table: string;
+  isRowSound(rowid: number, values: readonly RowValue[]): boolean;
+}>;
 
 /**
  * Checks what `integrity_check` checks of pages and types, but in slices: that statement reads the whole file, and nothing can
@@ -33,9 +48,9 @@ type Tree = {
  * @returns false also when a page is unreadable, or the file has a layout that the store does not write.
  * @see https://sqlite.org/fileformat2.html
  */
-export function arePagesSound(db: Connection, file: File, rest: () => void): boolean {
+export function arePagesSound(db: Connection, file: File, rest: () => void, content?: ContentCheck): boolean {
   const trees = treesOf(db);
-  const walk = new PageWalk(file, db.pragma("page_size", { simple: true }) as number, rest);
+  const walk = new PageWalk(file, db.pragma("page_size", { simple: true }) as number, rest, content);
   try {
     walk.run(trees);
     return true;
@@ -52,6 +67,7 @@ function treesOf(db: Connection): Tree[] {
   // In the store's tables the primary key comes first, so this is also the stored order.
   const columns = db.prepare('SELECT type, "notnull" AS isRequired FROM pragma_table_info(?)');
   return [["", 1, 0] as const, ...listed].map(([name, root, withoutRowid]) => ({
+    name,
     root,
     columns: columns.all(name) as Column[],
     isTable: withoutRowid === 0,
@@ -71,19 +87,28 @@ class PageWalk {
   readonly #rest: () => void;
   /** One bit for each page. */
   readonly #reached: Uint8Array;
+  readonly #content: ContentCheck | undefined;
+  /** The same for the pages that `#content` has been given. */
+  readonly #given: Uint8Array;
   readonly #map: Buffer;
-  readonly #word = Buffer.alloc(4);
+  /** Only a check of the content needs more of an overflow page than the number of the next. */
+  readonly #overflow: Buffer;
+  /** A row with overflow pages, put together. */
+  #row = Buffer.alloc(0);
   readonly #levels: Buffer[] = [];
   #mapNumber = 0;
   #count = 0;
 
-  constructor({ descriptor, sizeBytes }: File, pageBytes: number, rest: () => void) {
+  constructor({ descriptor, sizeBytes }: File, pageBytes: number, rest: () => void, content: ContentCheck | undefined) {
     this.#descriptor = descriptor;
     this.#pageBytes = pageBytes;
     this.#pages = sizeBytes / pageBytes;
     this.#rest = rest;
     this.#reached = new Uint8Array((this.#pages >>> 3) + 1);
+    this.#content = content;
+    this.#given = new Uint8Array(content === undefined ? 0 : this.#reached.length);
     this.#map = Buffer.alloc(pageBytes);
+    this.#overflow = Buffer.alloc(content === undefined ? 4 : pageBytes);
   }
 
   run(trees: readonly Tree[]): void {
@@ -97,7 +122,10 @@ class PageWalk {
     }
     for (let number = 1; number <= this.#pages; number++) {
       const isReserved = number === this.#lockPage || number === this.#mapPageOf(number);
-      check(this.#isReached(number) !== isReserved);
+      check(hasBit(this.#reached, number) !== isReserved);
+      if (this.#content === undefined || hasBit(this.#given, number)) continue;
+      this.#read(number, this.#overflow);
+      if (++this.#count % pagesPerSlice === 0) this.#rest();
     }
   }
 
@@ -138,25 +166,40 @@ class PageWalk {
       }
       if (type !== pageType.tableInterior) checkRow({ page, at: cursor.at }, bytes, tree.columns);
       const local = localBytesOf(bytes, page.length, tree);
-      if (local < bytes) this.#walkOverflow(page.readUInt32BE(cursor.at + local), number, bytes - local);
+      const content = isLeaf && tree.name === this.#content?.table ? this.#content : undefined;
+      let row = content && page.subarray(cursor.at, cursor.at + local);
+      if (local < bytes) {
+        row &&= this.#beginRow(row, bytes);
+        this.#walkOverflow(page.readUInt32BE(cursor.at + local), number, bytes - local, row);
+      }
+      if (content && row) check(content.isRowSound(tree.lastRowid, valuesOf(row)));
       used.push([from, Math.max(from + 4, cursor.at + local + (local < bytes ? 4 : 0))]);
     }
     checkSpace(page, [start, pointersAt + 2 * cells], used);
     if (!isLeaf) descend(page.readUInt32BE(start + 8));
   }
 
-  #walkOverflow(first: number, owner: number, bytes: number): void {
+  #beginRow(local: Buffer, bytes: number): Buffer {
+    check(bytes <= Math.min(rowBytesMax, this.#pages * this.#pageBytes));
+    if (bytes > this.#row.length) this.#row = Buffer.allocUnsafeSlow(Math.ceil(1.25 * bytes));
+    this.#row.set(local);
+    return this.#row.subarray(0, bytes);
+  }
+
+  /** @param row takes the content of the pages as its last `bytes`. */
+  #walkOverflow(first: number, owner: number, bytes: number, row: Buffer | undefined): void {
     let [number, parent] = [first, owner];
     for (let left = bytes; left > 0; left -= this.#pageBytes - 4) {
       this.#reach(number, parent === owner ? role.firstOverflow : role.laterOverflow, parent);
-      [number, parent] = [this.#read(number, this.#word).readUInt32BE(), number];
+      [number, parent] = [this.#read(number, this.#overflow).readUInt32BE(), number];
+      if (row !== undefined) this.#overflow.copy(row, row.length - left, 4);
     }
     check(number === 0);
   }
 
   #reach(number: number, expectedRole: number, parent: number): void {
-    check(number >= 1 && number <= this.#pages && !this.#isReached(number));
-    this.#reached[number >>> 3] = (this.#reached[number >>> 3] as number) | (1 << (number & 7));
+    check(number >= 1 && number <= this.#pages && !hasBit(this.#reached, number));
+    setBit(this.#reached, number);
     if (++this.#count % pagesPerSlice === 0) this.#rest();
     if (number === 1) return;
     const mapNumber = this.#mapPageOf(number);
@@ -164,10 +207,6 @@ class PageWalk {
     this.#mapNumber = mapNumber;
     const at = 5 * (number - mapNumber - 1);
     check(this.#map[at] === expectedRole && this.#map.readUInt32BE(at + 1) === parent);
-  }
-
-  #isReached(number: number): boolean {
-    return ((this.#reached[number >>> 3] as number) & (1 << (number & 7))) !== 0;
   }
 
   get #lockPage(): number {
@@ -181,8 +220,36 @@ class PageWalk {
 
   #read(number: number, into: Buffer): Buffer {
     check(readPiece(this.#descriptor, into, (number - 1) * this.#pageBytes) === into.length);
+    if (this.#content !== undefined && into.length === this.#pageBytes && !hasBit(this.#given, number)) {
+      setBit(this.#given, number);
+      this.#content.page((number - 1) * this.#pageBytes, into);
+    }
     return into;
   }
+}
+
+function hasBit(bits: Uint8Array, number: number): boolean {
+  return ((bits[number >>> 3] as number) & (1 << (number & 7))) !== 0;
+}
+
+function setBit(bits: Uint8Array, number: number): void {
+  bits[number >>> 3] = (bits[number >>> 3] as number) | (1 << (number & 7));
+}
+
+/** The values of a row that has passed `checkRow`, in a table without floats. */
+function valuesOf(row: Buffer): RowValue[] {
+  const cursor = { page: row, at: 0 };
+  const headerBytes = takeVarint(cursor);
+  const values: RowValue[] = [];
+  for (let at = headerBytes; cursor.at < headerBytes; ) {
+    const code = takeVarint(cursor);
+    const length = code >= 12 ? (code - 12) >>> 1 : (numberBytes[code] as number);
+    if (code >= 12) values.push(row.subarray(at, at + length));
+    else if (length === 0) values.push(code === 0 ? null : code - 8);
+    else values.push(length === 8 ? Number(row.readBigInt64BE(at)) : row.readIntBE(at, length));
+    at += length;
+  }
+  return values;
 }
 
 /** A row begins with a code for the type and length of each value. Checksums cover values, but not their types. */

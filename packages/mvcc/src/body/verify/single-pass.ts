@@ -1,0 +1,41 @@
+import { crc32c } from "@node-rs/crc32";
+import { checkedPieceBytes } from "../file/files.js";
+import { decoderOf } from "../format/body-state.js";
+import { combineCrc } from "../format/crc.js";
+import type { RecordDecoder } from "../format/record-decoder.js";
+import { historyChecksum } from "../format/row-checksums.js";
+import type { Connection } from "../format/schema.js";
+import { arePagesSound, type RowValue } from "./page-walk.js";
+
+/**
+ * Reads each page of a converted file once: to check its structure, to verify the rows of the history, and for the
+ * checksums that `checksumsOf` gives. SQLite's log must be empty for `db`.
+ * @returns those checksums; undefined if anything is wrong or unusual. The checks through SQL then decide.
+ */
+export function checkInOnePass(
+  db: Connection,
+  file: Readonly<{ descriptor: number; sizeBytes: number }>,
+  rest: () => void,
+): readonly number[] | undefined {
+  const decoder = decoderOf(db);
+  const checksums = new Uint32Array(Math.ceil(file.sizeBytes / checkedPieceBytes));
+  const isSound = arePagesSound(db, file, rest, {
+    // A CRC is linear, so the pages of a piece can be added in any order.
+    page(position, bytes) {
+      const piece = Math.floor(position / checkedPieceBytes);
+      const bytesAfter = Math.min((piece + 1) * checkedPieceBytes, file.sizeBytes) - position - bytes.length;
+      checksums[piece] = combineCrc(crc32c(bytes), checksums[piece] as number, bytesAfter);
+    },
+    table: "history",
+    isRowSound: (seq, values) => isHistoryRowSound(decoder, seq, values),
+  });
+  return isSound ? Array.from(checksums) : undefined;
+}
+
+/** The walk has checked the types. The first value stands for `seq`, and is null. */
+function isHistoryRowSound(decoder: RecordDecoder, seq: number, values: readonly RowValue[]): boolean {
+  const number = (column: number): number => (values[column] ?? 0) as number;
+  const numbers = { main: number(1), sub: number(2), kind: number(3), previous: number(4) };
+  decoder.verify(values[5] as Uint8Array);
+  return values[7] === historyChecksum(seq, numbers, number(6));
+}

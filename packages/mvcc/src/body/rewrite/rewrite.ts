@@ -16,7 +16,7 @@ import { trailer } from "../format/record-encoder.js";
 import { addSavings, noSavings } from "../format/savings.js";
 import type { SeqSet } from "../write/seq-set.js";
 import { writeSlack } from "../format/slack.js";
-import { stepsOfRange } from "../file/write-back.js";
+import { type ByteRange, stepLimits, stepsOfRange } from "../file/write-back.js";
 import { WrittenFile } from "../file/written-file.js";
 import { type LatestRow, verifyLatestRow } from "../verify/verify.js";
 
@@ -24,8 +24,8 @@ const cacheBytes = 4 * 1024 * 1024;
 /** A slice also takes the changes that were written since the last one, up to this many. No flush has more. */
 const extraRowsMax = 250_000;
 const noKey = Buffer.alloc(0);
-/** Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile. */
-const batchBytes = 1024 * 1024;
+/** Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile, and mostly fit one step of the write-back. */
+const batchBytes = 768 * 1024;
 
 /** Rows of the history that the new file leaves out. Their signposts must be gone already. */
 export type OmittedRows = Pick<SeqSet, "has">;
@@ -51,6 +51,8 @@ export class Rewrite {
   readonly #file: WrittenFile;
   readonly #omitted: OmittedRows | undefined;
   #syncedBytes = 0;
+  /** The end of the file. The disk is writing it while the next batch is copied. */
+  #started: ByteRange = [0, 0];
   #batchRows = 64;
   /** Of the rows that the copy has. */
   #savings = noSavings;
@@ -136,8 +138,7 @@ export class Rewrite {
     try {
       this.#copy.exec("BEGIN");
       const result = run();
-      this.#copy.exec("COMMIT");
-      this.#sync();
+      this.#commit();
       return result;
     } catch (error) {
       if (!String((error as { code?: unknown }).code).startsWith("SQLITE_CONSTRAINT")) throw error;
@@ -145,11 +146,19 @@ export class Rewrite {
     }
   }
 
-  #sync(): void {
-    const bytes = fileBytes(this.path);
-    this.#file.writeBack(stepsOfRange([this.#syncedBytes, bytes]));
-    this.#file.sync();
-    this.#syncedBytes = bytes;
+  /** Waits for the disk before the commit, which writes the next pages, so that it has had the time of a batch. */
+  #commit(): void {
+    const [file, [from, to]] = [this.#file, this.#started];
+    if (from < to) file.writeBack([this.#started]);
+    if (to - this.#syncedBytes >= sliceBytes) {
+      file.sync();
+      this.#syncedBytes = to;
+    }
+    this.#copy.exec("COMMIT");
+    const end = fileBytes(this.path);
+    this.#started = [Math.max(to, end - stepLimits.bytes), end];
+    file.writeBack(stepsOfRange([to, this.#started[0]]));
+    if (to < end) file.writeBack([this.#started], "start");
   }
 
   #writeMeta(): void {
@@ -160,7 +169,7 @@ export class Rewrite {
         .set(stateNames.savedBytes, this.#savings.savedBytes)
         .set(stateNames.extremeBytes, this.#savings.extremeBytes);
     }
-    writeMeta(this.#copy, advanceStamp(meta, this.#syncedBytes), formatOf(this.#source));
+    writeMeta(this.#copy, advanceStamp(meta, this.#started[1]), formatOf(this.#source));
   }
 
   *#copyIndexes(): Generator<void> {
@@ -209,6 +218,9 @@ export class Rewrite {
       this.#verifyCopied(after);
       rows += batch.rows;
       if (rows > 0) bytes += batch.copiedBytes;
+      if (batch.copiedBytes < batchBytes / 2 || bytes >= sliceBytes) continue;
+      this.#commit();
+      this.#copy.exec("BEGIN");
     }
     return false;
   }

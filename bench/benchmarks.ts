@@ -55,6 +55,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
 
   ["micro", "micro/main.mjs", "components in isolation", "--only codecs"],
   ["caches", "micro/caches.ts", "the gain of each cache of the store", "--rounds 1 --share 0.02"],
+  ["compaction", "micro/compaction.ts", "a routine compaction in stores of different sizes", "--megabytes 1,10 --updates 200 --cycles 1"],
   ["profile", "cpu-profile/main.mjs", "CPU and allocation profiles of the main thread", "--ops put --seconds 0.5"],
   ["scheduling", "cpu-profile/scheduling.ts", "the CPU time that fair scheduling adds to a request", "--rows get-hot --seconds 0.5"],
 ];

@@ -1,9 +1,11 @@
 // pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited] [--backup]
 //                 [--phases quiet,list,snapshot,compact,defrag,restart,join] [--alternate] [--json FILE]
-//                 [--volume] [--iops 3000] [--mib-per-second 125] [--latency-ms 0.5]
+//                 [--rate 300] [--limit-mib 1024] [--volume] [--iops 3000] [--mib-per-second 125] [--latency-ms 0.5]
 //
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
 // maintenance beside 300 pod updates and 300 small puts a second. Quorate runs first, then the peer, if there is one.
+// --rate changes both numbers. --limit-mib is the memory of Quorate, and with --limited that of each member's cgroup.
+// The figures of a repeated compaction are numbered: compact2Seconds.
 // With --alternate, they take turns at each phase instead, so that a drift of the machine's speed affects both.
 // With --volume, or one of its limits, each member has a modelled cloud volume, and is rebooted before the list.
 import { execFileSync } from "node:child_process";
@@ -25,6 +27,8 @@ const { values } = parseArgs({
     members: text,
     pods: text,
     "pod-bytes": text,
+    rate: text,
+    "limit-mib": text,
     random: flag,
     limited: flag,
     backup: flag,
@@ -52,6 +56,8 @@ const shape: Shape = {
   pods: Number(values.pods ?? (hasVolume ? 50_000 : 150_000)),
   podBytes: Number(values["pod-bytes"] ?? 14_000),
   members: Number(values.members ?? 1),
+  updatesPerSecond: Number(values.rate ?? 300),
+  memoryBytes: Number(values["limit-mib"] ?? 1024) * 2 ** 20,
   isRandom: values.random,
   isLimited: values.limited,
   hasBackup: values.backup,
@@ -61,6 +67,10 @@ const shape: Shape = {
 // Fewer pods would reach a new member from the log, and not as a snapshot.
 if (!(shape.pods >= 10_000 && shape.podBytes >= 500 && shape.members >= 1)) {
   console.error("--pods must be at least 10000, --pod-bytes 500 and --members 1");
+  process.exit(2);
+}
+if (!(Number.isInteger(shape.updatesPerSecond) && shape.updatesPerSecond >= 1 && shape.memoryBytes >= 128 * 2 ** 20)) {
+  console.error("--rate must be a whole number of at least 1, and --limit-mib at least 128");
   process.exit(2);
 }
 const unknown = shape.phases.find(

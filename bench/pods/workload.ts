@@ -15,11 +15,13 @@ import { settle } from "./settle.ts";
 export type Shape = Readonly<{
   pods: number;
   podBytes: number;
+  updatesPerSecond: number;
+  memoryBytes: number;
   isRandom: boolean;
   members: number;
   /** What runs after the load, in order: phases of the Go program, `restart` and `join`. Those two come last unless named. */
   phases: readonly string[];
-  /** Each member runs in a cgroup of 1 GiB, which counts the page cache. */
+  /** Each member runs in a cgroup of `memoryBytes`, which counts the page cache. */
   isLimited: boolean;
   /** Quorate also writes a base of a continuous backup, and restores it. Needs one member. */
   hasBackup: boolean;
@@ -36,8 +38,6 @@ type Latencies = readonly [p50: number, p99: number, max: number] | null;
 type Phase = Readonly<{ phase: string; s: number; put: Latencies; watch: Latencies; failed: number; dbMB: number }>;
 type Member = Awaited<ReturnType<Server["prepare"]>>[number];
 
-const updatesPerSecond = 300;
-const memoryLimit = 2 ** 30;
 const waitMsMax = 1_800_000;
 
 export class PodsRun {
@@ -48,9 +48,10 @@ export class PodsRun {
   readonly #groups: ControlGroup[] = [];
   readonly #volumes = new Map<Member, Volume>();
   #client: ChildProcess | undefined;
+  #compactions = 0;
 
   constructor(side: string, binary: string, shape: Shape, program: string) {
-    const environment = versionOf(binary).startsWith("Quorate") ? { ETCD_MEMORY_LIMIT: String(memoryLimit) } : {};
+    const environment = versionOf(binary).startsWith("Quorate") ? { ETCD_MEMORY_LIMIT: String(shape.memoryBytes) } : {};
     // One more is prepared, and joins at the end.
     this.#server = new Server(side, binary, { members: shape.members + 1, environment });
     this.#shape = shape;
@@ -62,7 +63,7 @@ export class PodsRun {
     const all: Member[] = await this.#server.prepare();
     const [founders, joiner] = [all.slice(0, -1), all.at(-1) as Member];
     for (const one of this.#shape.isLimited ? all : []) {
-      this.#groups.push(new ControlGroup({ memoryBytes: memoryLimit }));
+      this.#groups.push(new ControlGroup({ memoryBytes: this.#shape.memoryBytes }));
       one.binary = this.#groups.at(-1)?.launcher(one.binary, `${one.directory}/launch`);
     }
     const { volume } = this.#shape;
@@ -155,7 +156,7 @@ export class PodsRun {
 
   async #runPhases(members: readonly Member[], phases: readonly string[]): Promise<void> {
     if (phases.length === 0) return;
-    const { pods, podBytes, isRandom } = this.#shape;
+    const { pods, podBytes, isRandom, updatesPerSecond } = this.#shape;
     const endpoints = members.map(({ client }) => client).join();
     const env = { ...process.env, POD_BYTES: String(podBytes), POD_RANDOM: isRandom ? "1" : "" };
     const words = [endpoints, String(pods), String(updatesPerSecond), ...phases];
@@ -166,7 +167,9 @@ export class PodsRun {
     let before: Record<string, number> = first.cpuByThread();
     let diskBefore = this.#diskUse(first);
     for await (const line of createInterface({ input: client.stdout })) {
-      const result = JSON.parse(line) as Phase;
+      const reported = JSON.parse(line) as Phase;
+      const isRepeated = reported.phase === "compact" && ++this.#compactions > 1;
+      const result = isRepeated ? { ...reported, phase: `compact${this.#compactions}` } : reported;
       this.#note(result, first);
       const disk = this.#diskUse(first);
       for (const [name, value] of Object.entries(disk))

@@ -368,7 +368,9 @@ export class WatchHub<Handle> {
   ): void {
     const { revision } = this.#source;
     const { revisionsMax, revisionBytesMax, rowsMax } = this.#options;
-    const limits = { revisionsMax, bytesMax, revisionBytesMax, rowsMax };
+    // Previous values double the events, and what does not fit into the batch would be read again in the next step.
+    const readBytesMax = round.some((watcher) => watcher.previous) ? Math.ceil(bytesMax / 2) : bytesMax;
+    const limits = { revisionsMax, bytesMax: readBytesMax, revisionBytesMax, rowsMax };
     let read: HistoryBatch;
     try {
       read = search?.read(from, limits) ?? source.history(from, limits);

@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { WatchHub, type WatchHubOptions } from "../../src/watch/watch-hub.js";
 import { buildRequest, FakeSink, keyRange, spanRange } from "./fake-sink.js";
 import { FakeStore } from "./fake-store.js";
@@ -33,6 +33,16 @@ describe("advance", () => {
     hub.add(buildRequest(sink, { start: 2, range: spanRange("a") }));
     expect(hub.advance(10)).toBe("idle");
     expect(sink.batches.map(({ events }) => events.length)).toEqual([3, 3, 3]);
+  });
+
+  it("reads few changes twice for a watcher with previous values", () => {
+    const { store, hub, sink } = build({ bytesMax: 20_000 });
+    for (let i = 0; i < 200; i++) hub.publish(store.commit(["a", String(i).padEnd(1000)]));
+    const history = vi.spyOn(store, "history");
+    hub.add(buildRequest(sink, { start: 2, previous: true }));
+    expect(hub.advance(100)).toBe("idle");
+    expect(sink.batches.flatMap(({ events }) => events)).toHaveLength(200);
+    expect(history.mock.results.flatMap(({ value }) => value.changes).length).toBeLessThan(230);
   });
 
   it("does as many slices as it is told", () => {

@@ -190,6 +190,19 @@ describe("the hash of a compaction", () => {
     expect(await rowsIn(15_000)).toBeLessThan(1.2 * small);
   });
 
+  it("does not read a large record that the compaction removes", async () => {
+    const [counter, store] = [countReadRows(), open({ compactionVerifyBytes: 0 })];
+    const entries = entriesOf(40, (data) => ({ value: data.bytes(5000) }));
+    putAll(store, entries);
+    await compactFully(store, store.revision);
+    putAll(store, entries.slice(10, 20));
+    const { hash } = await store.hashKv(undefined);
+    counter.rows = 0;
+    await compactFully(store, store.revision);
+    expect([counter.rows, (await store.hashKv(store.revision)).hash]).toEqual([10, hash]);
+    await store.close();
+  });
+
   it.each([0, 500, 999])("meets a corrupt record within one rotation, while the store grows: record %i", async (n) => {
     const [path, damaged] = [`${scratchDirectory()}/db`, vi.fn()];
     const store = open({ path, compactionVerifyBytes: 100_000 }, buildPorts({ damaged }));
@@ -237,12 +250,17 @@ describe("a summary", () => {
     const [summary, pieces] = [new HashSummary({ bytesMax: 100_000, verifyBytes: 0 }), 50_000];
     summary.begin(1, pieces * 4000);
     for (let n = 1; n <= pieces; n++)
-      summary.add({ endSeq: n * 2 ** 30 + 1, crc: n, bytes: 4000, isOutdated: n === 20 });
+      summary.add({ endSeq: n * 2 ** 30 + 1, crc: n, bytes: 4000, isOutdated: n === 20, isOneRow: true });
     summary.end();
     expect(summary.isTooLarge).toBe(false);
     summary.begin(2, pieces * 4000);
     for (let n = 16; n <= pieces; n += 16)
-      expect(summary.takeOld()).toMatchObject({ endSeq: n * 2 ** 30 + 1, bytes: 64_000, isOutdated: n === 32 });
+      expect(summary.takeOld()).toMatchObject({
+        endSeq: n * 2 ** 30 + 1,
+        bytes: 64_000,
+        isOutdated: n === 32,
+        isOneRow: false,
+      });
     expect(summary.takeOld()).toBeUndefined();
     for (let n = 0; n < 25; n++) summary.noteRemoved(n * 1_000_000, 3);
     expect(summary.isTooLarge).toBe(true);

@@ -16,6 +16,8 @@ export type Piece = {
   bytes: number;
   /** It has a row that the compaction removes, so the next hash has to read it again. */
   isOutdated: boolean;
+  /** Its only row is the one before `endSeq`. */
+  isOneRow: boolean;
 };
 
 export type SummaryBounds = Readonly<{
@@ -46,7 +48,7 @@ export class HashSummary {
   #count = 0;
   #oldCount = 0;
   #pieceBytes = pieceBytesMin;
-  readonly #open: Piece = { endSeq: 0, crc: 0, bytes: 0, isOutdated: false };
+  readonly #open: Piece = { endSeq: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
   /** The rotation has an end, so that it does not chase a growing history. */
   readonly #rotation = { fromSeq: 0, endSeq: 0, bytesLeft: 0 };
 
@@ -109,6 +111,7 @@ export class HashSummary {
     const open = this.#open;
     if (!this.fits(open.bytes + piece.bytes)) this.#close();
     open.crc = open.bytes === 0 ? piece.crc : combineCrc(open.crc, piece.crc, piece.bytes);
+    open.isOneRow = open.bytes === 0 && piece.isOneRow;
     open.bytes += piece.bytes;
     open.endSeq = piece.endSeq;
     open.isOutdated ||= piece.isOutdated;
@@ -128,7 +131,7 @@ export class HashSummary {
     }
     const [numbers, at] = [this.#segments.at(-1) as Uint32Array, numbersPerPiece * this.#back++];
     numbers[at] = open.endSeq % two32;
-    numbers[at + 1] = 2 * Math.floor(open.endSeq / two32) + Number(open.isOutdated);
+    numbers[at + 1] = 4 * Math.floor(open.endSeq / two32) + 2 * Number(open.isOneRow) + Number(open.isOutdated);
     numbers[at + 2] = open.crc;
     numbers[at + 3] = open.bytes;
     this.#count++;
@@ -142,10 +145,11 @@ export class HashSummary {
     this.#count--;
     const high = numbers[at + 1] as number;
     return {
-      endSeq: (numbers[at] as number) + (high >>> 1) * two32,
+      endSeq: (numbers[at] as number) + (high >>> 2) * two32,
       crc: numbers[at + 2] as number,
       bytes: numbers[at + 3] as number,
       isOutdated: (high & 1) === 1,
+      isOneRow: (high & 2) === 2,
     };
   }
 }

@@ -62,7 +62,7 @@ export class Hasher {
   #lost: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
   #hash = emptyHash();
   /** The rows that follow those in `#hash`. Its CRC lacks what is still in `#input`. */
-  readonly #piece: Piece = { endSeq: 0, crc: 0, bytes: 0, isOutdated: false };
+  readonly #piece: Piece = { endSeq: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
   readonly #input = Buffer.allocUnsafeSlow(inputBytes);
   #inputEnd = 0;
 
@@ -126,11 +126,16 @@ export class Hasher {
   /** Extends the rows to read by the next piece of the summary, unless that is unchanged. @returns false after the last. */
   #takeOldPiece(): boolean {
     const piece = this.summary?.takeOld();
-    if (piece === undefined) this.#readEndSeq = this.#endSeq;
-    else if (this.#hasLostRowBefore(piece.endSeq) || piece.isOutdated)
-      this.#readEndSeq = Math.min(piece.endSeq, this.#endSeq);
-    else this.#unchanged = piece;
-    return piece !== undefined;
+    if (piece === undefined) {
+      this.#readEndSeq = this.#endSeq;
+      return false;
+    }
+    if (!this.#hasLostRowBefore(piece.endSeq) && !piece.isOutdated) this.#unchanged = piece;
+    else if (piece.isOneRow && this.#superseded.has(piece.endSeq - 1) && this.#hashSeq === this.#readEndSeq) {
+      // Nothing is left of it. A read that is due anyway would cost more if it ended here.
+      this.#hashSeq = this.#readEndSeq = Math.min(piece.endSeq, this.#endSeq);
+    } else this.#readEndSeq = Math.min(piece.endSeq, this.#endSeq);
+    return true;
   }
 
   /** Whether a row between the previous call's place and this one is superseded. */
@@ -168,6 +173,7 @@ export class Hasher {
     const rowBytes =
       revisionBytes + Number(kind === rowKind.deletion) + (isBlank ? 0 : (original?.bytes ?? end - start));
     if (!(this.summary?.fits(piece.bytes + rowBytes) ?? piece.bytes + rowBytes <= pieceBytesMax)) this.#endPiece();
+    piece.isOneRow = piece.bytes === 0;
     piece.bytes += rowBytes;
     piece.endSeq = seq + 1;
     if (this.#inputEnd + revisionBytes + 1 + gatheredBytesMax > inputBytes) this.#hashInput();

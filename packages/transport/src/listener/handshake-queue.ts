@@ -1,20 +1,20 @@
 import type { Socket } from "node:net";
 
-/** Handshakes that compete for the thread at a time. Other work, such as finishing one, waits behind no more than these. */
+/** No handshake begins while so many wait for the thread, to begin or to finish. Other work waits behind no more than these. */
 const scheduledMax = 8;
 /** A waiting socket is read up to this size, because its end shows only after its data. */
 const helloBytesMax = 4096;
 
 type Ports = Readonly<{
   /** Runs `work` later, exactly once. */
-  schedule(socket: Socket, work: () => void): void;
+  schedule(socket: Socket, work: () => void, step: "begin" | "finish"): void;
   /** Gets a socket with all that it has received still unread. */
   begin(socket: Socket): void;
 }>;
 
 /**
- * TLS handshakes that have not begun. Addresses take turns, and a client that has left is skipped. A handshake that has
- * begun occupies no place here, so a slow client delays nobody.
+ * TLS handshakes that have not begun. Addresses take turns, and a client that has left is skipped. A handshake that
+ * waits for its client occupies no place here, so a slow client delays nobody.
  */
 export class HandshakeQueue {
   readonly #ports: Ports;
@@ -49,6 +49,14 @@ export class HandshakeQueue {
     this.#scheduleNext();
   }
 
+  /**
+   * Schedules the last step of a handshake, which takes the place of a new one. A fair scheduler prefers new connections
+   * to one that has just used its share, so dozens would begin first, and on a slow core its client would give up.
+   */
+  finish(socket: Socket, work: () => void): void {
+    this.#schedule(socket, work, "finish");
+  }
+
   #remove(address: string, socket: Socket): void {
     const waiting = this.#byAddress.get(address);
     if (waiting?.delete(socket) && waiting.size === 0) this.#byAddress.delete(address);
@@ -56,17 +64,22 @@ export class HandshakeQueue {
 
   #scheduleNext(): void {
     const [first] = this.#byAddress;
-    if (first === undefined || this.#scheduled === scheduledMax) return;
+    if (first === undefined || this.#scheduled >= scheduledMax) return;
     const [address, waiting] = first;
     const [socket, begin] = waiting.entries().next().value as [Socket, () => void];
     this.#byAddress.delete(address);
     this.#byAddress.set(address, waiting);
     this.#remove(address, socket);
+    this.#schedule(socket, begin, "begin");
+  }
+
+  #schedule(socket: Socket, work: () => void, step: "begin" | "finish"): void {
     this.#scheduled++;
-    this.#ports.schedule(socket, () => {
+    const run = (): void => {
       this.#scheduled--;
-      begin();
+      work();
       this.#scheduleNext();
-    });
+    };
+    this.#ports.schedule(socket, run, step);
   }
 }

@@ -184,7 +184,7 @@ class PortListener implements Listener {
   /** Sockets of which nothing is known yet: not opened, or their first bytes have not come. */
   private readonly beginners = new Set<Socket>();
   private readonly handshakes = new HandshakeQueue({
-    schedule: (socket, work) => this.schedule(socket, work, handshakeCostMs),
+    schedule: (socket, work, step) => this.schedule(socket, work, step === "begin" ? handshakeCostMs : undefined),
     begin: (socket) => this.serveTls(socket),
   });
   private readonly turnEnd = new TurnEnd();
@@ -303,7 +303,7 @@ class PortListener implements Listener {
     if (this.options.tls === undefined) return undefined;
     return new TlsAcceptor(this.options.tls, {
       prefersHttp1: this.isHttp1Only,
-      schedule: (socket, work) => this.schedule(socket, work),
+      schedule: (socket, work) => this.handshakes.finish(socket, work),
       secured: (socket, plain) => this.serveSecured(socket, plain),
       failed: (socket, failure) => this.rejected(socket, failure),
       deadline: (socket, expired) => this.handshakeTimer(socket, "TLS handshake timeout")(expired),

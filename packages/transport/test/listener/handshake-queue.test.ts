@@ -21,7 +21,7 @@ function begin() {
     while (scheduled.length > 0) scheduled.shift()?.();
     return begun;
   };
-  return { scheduled, add, run };
+  return { queue, scheduled, begun, add, run };
 }
 
 it("schedules a few handshakes at a time, lets addresses take turns, and waits for none to finish", async () => {
@@ -31,6 +31,24 @@ it("schedules a few handshakes at a time, lets addresses take turns, and waits f
   expect(scheduled).toHaveLength(8);
   const begun = await run();
   expect([begun.length, begun.indexOf("b")]).toEqual([101, 9]);
+});
+
+it("begins no handshake while eight wait for their last step, and goes on afterwards", async () => {
+  const { queue, scheduled, begun, add, run } = begin();
+  const sockets = Array.from({ length: 100 }, () => add("a") as unknown as Socket);
+  await setImmediate();
+  // This scheduler leaves last steps waiting for as long as it has other work.
+  const lastSteps: (() => void)[] = [];
+  let finished = 0;
+  while (scheduled.length > 0) {
+    scheduled.shift()?.();
+    queue.finish(sockets[begun.length - 1] as Socket, () => finished++);
+    lastSteps.push(scheduled.pop() as () => void);
+  }
+  expect([begun.length, finished]).toEqual([9, 0]);
+  scheduled.push(...lastSteps);
+  await run();
+  expect([begun.length, finished]).toEqual([100, 9]);
 });
 
 it("skips clients that have left, and keeps the bytes of the others in order", async () => {

@@ -49,7 +49,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
     inServer("{listen,certificates}"),
   ],
   "memory, scheduling": [
-    "go-load crash-loop smallest-limit memory-limit resize cpu-limit",
+    "go-load crash-loop smallest-limit memory-limit resize cpu-limit reconnecting-clients",
     inServer("{process,ports,core/schedule}"),
   ],
   "gRPC proxy": [
@@ -215,6 +215,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "resize", 200, `${node("memory-limit.ts 256 1024")} && ${node("memory-limit.ts 1024 128")}`, system, limited],
   ["slow", "smallest-limit", 25, node("smallest-limit.ts"), [...system, "apps/ctl/src/process/spare-memory.ts"], limited],
   ["slow", "cpu-limit", 180, node("cpu-limit.ts"), system, limited],
+  ["slow", "reconnecting-clients", 40, node("reconnecting-clients.ts"), [...system, "packages/transport/src/listener/**"], { ...alone, needs: ["cgroups", "openssl"] }],
   ["slow", "crash-loop", 130, node("crash-loop.ts"), system, { ...alone, needs: ["cgroups", "history"] }],
   ["slow", "large-data", 220, node("large-data/main.ts"), system, limited],
   ["slow", "holding", 200, node("holding.ts"), system, limited],

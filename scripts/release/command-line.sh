@@ -20,7 +20,7 @@ program=$work/$name/program
 mkdir -p "$program"
 cp scripts/release/command-line/entry.cjs scripts/release/command-line/compile.sh "$program"
 cp "$bundle"/quoratectl-*.cjs "$program"
-main=$(sed -n 's/^require("\.\/\([^"]*\)").run.*/\1/p' "$bundle/start.cjs")
+main=$(sed -n 's/^loadProgram("\.\/\([^"]*\)".*/\1/p' "$bundle/start.cjs")
 echo "module.exports = require(\"./$main\");" >"$program/quoratectl.cjs"
 sh "$program/compile.sh" "$bun" "$work/$name/quoratectl" >&2
 

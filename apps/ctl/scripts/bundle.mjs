@@ -1,8 +1,11 @@
 // Makes what the launchers start: for each program a file that begins, and its bundle.
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { crc32 } from "node:zlib";
 import { bundle, finalText } from "../../../scripts/bundler/bundle.ts";
+import { writeCodeCache } from "../../../scripts/bundler/code-cache.ts";
 import { licencesOf } from "../../../scripts/bundler/licences.ts";
+import { programParameters } from "../dist/process/code-cache.js";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const directory = `${root}dist/bundle`;
@@ -62,7 +65,10 @@ async function bundleProgram(name, { input, start }) {
   }
   const main = output.find((file) => file.isEntry);
   const cache = `require("node:path").join(__dirname, "../../../../node_modules/.cache/quorate")`;
-  const run = `useCodeCache(${cache});\nrequire("./${main.fileName}").run();\n`;
+  const path = `${directory}/${main.fileName}`;
+  writeCodeCache(path, `${path}.code`, programParameters);
+  const built = { node: `${process.version}-${process.arch}`, checksum: crc32(readFileSync(`${path}.code`)) };
+  const run = `loadProgram("./${main.fileName}", require, ${cache}, ${JSON.stringify(built)}).run();\n`;
   writeFileSync(`${directory}/${start}`, `${finalText(loader.code)}${run}`);
 }
 

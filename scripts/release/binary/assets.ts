@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs"
 import { createRequire } from "node:module";
 import { basename, join, relative } from "node:path";
 import { bundle, finalText } from "../../bundler/bundle.ts";
-import { writeCodeCache } from "./code-cache.ts";
+import { writeCodeCache } from "../../bundler/code-cache.ts";
 import type { AddonName } from "./runtime/addons.ts";
-import { commandLineBundle, consoleSite, serverBundle } from "./runtime/layout.ts";
+import { commandLineBundle, consoleSite, moduleParameters, serverBundle } from "./runtime/layout.ts";
 
 /** The root of the repository. */
 export const root = join(import.meta.dirname, "../../..");
@@ -56,12 +56,12 @@ export async function collectAssets(work: string): Promise<Record<string, string
   // The start files of an installation also set up a code cache on the disk.
   for (const name of ["start.cjs", "start-offline.cjs"]) {
     const key = `${commandLineBundle}/${name}`;
-    assets[key] = write(name, `require("${entryOf(key, /^require\("([^"]+)"\)\.run\(\)/m)}").run();`);
+    assets[key] = write(name, `require("${entryOf(key, /^loadProgram\("([^"]+)"/m)}").run();`);
   }
   // V8's code cache spares each command the parsing. V8 compiles anew where it does not fit.
   for (const [key, path] of Object.entries(assets).filter(([key]) => key.endsWith(".cjs"))) {
     const cache = join(work, `${basename(key)}.code`);
-    writeCodeCache(path, cache);
+    writeCodeCache(path, cache, moduleParameters);
     assets[`${key}.code`] = cache;
   }
   write("main.js", await runtimeFile("main.ts"));

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { it } from "node:test";
 import { compileFunction } from "node:vm";
-import { writeCodeCache } from "../binary/code-cache.ts";
+import { writeCodeCache } from "../../bundler/code-cache.ts";
 import { moduleParameters } from "../binary/runtime/layout.ts";
 
 it("writes a usable code cache that does not depend on what the build compiled earlier", (context) => {
@@ -14,9 +14,9 @@ it("writes a usable code cache that does not depend on what the build compiled e
   const code = "exports.double = (number) => 2 * number;";
   writeFileSync(source, code);
 
-  writeCodeCache(source, first);
+  writeCodeCache(source, first, moduleParameters);
   const compiled = compileFunction(code, moduleParameters, { cachedData: readFileSync(first) });
-  writeCodeCache(source, second);
+  writeCodeCache(source, second, moduleParameters);
 
   assert.equal(compiled.cachedDataRejected, false);
   assert.deepEqual(readFileSync(second), readFileSync(first));

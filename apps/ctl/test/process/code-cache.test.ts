@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 const secret = "purple-walrus";
@@ -15,6 +15,7 @@ function install() {
   const cache = join(root, "node_modules/.cache/quorate");
   return {
     cache,
+    bundle,
     run: (words: readonly string[], env: NodeJS.ProcessEnv = {}) =>
       spawnSync(process.execPath, [join(bundle, "start.cjs"), "ctl", ...words], { env }).status,
     cachedFiles: () =>
@@ -30,6 +31,28 @@ describe("the code cache of the command line", () => {
     expect(run(["--password", secret, "--user", "root", "version"], { ETCDCTL_KEY: secret })).toBe(0);
     expect(cachedFiles().length).toBeGreaterThan(0);
     expect(cachedFiles().filter((path) => path.includes(secret) || readFileSync(path).includes(secret))).toEqual([]);
+  });
+
+  it("is the build's where it cannot be written, unless that is damaged", () => {
+    const { cache, bundle } = install();
+    mkdirSync(dirname(cache), { recursive: true });
+    writeFileSync(cache, ""); // where the directory should be
+    const observer = join(bundle, "observer.cjs");
+    writeFileSync(
+      observer,
+      `const vm = require("node:vm"), { compileFunction } = vm;
+      vm.compileFunction = (...words) => {
+        const run = compileFunction(...words);
+        console.log("rejected:", run.cachedDataRejected);
+        return run;
+      };`,
+    );
+    const words = ["--require", observer, join(bundle, "start.cjs"), "ctl", "version"];
+    const said = () => spawnSync(process.execPath, words, { env: {}, encoding: "utf8" }).stdout;
+    expect(said()).toMatch(/^rejected: false\n.* version: /);
+    for (const name of readdirSync(bundle).filter((one) => one.endsWith(".code")))
+      writeFileSync(join(bundle, name), readFileSync(join(bundle, name)).fill(7, 5000, 5100));
+    expect(said()).toMatch(/^\w+ version: /);
   });
 
   it("removes what earlier versions wrote, for any Node, and leaves the server's files", () => {

@@ -21,7 +21,7 @@ export default sharedConfig({
     "test/start/advice/{refusals,remedies}.test.ts",
     "test/start/{beginnings,identity,outcomes,ownership,peer-paths,processes,signals,start-errors}.test.ts",
     "test/embed/{cluster,host-process}.test.ts",
-    "test/process/without-quorum.test.ts",
+    "test/process/{start-cost,without-quorum}.test.ts",
     // Much data, or long histories.
     "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
     "test/core/snapshot/overlaps.test.ts",

@@ -1,5 +1,6 @@
 // Makes the files that bin/quorate starts: the daemon and its threads, each with everything it needs, so that a start has a few files to find
 // and read instead of some hundred (docs/decisions/0014-bundled-daemon.md).
+import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
@@ -80,7 +81,7 @@ const input = {
 };
 const parts = await bundle(input, {
   dir: directory,
-  // What V8 has compiled of a file is found by its name, which therefore changes with the text.
+  // Builds that share a cache directory keep their code apart by these names.
   entryFileNames: ({ name }) => (name in threads ? "[name].js" : "[name]-[hash].js"),
   chunkFileNames: "[name]-[hash].js",
   sourcemap: true,
@@ -139,3 +140,10 @@ for (const { fileName, map, code } of output) {
   if (map) writeFileSync(`${directory}/${fileName}.places.json`, JSON.stringify(placesOf(code, map)));
 }
 writeFileSync(`${directory}/LICENSES.txt`, licencesOf(output.flatMap(({ moduleIds }) => moduleIds)));
+
+// NODE_OPTIONS and similar variables would change the code.
+const compile = ["--random-seed=1", "--min-semi-space-size=128", "--max-semi-space-size=128"];
+execFileSync(process.execPath, [...compile, `${root}scripts/compile-code.mjs`, directory], {
+  env: { LD_LIBRARY_PATH: process.env.LD_LIBRARY_PATH },
+  stdio: "inherit",
+});

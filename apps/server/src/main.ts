@@ -7,8 +7,10 @@ import { runDaemon } from "./process/daemon.js";
 import { endAtOnce } from "./process/end-at-once.js";
 import { endWithParent } from "./process/end-with-parent.js";
 import { keepSignalsAsFirstProcess } from "./process/first-process.js";
+import { startMemberThreads } from "./process/member-threads.js";
 import { nameProcess } from "./process/process-name.js";
 import { realProcess, realProcessView, realWait } from "./process/real-process.js";
+import type { Loader } from "./process/run-bundled.js";
 import { endOnSignalsAsFirstProcess } from "./process/signals.js";
 
 const ports = {
@@ -25,8 +27,10 @@ nameProcess();
 process.on("SIGQUIT", () => endAtOnce(2));
 if (process.env.QUORATE_ENDS_WITH_PARENT === "true") endWithParent();
 
-/** @param loaded is called when the member's code has been loaded, before V8's flags are set. */
-export async function run(loaded: () => void): Promise<void> {
+/** By then the code of the start and of the first requests has been compiled. */
+const keepCodeAfterMs = 250;
+
+export async function run(loader: Loader): Promise<void> {
   const world = { ...realProcess(), defersLog: true };
   const program = otherPrograms.find((name) => name === world.argv[0]);
   if (program !== undefined) {
@@ -37,9 +41,13 @@ export async function run(loaded: () => void): Promise<void> {
     return;
   }
   await runDaemon(world, async (context) => {
+    const threads = startMemberThreads(context.config, loader.early);
     // What only says a version or refuses its settings need not load a database.
     const { memberStarter } = await import("./compose.js");
-    loaded();
-    return memberStarter(ports)(context);
+    await threads; // V8's flags are set next, while no other thread runs.
+    const member = await memberStarter(ports)(context);
+    if (!("kind" in member))
+      void member.ready.then(() => ports.clock.after(keepCodeAfterMs, () => void loader.keepCode()));
+    return member;
   });
 }

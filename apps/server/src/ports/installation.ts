@@ -62,13 +62,14 @@ function filesOf(sources: ReadonlyMap<string, Source>): InstalledFiles {
   return { get, has: (path) => sources.has(path), keys: () => sources.keys() };
 }
 
-/** The paths of the files below a directory, without source maps, which only debuggers read. */
+/** The paths of the files below a directory, without source maps, which only debuggers read, and cached code, which may be missing. */
 export function filesBelow(directory: string): string[] {
+  const prefix = join(directory, "/");
   try {
     return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
-      const path = join(directory, entry.name);
+      const path = prefix + entry.name;
       if (entry.isDirectory()) return filesBelow(path);
-      return path.endsWith(".map") ? [] : [path];
+      return path.endsWith(".map") || path.endsWith(".code") ? [] : [path];
     });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];

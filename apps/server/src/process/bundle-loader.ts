@@ -7,6 +7,7 @@ import { assert } from "@quorate/common";
 import type { InstalledFiles } from "../ports/installation.js";
 import { leaveDeletedDirectory } from "../ports/working-directory.js";
 import { nameSources, readPlaces } from "./bundle-places.js";
+import { awaitData, EarlyThreads, type Handover } from "./early-threads.js";
 import { KeptCode } from "./kept-code.js";
 import { withSharedAddons } from "./native-addons.js";
 
@@ -20,29 +21,36 @@ const embeddedRequireFile = "embedded-require.js";
  * Prepares the calling thread to run the bundle from memory. Nothing that it or a thread of it
  * loads later comes from the bundle's directory.
  * @param directory of the bundle.
- * @returns what runs its files, and the `require` for what lies outside of it.
+ * @param isEarly this thread was started by `EarlyThreads`.
+ * @returns what runs its files, the `require` for what lies outside of it, and what starts threads ahead of their use.
  */
 export function openBundle(
   directory: string,
   files: InstalledFiles,
-): Readonly<{ code: KeptCode; outside: (id: string) => unknown }> {
+  isEarly = false,
+): Readonly<{ code: KeptCode; outside: (id: string) => unknown; early: EarlyThreads }> {
   const url = pathToFileURL(`${directory}/`).href;
   nameSources(url, (file) => readPlaces(files.get(join(directory, `${file}.places.json`))));
   // Node has getters for these two, which V8 calls at each use. Values it compiles into the code.
   for (const name of ["Buffer", "performance"] as const) {
     Object.defineProperty(globalThis, name, { value: globalThis[name], writable: true });
   }
-  const read = (file: string): string => {
-    const bytes = files.get(join(directory, file));
+  const bytesOf = (file: string): Uint8Array => {
+    const bytes = files.get(`${directory}/${file}`);
     assert(bytes !== undefined, `the bundle has the file ${file}`);
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+    return bytes;
   };
-  const outside = files.has(join(directory, embeddedRequireFile))
+  const read = (file: string): string => Buffer.from(bytesOf(file)).toString("latin1");
+  const isSingle = files.has(join(directory, embeddedRequireFile));
+  const outside = isSingle
     ? embeddedRequire(read(embeddedRequireFile))
     : withSharedAddons(createRequire(join(directory, loaderFile)));
-  const threads = threadsFromMemory(directory, read);
+  const { threads, early } = threadsFromMemory(directory, read);
+  if (isEarly) deferData(threads);
   const require = (id: string): unknown => (id === "node:worker_threads" ? threads : outside(id));
-  return { code: new KeptCode({ directory, read, require, cache: process.env.NODE_COMPILE_CACHE }), outside };
+  const embedded = isSingle ? files.get : undefined;
+  const code = new KeptCode({ directory, read: bytesOf, embedded, require, cache: process.env.NODE_COMPILE_CACHE });
+  return { code, outside, early };
 }
 
 function embeddedRequire(text: string): (id: string) => unknown {
@@ -51,15 +59,31 @@ function embeddedRequire(text: string): (id: string) => unknown {
 }
 
 /** `node:worker_threads` with a `Worker` that takes a file of the bundle from memory, so that packages need not know of this. */
-function threadsFromMemory(directory: string, read: (file: string) => string): typeof WorkerThreads {
+function threadsFromMemory(
+  directory: string,
+  read: (file: string) => string,
+): Readonly<{ threads: typeof WorkerThreads; early: EarlyThreads }> {
   const threads = process.getBuiltinModule("node:worker_threads");
-  class Worker extends threads.Worker {
-    constructor(url: string | URL, options: WorkerThreads.WorkerOptions = {}) {
-      leaveDeletedDirectory();
-      const place = JSON.stringify({ directory, file: fileURLToPath(url).slice(directory.length + 1) });
-      const loader = `(function (exports, __dirname) {${read(loaderFile)}\nreturn exports;\n})`;
-      super(`${loader}({}, ${JSON.stringify(directory)}).runThread(${place});`, { ...options, eval: true });
-    }
-  }
-  return { ...threads, Worker };
+  const spawn = (file: string, options: WorkerThreads.WorkerOptions, isEarly: boolean): WorkerThreads.Worker => {
+    leaveDeletedDirectory();
+    const place = JSON.stringify({ directory, file, isEarly });
+    const loader = `(function (exports, __dirname) {${read(loaderFile)}\nreturn exports;\n})`;
+    const text = `${loader}({}, ${JSON.stringify(directory)}).runThread(${place});`;
+    return new threads.Worker(text, { ...options, eval: true });
+  };
+  const early = new EarlyThreads((file, options) => spawn(file, options, true));
+  const Worker = new Proxy(threads.Worker, {
+    construct: (_, [url, options = {}]: [string | URL, WorkerThreads.WorkerOptions?]) => {
+      const file = fileURLToPath(url).slice(directory.length + 1);
+      return early.take(file, options) ?? spawn(file, options, false);
+    },
+  });
+  return { threads: { ...threads, Worker }, early };
+}
+
+/** A thread's file loads its modules before it reads `workerData`, so that is where an early thread waits. */
+function deferData(threads: typeof WorkerThreads): void {
+  const handover = threads.workerData as Handover;
+  let data: unknown;
+  Object.defineProperty(threads, "workerData", { get: () => (data ??= awaitData(handover)) });
 }

@@ -1,10 +1,10 @@
-import { promises as fs, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { access, constants as modes, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { constants, Script } from "node:vm";
 import type * as Crc32 from "@node-rs/crc32";
-
-/** A checksum in front of the code, and room for V8 to find it at an even address. */
-const headBytes = 8;
+import { codeFolder, discard, packCode, scriptText, uncheckedCode, unpackCode } from "./code-file.js";
+import { labelForLaunch, labelForNow, launchLabel } from "./code-label.js";
 
 /** So many builds keep their code in one directory. That of older ones goes. */
 const buildsMax = 4;
@@ -14,12 +14,14 @@ type Loaded = { exports: unknown };
 type Wrapped = (exports: unknown, require: unknown, module: Loaded, filename: string, directory: string) => void;
 
 /**
- * Runs the files of a bundle with what V8 has compiled of them in an earlier start. Node's own cache does not cover code that is run from memory.
+ * Runs the files of a bundle with what V8 has compiled of them in an earlier start, or else in the build, which has only
+ * their top level. Node's own cache does not cover code that is run from memory.
  */
 export class KeptCode {
   readonly #directory: string;
   readonly #cache: string | undefined;
-  readonly #read: (file: string) => string;
+  readonly #read: (file: string) => Uint8Array;
+  readonly #embedded: ((path: string) => Uint8Array | undefined) | undefined;
   readonly #outside: (id: string) => unknown;
   /** Loaded on use: without a cache, `--version` needs no addon. */
   readonly #checksum: Checksum = (...input) => (this.#outside("@node-rs/crc32") as typeof Crc32).crc32c(...input);
@@ -28,37 +30,44 @@ export class KeptCode {
 
   /**
    * @param options.directory of the bundle.
-   * @param options.read gives the text of one of its files.
+   * @param options.read gives the text of one of its files, in shared memory or in a new buffer.
+   * @param options.embedded gives a file of the single executable, where the build's code is not on the disk.
    * @param options.require finds what lies outside of the bundle.
    * @param options.cache where compiled code is kept; without it nothing is.
    */
   constructor(options: {
     directory: string;
-    read: (file: string) => string;
+    read: (file: string) => Uint8Array;
+    embedded?: ((path: string) => Uint8Array | undefined) | undefined;
     require: (id: string) => unknown;
     cache: string | undefined;
   }) {
     this.#directory = options.directory;
     this.#read = options.read;
+    this.#embedded = options.embedded;
     this.#outside = options.require;
-    this.#cache = options.cache === undefined ? undefined : join(options.cache, `${process.version}-${process.arch}`);
+    this.#cache = options.cache === undefined ? undefined : join(options.cache, codeFolder);
+    launchLabel();
   }
 
-  /** @param file its name has to change with its text, since V8 compares no more than the length. */
   run(file: string): unknown {
     const known = this.#loaded.get(file);
     if (known !== undefined) return known.exports;
     const module: Loaded = { exports: {} };
     this.#loaded.set(file, module);
-    const path = join(this.#directory, file);
-    const text = `(function (exports, require, module, __filename, __dirname) {${this.#read(file)}\n})`;
-    const code = this.#cache === undefined ? undefined : readCode(`${this.#cache}/${file}.code`, this.#checksum);
-    const script = new Script(text, {
+    const path = `${this.#directory}/${file}`;
+    const source = this.#read(file);
+    const kept = this.#cache === undefined ? undefined : this.#readCode(`${this.#cache}/${file}.code`, source);
+    const code = kept ?? this.#builtCode(file, source);
+    const script = new Script(scriptText(source), {
       filename: path,
       ...(code === undefined ? {} : { cachedData: code }),
       importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
     });
-    if (code === undefined || script.cachedDataRejected === true) this.#fresh.set(file, script);
+    // The bytes of the single executable are a part of its file.
+    if (this.#embedded === undefined) for (const bytes of [source, code]) if (bytes !== undefined) discard(bytes);
+    if (this.#cache !== undefined && (kept === undefined || script.cachedDataRejected === true))
+      this.#fresh.set(file, script);
     const require = (id: string): unknown => (id.startsWith("./") ? this.run(id.slice(2)) : this.#outside(id));
     (script.runInThisContext() as Wrapped)(module.exports, require, module, path, this.#directory);
     return module.exports;
@@ -67,46 +76,56 @@ export class KeptCode {
   /** Keeps what is compiled by now, for files of which nothing was kept. A directory that cannot be written to only makes starts slower. */
   async keep(): Promise<void> {
     if (this.#cache === undefined || this.#fresh.size === 0) return;
-    // Before the first wait: the caller may change V8's flags next, and code made after that would be rejected.
-    const fresh = [...this.#fresh].map(([file, script]) => ({ file, code: script.createCachedData() }));
+    const fresh = [...this.#fresh];
     this.#fresh.clear();
     try {
-      await fs.mkdir(this.#cache, { recursive: true });
-      for (const { file, code } of fresh) await writeCode(`${this.#cache}/${file}.code`, code, this.#checksum);
+      await mkdir(this.#cache, { recursive: true });
+      await access(this.#cache, modes.W_OK);
+      // One file at a time, so that requests are served in between.
+      for (const [file, script] of fresh) {
+        const code = labelForLaunch(script.createCachedData());
+        const bytes = packCode(code, this.#read(file), this.#checksum);
+        await writeCode(`${this.#cache}/${file}.code`, bytes);
+        for (const garbage of [code, bytes]) discard(garbage);
+      }
       await forgetOldBuilds(this.#cache);
     } catch {
       // See above.
     }
   }
-}
 
-function readCode(path: string, crc32c: Checksum): Buffer | undefined {
-  try {
-    const bytes = readFileSync(path);
-    const code = bytes.subarray(headBytes);
-    return bytes.length > headBytes && bytes.readUInt32LE(0) === crc32c(code) ? code : undefined;
-  } catch {
-    return undefined;
+  #builtCode(file: string, source: Uint8Array): Uint8Array | undefined {
+    const path = `${this.#directory}/code/${codeFolder}/${file}.code`;
+    if (this.#embedded === undefined) return this.#readCode(path, source);
+    const bytes = this.#embedded(path);
+    return bytes && labelForNow(uncheckedCode(bytes));
+  }
+
+  #readCode(path: string, source: Uint8Array): Uint8Array | undefined {
+    try {
+      const code = unpackCode(readFileSync(path), source, this.#checksum);
+      return code && labelForNow(code);
+    } catch {
+      return undefined;
+    }
   }
 }
 
 /** Others may start at the same time, and find either nothing or all of it. */
-async function writeCode(path: string, code: Buffer, crc32c: Checksum): Promise<void> {
-  const head = Buffer.alloc(headBytes);
-  head.writeUInt32LE(crc32c(code), 0);
+async function writeCode(path: string, bytes: Buffer): Promise<void> {
   const own = `${path}.${process.pid}`;
   try {
-    await fs.writeFile(own, Buffer.concat([head, code]), { mode: 0o600 });
-    await fs.rename(own, path);
+    await writeFile(own, bytes, { mode: 0o600 });
+    await rename(own, path);
   } finally {
-    await fs.rm(own, { force: true }); // what a full disk took of it would stay there
+    await rm(own, { force: true }); // what a full disk took of it would stay there
   }
 }
 
 /** Of files whose names differ in nothing but the hash of their content, the newest ones stay. */
 async function forgetOldBuilds(directory: string): Promise<void> {
   const builds = new Map<string, string[]>();
-  for (const name of await fs.readdir(directory)) {
+  for (const name of await readdir(directory)) {
     const [, stem, ending] = /^(.+)-[\w-]{8}(\..*code)$/.exec(name) ?? [];
     if (stem === undefined) continue;
     const key = stem + ending;
@@ -114,8 +133,8 @@ async function forgetOldBuilds(directory: string): Promise<void> {
   }
   for (const paths of builds.values()) {
     if (paths.length <= buildsMax) continue;
-    const byAge = await Promise.all(paths.map(async (path) => ({ path, writtenMs: (await fs.stat(path)).mtimeMs })));
+    const byAge = await Promise.all(paths.map(async (path) => ({ path, writtenMs: (await stat(path)).mtimeMs })));
     byAge.sort((a, b) => b.writtenMs - a.writtenMs);
-    for (const { path } of byAge.slice(buildsMax)) await fs.rm(path, { force: true });
+    for (const { path } of byAge.slice(buildsMax)) await rm(path, { force: true });
   }
 }

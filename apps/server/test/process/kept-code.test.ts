@@ -1,7 +1,10 @@
-import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { Script } from "node:vm";
+import { crc32c } from "@node-rs/crc32";
 import { describe, expect, it } from "vitest";
+import { codeFolder, packCode, scriptText } from "../../src/process/code-file.js";
 import { KeptCode } from "../../src/process/kept-code.js";
 import { scratchDirectory } from "./scratch.js";
 
@@ -23,7 +26,7 @@ function buildBundle(): string {
 async function start(directory: string, cache: string | undefined): Promise<string> {
   const code = new KeptCode({
     directory,
-    read: (file) => readFileSync(join(directory, file), "latin1"),
+    read: (file) => readFileSync(join(directory, file)),
     require,
     cache,
   });
@@ -80,6 +83,38 @@ describe("KeptCode", () => {
     const mended = keptIn(cache);
     expect(mended.get(main)?.bytes).not.toEqual(bytes);
     expect(mended.get(part)?.bytes.length).toBeGreaterThan(8);
+  });
+
+  it("takes no code of another text with the same name and length", async () => {
+    const [directory, cache] = [buildBundle(), scratchDirectory()];
+    await start(directory, cache);
+    const part = join(directory, "part.js");
+    writeFileSync(part, readFileSync(part, "latin1").replace("part of", "half of"));
+    expect(await start(directory, cache)).toContain("half of main");
+  });
+
+  it("runs the build's code where none is kept, unless that is damaged or from another text", async () => {
+    const directory = buildBundle();
+    const source = readFileSync(join(directory, "part.js"));
+    // Code that says something else than its text shows which of the two has run.
+    const other = Buffer.from(source.toString().replace("part of", "code of"));
+    const script = new Script(scriptText(other));
+    const exports: { name?: () => string } = {};
+    script.runInThisContext()(exports, () => ({}));
+    exports.name?.();
+    const path = join(directory, "code", codeFolder, "part.js.code");
+    mkdirSync(dirname(path), { recursive: true });
+    const good = packCode(script.createCachedData(), source, crc32c);
+    const damaged = Buffer.concat([good.subarray(0, -1), Buffer.of(~(good.at(-1) as number))]);
+    const said: string[] = [];
+    for (const bytes of [good, damaged, packCode(script.createCachedData(), other, crc32c), good.subarray(0, 3)]) {
+      writeFileSync(path, bytes);
+      // V8 would otherwise find the text in its own cache.
+      const fresh = join(scratchDirectory(), "bundle");
+      cpSync(directory, fresh, { recursive: true });
+      said.push((await start(fresh, undefined)).slice(0, 4));
+    }
+    expect(said).toEqual(["code", "part", "part", "part"]);
   });
 
   it("forgets the code of all but the last four builds, and of nothing else", async () => {

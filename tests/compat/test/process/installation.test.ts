@@ -115,6 +115,8 @@ describe("an installed member", { timeout: limitMs }, () => {
     if (existsSync("/proc/self")) shown.push(readFileSync(`/proc/${member.pid}/cmdline`, "latin1"));
     for (const one of shown) expect(one).toMatch(/--discovery-password\W+\*\*\*/);
     await useEverything(copy, member);
+    const cacheNames = () => readdirSync(join(copy.work, "cache"), { recursive: true, encoding: "utf8" });
+    await expect.poll(() => cacheNames().join("\n"), { timeout: 30_000 }).toMatch(/compose-.*\.code$/m);
     expect(await member.stop()).toBe("SIGTERM");
     const cached = readdirSync(join(copy.work, "cache"), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())

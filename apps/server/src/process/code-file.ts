@@ -1,0 +1,43 @@
+// The format of a file with V8's cached code. V8 itself checks neither the code nor more than the length of its source.
+import type * as Crc32 from "@node-rs/crc32";
+
+type Checksum = typeof Crc32.crc32c;
+
+/** A checksum of the source and the code, and room for V8 to find the code at an aligned address. */
+const headBytes = 8;
+
+/** The folder for the code of this Node, in a cache directory and below `code` in the bundle. */
+export const codeFolder = `${process.version}-${process.arch}`;
+
+const opening = Buffer.from("(function (exports, require, module, __filename, __dirname) {");
+const closing = Buffer.from("\n})");
+
+/** The script that a file of the bundle is compiled as. */
+export function scriptText(source: Uint8Array): string {
+  // Joining strings would leave a second copy of the text in the heap.
+  const bytes = Buffer.concat([opening, source, closing]);
+  const text = bytes.toString("latin1");
+  discard(bytes);
+  return text;
+}
+
+/** Frees the memory of large bytes that nothing else uses. A start reads megabytes of them, and may end without a full collection. */
+export function discard({ buffer }: Uint8Array): void {
+  if (buffer instanceof ArrayBuffer && buffer.byteLength > Buffer.poolSize) buffer.transfer(0);
+}
+
+export function packCode(code: Uint8Array, source: Uint8Array, crc32c: Checksum): Buffer {
+  const head = Buffer.alloc(headBytes);
+  head.writeUInt32LE(crc32c(code, crc32c(source)), 0);
+  return Buffer.concat([head, code]);
+}
+
+/** @returns undefined if the file is damaged or belongs to another source. */
+export function unpackCode(file: Buffer, source: Uint8Array, crc32c: Checksum): Uint8Array | undefined {
+  const code = uncheckedCode(file);
+  return code.length > 0 && file.readUInt32LE(0) === crc32c(code, crc32c(source)) ? code : undefined;
+}
+
+export function uncheckedCode(file: Uint8Array): Uint8Array {
+  return file.subarray(headBytes);
+}

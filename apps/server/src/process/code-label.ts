@@ -1,0 +1,34 @@
+// V8 labels cached code with a hash of all its flags, and rejects it under any others. The flags of the runtime policy concern
+// only the collector and the optimizing compilers, not bytecode. So code is stored with the label that the process had at its launch.
+import { Script } from "node:vm";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+
+/** Where the header of cached code has the hash. If V8 moved it, the code would only be rejected. */
+const labelOffset = 12;
+const key = "quorate/code-label";
+
+const currentLabel = (): number => new Script("").createCachedData().readUInt32LE(labelOffset);
+
+/** The label before any flag was changed. The first call must precede that; threads inherit its result. */
+export function launchLabel(): number {
+  const label = (getEnvironmentData(key) as number | undefined) ?? currentLabel();
+  setEnvironmentData(key, label);
+  return label;
+}
+
+/** Labels code that this process has just cached, in place, for the next process that is launched with the same flags. */
+export function labelForLaunch(code: Buffer): Buffer {
+  code.writeUInt32LE(launchLabel(), labelOffset);
+  return code;
+}
+
+/** @returns the code as V8 accepts it now, or undefined if it comes from a launch with other flags. */
+export function labelForNow(code: Uint8Array): Uint8Array | undefined {
+  const stored = Buffer.from(code.buffer, code.byteOffset, code.length);
+  if (stored.length < labelOffset + 4 || stored.readUInt32LE(labelOffset) !== launchLabel()) return undefined;
+  const label = currentLabel();
+  if (label === launchLabel()) return code;
+  const copy = Buffer.from(new Uint8Array(code).buffer); // The executable's own bytes are read-only.
+  copy.writeUInt32LE(label, labelOffset);
+  return copy;
+}

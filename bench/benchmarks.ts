@@ -43,6 +43,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
 
   ["release", "builds/release.ts", "CPU time per request against another build", "--peer BUILD --rows put-8 --copies 1"],
   ["footprint", "builds/footprint.ts", "CPU time, memory, disk use and start time against another build", "--peer BUILD --seconds 1"],
+  ["start", "builds/start.ts", "the CPU time of a start against another build", "--peer BUILD --rounds 1"],
   ["builds", "builds/main.ts", "several builds through the Go client", "--loads single --turns 1 BUILD BUILD", ["go"]],
   ["soak", "soak/main.ts", "upgrades, rollbacks and faults under a control plane", "--previous BUILD --minutes 3 --nodes 2", [...plane, "ip", "namespaces", "cgroups"]],
 

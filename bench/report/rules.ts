@@ -38,4 +38,12 @@ These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writ
 | no TurboFan below 192 MiB | \`control-plane --scenario tiny\`: the memory guard stops the member for 3 to 5 s during the set-up, in three runs of three |
 | no reader threads for a small store, a young generation that shrinks, and 2 MiB of replicated log instead of 8 | \`control-plane --scenario three\`: the idle peak was 31 MiB higher, in one run of each with phases of different lengths |
 
-Setting the flags before threads start has a cost: on the same cores, a restart of an empty member takes 0.87 s instead of 0.58 s (medians of four alternating starts).`;
+A start uses [cached code and threads that load before the flags are set](../docs/decisions/0014-bundled-daemon.md). **It falls short of the goal, half the CPU time of 0.5.0.**
+These are ratios to 0.5.0 from \`pnpm bench start\`, on two busy cores, as medians of five simultaneous starts:
+
+| empty member | CPU time until the first write | until a second later | anonymous memory then |
+| --- | --- | --- | --- |
+| single executable, \`--no-cache\` | 0.81 (510 ms) | 0.74 (560 ms) | 1.04 |
+| \`bin/quorate\`, with its cache | 0.84 (500 ms) | 0.74 (540 ms) | 1.07 |
+
+The first figure includes the store thread, which 0.5.0 starts after that write. After 72 idle seconds, memory was within 2% of 0.5.0's in one run.`;

@@ -23,6 +23,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 2 # A pull request is checked out as a merge, whose first parent is its base.
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
@@ -30,7 +31,10 @@ jobs:
           package-manager-cache: false
       - name: Fetch etcd's Raft test scripts
         run: git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
-      - run: RAFT_TESTDATA="$RUNNER_TEMP/raft" npm test -- heavy
+      - if: github.event_name == 'pull_request'
+        run: RAFT_TESTDATA="$RUNNER_TEMP/raft" .ci/run --ready HEAD^1
+      - if: github.event_name == 'push'
+        run: RAFT_TESTDATA="$RUNNER_TEMP/raft" npm test -- heavy
 
   # Hosted runners have cgroup v2, so the suites that need v1 (kubelet, systemd) cannot run here.
   nightly:

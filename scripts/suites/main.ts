@@ -5,17 +5,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { install } from "./needs.ts";
+import { leftText, planFor } from "./ready.ts";
 import { countsText, runSuite, suiteEnvironment } from "./run-suite.ts";
 import { estimateSeconds, runAll } from "./schedule.ts";
 import { changedSince, packageSuites, readTasks, select } from "./select.ts";
 import { needsOf, type Suite } from "./suite.ts";
 import { everything, suites } from "./table.ts";
 
-const usage = `usage: .ci/run [--all | --slow | --since COMMIT | SUITE...] [tools] [--list] [--bail]
+const usage = `usage: .ci/run [--all | --slow | --ready COMMIT | --since COMMIT | SUITE...] [tools] [--list] [--bail]
   (nothing)       npm test and the default suites
   --all, --slow   the slow suites too, or only those
+  --ready COMMIT  check the changes since COMMIT for a pull request, within ten minutes
   --since COMMIT  what the changes since COMMIT can break, most relevant first
-  tools           install what the suites need; implied without --since and SUITE
+  tools           install what the suites need; implied without --ready, --since and SUITE
   --list          print the suites and their durations, and run nothing
   --bail          start no suite after one has failed`;
 const root = join(import.meta.dirname, "../..");
@@ -23,18 +25,21 @@ const logOf = (name: string): string => join(root, "node_modules/.cache/suites",
 const isRoutine = ({ tier }: Suite): boolean => tier !== "release";
 
 function readOptions() {
-  const flag = { type: "boolean" } as const;
-  const options = { all: flag, slow: flag, list: flag, bail: flag, help: flag, since: { type: "string" } } as const;
+  const [flag, commit] = [{ type: "boolean" }, { type: "string" }] as const;
+  const options = { all: flag, slow: flag, list: flag, bail: flag, help: flag, ready: commit, since: commit };
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const names = [...new Set(positionals)].filter((name) => name !== "tools");
-  const modes = [values.all, values.slow, values.since, names[0]].filter((mode) => mode !== undefined);
+  const modes = [values.all, values.slow, values.ready, values.since, names[0]].filter((mode) => mode !== undefined);
   if (values.help || modes.length > 1) throw new Error(usage);
-  const installs = positionals.includes("tools") || (values.since === undefined && names.length === 0);
+  const installs =
+    positionals.includes("tools") || ((values.ready ?? values.since) === undefined && names.length === 0);
   let chosen = suites.filter(({ tier }) => tier === (values.slow ? "slow" : "default"));
-  if (values.since !== undefined) chosen = affectedSince(values.since);
+  const plan = values.ready === undefined ? undefined : planFor(changedSince(root, values.ready), readTasks(root));
+  if (plan !== undefined) chosen = plan.chosen;
+  else if (values.since !== undefined) chosen = affectedSince(values.since);
   else if (values.all) chosen = everything.filter(isRoutine);
   else if (!values.slow && positionals.length > 0) chosen = names.map(suiteNamed);
-  return { ...values, chosen, installs };
+  return { ...values, chosen, installs, plan };
 }
 
 function suiteNamed(name: string): Suite {
@@ -50,12 +55,14 @@ function affectedSince(commit: string): Suite[] {
   return chosen.filter(isRoutine);
 }
 
-function list(chosen: readonly Suite[]): void {
+function list({ chosen, plan }: ReturnType<typeof readOptions>): void {
   for (const { name, seconds } of chosen) console.log(`${name.padEnd(24)} ${String(seconds).padStart(5)} s`);
-  console.log(`${chosen.length} suites, about ${Math.ceil(estimateSeconds(chosen) / 60)} minutes on two cores`);
+  const minutes = Math.ceil((plan?.seconds ?? estimateSeconds(chosen)) / 60);
+  console.log(`${chosen.length} suites, about ${minutes} minutes on two cores`);
+  if (plan !== undefined) console.log(leftText(plan));
 }
 
-async function run({ chosen, installs, bail }: ReturnType<typeof readOptions>): Promise<void> {
+async function run({ chosen, installs, bail, plan }: ReturnType<typeof readOptions>): Promise<void> {
   using work = mkdtempDisposableSync(join(tmpdir(), "suites-"));
   const place = { cwd: root, env: suiteEnvironment(process.env, work.path), stdio: "inherit" as const };
   const total = { passed: 0, failed: 0, skipped: 0 };
@@ -92,13 +99,14 @@ async function run({ chosen, installs, bail }: ReturnType<typeof readOptions>): 
   console.log(`${quote()}\n${summary.join("\n")}\n${quote("--brief")}`);
   const left = everything.filter((suite) => !chosen.includes(suite)).map(({ name }) => name);
   if (process.argv.length === 2) console.log(`Left to .ci/run --all and the qualification: ${left.join(" ")}\n`);
+  if (plan !== undefined) console.log(`${leftText(plan)}\n`);
   console.log(`${Math.round(process.uptime())} s in all\n${countsText(total)}`);
   process.exitCode = total.failed > 0 ? 1 : 0;
 }
 
 try {
   const options = readOptions();
-  await (options.list ? list(options.chosen) : run(options));
+  await (options.list ? list(options) : run(options));
 } catch (error) {
   console.error((error as Error).message);
   process.exitCode = 2;

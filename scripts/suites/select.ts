@@ -4,7 +4,7 @@ import { join, matchesGlob } from "node:path";
 import type { Suite } from "./suite.ts";
 import { areas, everything, packageSeconds, packageSkips, separatePrograms, sharedFiles, suites } from "./table.ts";
 
-type Task = Readonly<
+export type Task = Readonly<
   Record<"taskId" | "task" | "package" | "directory" | "command", string> & {
     dependencies: string[];
     resolvedTaskDefinition: { inputs: string[] };
@@ -23,12 +23,16 @@ export function changedSince(root: string, commit: string): string[] {
   return (changed + output(root, "git", "ls-files", "-z", "--others", "--exclude-standard")).split("\0").slice(0, -1);
 }
 
+/** Comparing the literal beginning first is far cheaper, and settles most cases. */
+const isMatch = (path: string, glob: string): boolean =>
+  path.startsWith(/^[\w./-]*/.exec(glob)?.[0] ?? "") && matchesGlob(path, glob);
+
 /** A page counts only for a glob that names pages, so that a README selects none of the suites beside it. */
 const matches = (path: string, globs: readonly string[]): boolean =>
-  globs.some((glob) => path.endsWith(".md") === glob.endsWith(".md") && matchesGlob(path, glob));
+  globs.some((glob) => path.endsWith(".md") === glob.endsWith(".md") && isMatch(path, glob));
 
 function reads({ directory, resolvedTaskDefinition: { inputs } }: Task, path: string): boolean {
-  const matching = inputs.filter((glob) => matchesGlob(path, join(directory, glob.replace(/^!/, ""))));
+  const matching = inputs.filter((glob) => isMatch(path, join(directory, glob.replace(/^!/, ""))));
   return matching.length > 0 && !matching.some((glob) => glob.startsWith("!"));
 }
 
@@ -43,12 +47,18 @@ function groupsFor(path: string, tasks: readonly Task[]): string[][] {
     .map((task) => task.package.replace("quorate/", ""));
   const where = (isSelected: (suite: Suite) => boolean): string[] => suites.filter(isSelected).map(({ name }) => name);
   return [
-    [...own.filter(isTest).map(nameOf), ...where(({ command }) => command.split(" ").includes(path))],
+    testsOf(path, tasks),
     Object.values(areas).flatMap(([names, ...paths]) => (matches(path, paths) ? names.split(" ") : [])),
     [...affected].filter(isTest).map(nameOf),
     where(({ inputs }) => matches(path, inputs) || inputs.some((input) => built.includes(input))),
   ];
 }
+
+/** The names of the test tasks that read this path, and of the suites that run it. */
+export const testsOf = (path: string, tasks: readonly Task[]): string[] => [
+  ...tasks.filter((task) => isTest(task) && reads(task, path)).map(nameOf),
+  ...suites.filter(({ command }) => command.split(" ").includes(path)).map(({ name }) => name),
+];
 
 const isTest = ({ task, command }: Task): boolean => task.startsWith("test") && command !== "<NONEXISTENT>";
 const nameOf = (task: Task): string => `${task.package.replace("@quorate/", "")}:${task.task}`;

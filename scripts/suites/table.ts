@@ -77,7 +77,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
   manual: ["guides", `docs/{${guides}}.md`],
 };
 
-const quickSkips: NonNullable<Suite["skips"]> = {
+export const quickSkips: NonNullable<Suite["skips"]> = {
   always: /real-member\.test/, // The suite `client` runs it.
   "raft-scripts": /RAFT_TESTDATA/,
   linux: /^/,

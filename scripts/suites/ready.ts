@@ -2,7 +2,7 @@
 import { packageSuites, select, type Task, testsOf } from "./select.ts";
 import type { Suite } from "./suite.ts";
 import { quickSkips, suites } from "./table.ts";
-import { buildSeconds, type Size, testCpuSeconds } from "./test-durations.ts";
+import { buildSeconds, type Size, testCpuSeconds, variablesFor } from "./test-durations.ts";
 
 /** A tenth of the ten minutes is kept for a slower machine. */
 export const plannedSecondsMax = 540;
@@ -24,9 +24,8 @@ function batch(size: Size, tasks: readonly string[]): Suite[] {
   if (tasks.length === 0) return [];
   const costs = tasks.map((task) => cpuSecondsOf(task, size));
   const ids = tasks.map((task) => `@quorate/${task.replace(":", "#")}`).join(" ");
-  const variables = `QUORATE_TESTS=quick QUORATE_HEAVY=${size === "quick" ? "skip" : "only"}`;
   const turbo = `turbo run ${ids} --concurrency=3 --continue=always --log-order=stream`;
-  const command = `${variables} node scripts/testing/run-step.mjs ${turbo}`;
+  const command = `${variablesFor(size)} node scripts/testing/run-step.mjs ${turbo}`;
   // Two cores share the work, but in the worst order the longest task runs last and alone.
   const seconds = Math.ceil((costs.reduce((sum, cost) => sum + cost) + Math.max(...costs)) / 2);
   return [{ name: `${size}-tests`, command, seconds, tier: "part", inputs: [], skips: quickSkips, lock: "machine" }];

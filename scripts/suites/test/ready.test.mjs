@@ -35,7 +35,7 @@ it("every test task has a duration for each size in which it has files", () => {
   assert.deepEqual(Object.keys(testCpuSeconds).sort(), Object.keys(files).sort());
   for (const [name, seconds] of Object.entries(testCpuSeconds))
     for (const size of ["quick", "heavy"])
-      assert.equal(seconds[size] > 0, files[name][size].length > 0, `${name}, ${size}: update test-durations.ts`);
+      assert.equal(seconds[size] > 0, files[name][size].length > 0, `${name}, ${size}: run record-durations.ts`);
 });
 
 it("the quick and the heavy files together are those of npm test -- heavy", () => {

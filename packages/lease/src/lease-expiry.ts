@@ -342,7 +342,8 @@ export class LeaseExpiry {
     const { expired: overdue, checkpoints } = this.#lessor.takeWork(this.#clock.monotonicMs());
     const expired = overdue.length === 0 ? overdue : (this.#log.revocable?.(overdue) ?? overdue);
     if (this.#log.acceptsCheckpoints?.() === false) {
-      for (const { id } of checkpoints) this.#lessor.settleCheckpoints(id);
+      // Only these are lost. One that was proposed earlier may still be applied.
+      for (const { id } of checkpoints) this.#lessor.settleCheckpoints(id, 1);
       this.#propose({ expired, checkpoints: [] });
     } else this.#propose({ expired, checkpoints });
     if (expired.length === overdue.length) return;

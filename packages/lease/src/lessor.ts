@@ -390,11 +390,13 @@ export class Lessor {
     return recordOf(lease);
   }
 
-  /** The caller knows that every checkpoint of this lease that was handed out is applied or lost. */
-  settleCheckpoints(id: LeaseId): void {
+  /** The caller knows that every checkpoint of this lease that was handed out, or `count` of them, is applied or lost. */
+  settleCheckpoints(id: LeaseId, count?: number): void {
     checkId(id);
+    if (count !== undefined) checkInteger(count, "count");
     const lease = this.#leases.get(id);
-    if (lease !== undefined) lease.checkpointsInFlight = 0;
+    if (lease === undefined) return;
+    lease.checkpointsInFlight = count === undefined ? 0 : Math.max(0, lease.checkpointsInFlight - count);
   }
 
   #takeExpired(nowMs: number): LeaseId[] {

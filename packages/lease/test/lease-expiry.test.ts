@@ -287,6 +287,26 @@ describe("a renewal", () => {
     leader.applyProposals();
     expect(responses).toEqual([60]);
   });
+
+  it("waits for a checkpoint that was proposed before the log stopped accepting them", async () => {
+    let accepts = true;
+    const leader = new ScriptedLeader({ log: { acceptsCheckpoints: () => accepts } });
+    leader.grant(1, 60);
+    await leader.clock.advance(5500);
+    accepts = false;
+    await leader.clock.advance(10_000);
+    const responses = leader.renew(1);
+    expect([responses, leader.checkpoints]).toEqual([[], [55, 0]]);
+    leader.applyProposals();
+    expect([responses, leader.lessor.durableTtlSeconds(leaseId(1))]).toEqual([[60], 60]);
+  });
+
+  it("does not wait for a checkpoint that was never proposed", async () => {
+    const leader = new ScriptedLeader({ log: { acceptsCheckpoints: () => false } });
+    leader.grant(1, 60);
+    await leader.clock.advance(20_000);
+    expect([leader.renew(1), leader.proposals]).toEqual([[60], []]);
+  });
 });
 
 it("a read waits for a confirmation and for everything that is committed", () => {

@@ -27,8 +27,8 @@ class Member {
       propose: (work) => void this.propose({ work }),
       confirmLeadership: (done) => {
         const context = Buffer.from(random.bytes(16));
+        if (this.node.step({ kind: "read-index", context }) !== undefined) return done(false); // refused
         this.confirmations.set(context.toString("hex"), done);
-        this.node.step({ kind: "read-index", context });
       },
     };
     this.expiry = new LeaseExpiry(this.lessor, { electionTimeoutMs: 100 }, { log, clock });

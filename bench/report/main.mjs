@@ -53,7 +53,7 @@ export function makeReport() {
   };
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   for (const [path, text] of Object.entries(makeReport())) {
     if (!process.argv.includes("--check")) writeFileSync(join(root, path), text);
     else if (read(path) !== text) {

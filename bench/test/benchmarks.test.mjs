@@ -41,6 +41,22 @@ describe("the table of benchmarks", () => {
       assert.ok(benchmarks.map((row) => row.file).includes(target), file);
     }
   });
+
+  it("keeps every program that 0.5.0 had directly in bench/", () => {
+    const modules =
+      "all auth catch-up front-threads gateway kubernetes load main micro profile report scale snapshot tracing";
+    const typed = "backup-load builds caches embed failover footprint memory migration release repair restore";
+    const files = [...modules.split(" ").map((name) => `${name}.mjs`), ...typed.split(" ").map((name) => `${name}.ts`)];
+    const missing = files.filter((file) => !existsSync(join(home, file)));
+    assert.deepEqual(missing, []);
+  });
+
+  it("makes the report also through its link", () => {
+    // Without permission to write, a program that does its work fails, and one that does nothing succeeds.
+    const words = ["--permission", "--allow-fs-read=*", join(home, "report.mjs")];
+    const { stderr } = spawnSync(process.execPath, words, { encoding: "utf8" });
+    assert.match(stderr, /FileSystemWrite.*docs\/performance\.md/s);
+  });
 });
 
 describe("pnpm bench", () => {

@@ -1,0 +1,1 @@
+report/all.mjs

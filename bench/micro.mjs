@@ -1,0 +1,1 @@
+micro/main.mjs

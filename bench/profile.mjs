@@ -1,0 +1,1 @@
+cpu-profile/main.mjs

@@ -1,11 +1,12 @@
 // Measures the model tests and the differential suite on a copy of HEAD. README.md has the results.
-// Usage: main.ts coverage|faults|rules [--seed N] [--count N] [--only N,N] [--package NAME]...
+// Usage: main.ts coverage|faults|rules|mutants [--seed N] [--count N] [--only N,N] [--package NAME]... [--tests FILE]...
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { instrument } from "./branches.ts";
 import { describeFault, drawFaults, type Fault, plant } from "./faults.ts";
 import { packageFaults } from "./package-faults.ts";
+import { packageMutants } from "./package-mutants.ts";
 import { ruleBreaches } from "./rule-breaches.ts";
 import { Workspace } from "./workspace.ts";
 
@@ -30,14 +31,15 @@ const { positionals, values: options } = parseArgs({
   allowPositionals: true,
   options: {
     seed: { type: "string", default: "1" },
-    count: { type: "string", default: "20" },
+    count: { type: "string" },
     only: { type: "string" },
     package: { type: "string", multiple: true },
+    tests: { type: "string", multiple: true, default: [] },
   },
 });
-const measure = { coverage, faults, rules }[positionals.join()];
+const measure = { coverage, faults, rules, mutants }[positionals.join()];
 if (measure === undefined)
-  throw new Error("usage: main.ts coverage|faults|rules [--seed N] [--count N] [--only N,N] [--package NAME]...");
+  throw new Error("usage: main.ts coverage|faults|rules|mutants [--seed N] [--count N] [--only N,N] [--package NAME]... [--tests FILE]...");
 {
   using workspace = new Workspace();
   await workspace.run("sh scripts/setup.sh");
@@ -46,6 +48,12 @@ if (measure === undefined)
 
 async function rules(workspace: Workspace): Promise<void> {
   if (!(await ruleBreaches(workspace, options.only))) process.exitCode = 1;
+}
+
+async function mutants(workspace: Workspace): Promise<void> {
+  const { seed, count = 100, only, tests, package: names = ["lease", "auth", "wal", "raft", "transport", "mvcc"] } = options;
+  const jobs = names.map((name) => ({ name, seed, count: Number(count), only, tests }));
+  if (!(await packageMutants(workspace, jobs))) process.exitCode = 1;
 }
 
 /** Prints each branch that no test reached, and then the totals. */
@@ -82,7 +90,7 @@ async function coverage(workspace: Workspace): Promise<void> {
 
 /** Plants the decompression bug of 0.2.0 as fault 0, and random faults. Each suite gets the survivors of the one before. */
 async function faults(workspace: Workspace): Promise<void> {
-  const count = Number(options.count);
+  const count = Number(options.count ?? 20);
   if (options.package !== undefined) {
     for (const name of options.package)
       await packageFaults(workspace, name, { seed: options.seed, count, only: options.only });

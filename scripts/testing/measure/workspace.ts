@@ -12,6 +12,12 @@ const waitMsMax = 30 * 60_000;
 /** A temporary checkout of HEAD, whose sources can be changed without touching the developer's. */
 export class Workspace implements Disposable {
   readonly directory = mkdtempSync(join(tmpdir(), "quorate-measure-"));
+  readonly environment = {
+    ...process.env,
+    PATH: `${this.directory}/node_modules/.bin:${process.env.PATH}`,
+    QUORATE_TESTS: "quick",
+    NO_COLOR: "1",
+  };
 
   constructor() {
     execFileSync("git", ["worktree", "add", "--quiet", "--detach", this.directory], { cwd: root });
@@ -29,10 +35,9 @@ export class Workspace implements Disposable {
 
   /** Runs a shell command. @returns its output if it fails. It is stopped once the output matches `stopAt`. */
   async failureOf(command: string, stopAt?: RegExp): Promise<string | undefined> {
-    const PATH = `${this.directory}/node_modules/.bin:${process.env.PATH}`;
     const child = spawn("sh", ["-c", `ulimit -t ${cpuSecondsMax}; exec 2>&1; ${command}`], {
       cwd: this.directory,
-      env: { ...process.env, PATH, QUORATE_TESTS: "quick", NO_COLOR: "1" },
+      env: this.environment,
       stdio: ["ignore", "pipe", "inherit"],
       detached: true,
     });

@@ -1,0 +1,28 @@
+// @ts-check
+// The mutated sources import this. It uses files, so that it also works in the threads and processes that a test starts.
+import { appendFileSync, readFileSync } from "node:fs";
+
+export const activeFile = new URL("active.log", import.meta.url);
+/** Lines of `file PATH`, `test ID`, `done` and `reached MUTANT`, in the order in which they happened. */
+export const eventFile = new URL("events.log", import.meta.url);
+
+/** @type {{ reached: Set<string>, active?: Set<string> }} Vitest and Node may each load this module. */
+const state = Reflect.get(globalThis, "mutantSwitch") ?? { reached: new Set() };
+Reflect.set(globalThis, "mutantSwitch", state);
+
+/** @param {string} event */
+export function begin(event) {
+  state.reached.clear();
+  if (event.startsWith("file")) delete state.active;
+  appendFileSync(eventFile, `${event}\n`);
+}
+
+/** @param {string} id */
+export function isMutantActive(id) {
+  state.active ??= new Set(readFileSync(activeFile, "utf8").split("\n"));
+  if (!state.reached.has(id)) {
+    state.reached.add(id);
+    appendFileSync(eventFile, `reached ${id}\n`);
+  }
+  return state.active.has(id);
+}

@@ -161,6 +161,12 @@ export const safetyRules: readonly SafetyRule[] = [
     test: "core/lead/read-gate",
   },
   {
+    rule: "A leader stops relying on a quorum's confirmation when its leader lease expires.",
+    file: "apps/server/src/core/lead/leader-lease.ts",
+    breach: ["if (ageMs >= this.#validMs) return false;", "if (ageMs === Infinity) return false;"],
+    test: "core/lead/leader-lease",
+  },
+  {
     rule: "A member that has lost its log is not admitted under its old ID.",
     file: "apps/server/src/start/handshake/verdict.ts",
     breach: ["hasLostLog(call.from, theirs, own.claim)", "false"],

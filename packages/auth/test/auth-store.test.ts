@@ -272,3 +272,31 @@ describe("restore", () => {
     expect(store.isEnabled).toBe(false);
   });
 });
+
+it("finds the first key that a user may not read", () => {
+  const store = enabledStore();
+  addReader(store, "u", [range("b", "d"), range("d"), range("x", "*")]);
+  const firstRefused = (user: string | undefined, key: string) =>
+    store.firstRefusedKey(user === undefined ? undefined : identityOf(store, user), "read", bytes(key));
+  expect([..."abx"].map((key) => firstRefused("u", key))).toEqual([bytes("a"), bytes("d\0"), undefined]);
+  expect(["root", "nobody", undefined].map((user) => firstRefused(user, "b"))).toEqual([undefined, bytes("b"), bytes("b")]);
+  store.disable();
+  expect(firstRefused("u", "b")).toBeUndefined();
+});
+
+it("tells a caller without credentials from an unknown user and from one without rights", () => {
+  const store = enabledStore();
+  addReader(store, "u", []);
+  const outcomes = (user: string | undefined) => {
+    const identity = user === undefined ? undefined : identityOf(store, user);
+    const decisions = [store.authorizeAdmin(identity), store.authorizeUserView(identity, "root")];
+    decisions.push(store.authorizeRoleView(identity, "root"), store.authorizeAnyUser(identity));
+    return decisions.map((decision) => (decision.kind === "allowed" ? "allowed" : decision.fault.code));
+  };
+  for (const user of [undefined, ""]) expect(outcomes(user)).toEqual(Array(4).fill("auth/no-credentials"));
+  expect(outcomes("nobody")).toEqual([...Array(3).fill("auth/user-not-found"), "allowed"]);
+  expect(outcomes("u")).toEqual([...Array(3).fill("auth/permission-denied"), "allowed"]);
+  expect(outcomes("root")).toEqual(Array(4).fill("allowed"));
+  store.disable();
+  expect(outcomes(undefined)).toEqual(Array(4).fill("allowed"));
+});

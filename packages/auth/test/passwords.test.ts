@@ -51,7 +51,13 @@ describe("Passwords", () => {
     const passwords = new Passwords({ cost: 4, waitingMax: 1 });
     const outcomes = await Promise.allSettled(["a", "b", "c"].map((password) => passwords.hash(password)));
     expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
+    expect(outcomes[2]).toMatchObject({ reason: { fault: { code: "auth/too-many-logins" } } });
     await expect(passwords.hash("d")).resolves.toBeDefined();
+  });
+
+  it("reports a failure of bcrypt with its cause", async () => {
+    const failure = { fault: { code: "auth/bcrypt-failed" }, cause: expect.anything() };
+    await expect(new Passwords({ cost: 99 }).hash("pw")).rejects.toMatchObject(failure);
   });
 
   it("merges concurrent comparisons only if both the password and the hash are equal", async () => {

@@ -73,9 +73,14 @@ const files = (pair: { publicKey?: string; privateKey?: string }) => ({
 describe("JwtTokens", () => {
   const pairs: [JwtMethod, { publicKey?: string; privateKey: string }][] = [
     ["HS256", { privateKey: "a secret" }],
+    ["HS384", { privateKey: "a secret" }],
     ["HS512", { privateKey: "a secret" }],
     ["RS256", rsa],
+    ["RS384", rsa],
+    ["RS512", { privateKey: rsa.privateKey }],
+    ["PS256", rsa],
     ["PS384", rsa],
+    ["PS512", rsa],
     ["ES256", p256],
     ["ES384", ec("P-384")],
     ["ES512", ec("P-521")],
@@ -175,17 +180,36 @@ describe("JwtTokens", () => {
     expect(tokens.identify(hs256({ username: "root", revision: 5 }, rsa.publicKey))).toBeUndefined();
   });
 
-  it.each<[string, JwtMethod, { publicKey?: string; privateKey?: string }]>([
-    ["no key", "RS256", {}],
-    ["no secret", "HS256", { publicKey: "a secret" }],
-    ["an empty secret", "HS256", { privateKey: "" }],
-    ["a public key as secret", "HS256", { privateKey: rsa.publicKey }],
-    ["keys that are no pair", "RS256", { publicKey: otherRsa.publicKey, privateKey: rsa.privateKey }],
-    ["a key of another kind", "ES256", rsa],
-    ["a key on another curve", "ES384", p256],
-    ["a file that holds no key", "EdDSA", { privateKey: "nonsense" }],
-  ])("refuses %s, with the reason", (_, method, pair) => {
-    expect(codeOf(() => new JwtTokens({ method }, files(pair), { clock: new HandClock() }))).toBe("auth/invalid-key");
+  it.each<[string, JwtMethod, { publicKey?: string; privateKey?: string }, string]>([
+    ["no key", "RS256", {}, "neither a private nor a public key"],
+    ["no secret", "HS256", { publicKey: "a secret" }, "the secret is missing or empty"],
+    ["an empty secret", "HS256", { privateKey: "" }, "the secret is missing or empty"],
+    ["a public key as secret", "HS256", { privateKey: rsa.publicKey }, "a public key cannot be the secret"],
+    ["keys that are no pair", "RS256", { publicKey: otherRsa.publicKey, privateKey: rsa.privateKey }, "no pair"],
+    ["a key of another kind", "ES256", rsa, "kind rsa does not fit ES256"],
+    ["a key on another curve", "ES384", p256, "curve prime256v1 does not fit ES384"],
+    ["a file that holds no key", "EdDSA", { privateKey: "nonsense" }, "the private key cannot be read"],
+    ["a public file that holds no key", "EdDSA", { publicKey: "nonsense" }, "the public key cannot be read"],
+  ])("refuses %s, with the reason", (_, method, pair, reason) => {
+    const build = () => new JwtTokens({ method }, files(pair), { clock: new HandClock() });
+    expect(codeOf(build)).toBe("auth/invalid-key");
+    expect(build).toThrow(reason);
+  });
+
+  it("takes a token from the second of its `nbf` on, and limits its revision to a safe integer", () => {
+    const tokens = new JwtTokens({ method: "HS256" }, { privateKey: Buffer.from("secret") }, { clock: new HandClock() });
+    const revisionOf = (claims: object) => tokens.identify(hs256({ username: "u", ...claims }, "secret"))?.revision;
+    const claims = [{ revision: 0, nbf: 0 }, { revision: 1, nbf: "0" }, { revision: -1 }, { revision: 1e30 }];
+    expect(claims.map(revisionOf)).toEqual([0, undefined, undefined, Number.MAX_SAFE_INTEGER]);
+  });
+
+  it("remembers only the latest verified tokens", () => {
+    const options = { method: "HS256", rememberedMax: 2 } as const;
+    const tokens = new JwtTokens(options, { privateKey: Buffer.from("secret") }, { clock: new HandClock() });
+    const [a, b, c] = [..."abc"].map((user) => tokens.issue(login(user, revision))) as [string, string, string];
+    const [first, second] = [a, b, c].map((token) => tokens.identify(token));
+    expect(tokens.identify(b)).toBe(second);
+    expect(tokens.identify(a)).not.toBe(first);
   });
 });
 

@@ -1,4 +1,5 @@
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { silentLogger } from "@quorate/common";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { createLeases, type EndedLease } from "../src/index.js";
 
@@ -116,4 +117,36 @@ it("does not end other leases inside an onEnd that looks them up", () => {
   for (const ttlSeconds of [1, 1, 2]) leases.grant({ ttlSeconds });
   vi.advanceTimersByTime(1000);
   expect(events).toEqual(["begin", "1 left", "begin", "1 left"]);
+});
+
+it("lists a lease's keys while it lives, and forgets the owner of a detached key", () => {
+  const { leases } = build();
+  const lease = leases.grant({ ttlSeconds: 1 });
+  for (const key of ["b", "c", "a"]) lease.attach(key);
+  lease.detach("c");
+  expect([lease.keys(), leases.leaseOf("a"), leases.leaseOf("c")]).toEqual([["a", "b"], lease, undefined]);
+  leases[Symbol.dispose]();
+  expect(lease.keys()).toEqual([]);
+  for (const use of [() => leases.list(), () => leases.get(lease.id)])
+    expect(use).toThrow(expect.objectContaining({ code: "lease/closed", message: "the table of leases is closed" }));
+});
+
+it("names the lease in each span, and in the log when onEnd fails", async () => {
+  const exporter = new InMemorySpanExporter();
+  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const logger = { ...silentLogger, error: vi.fn() };
+  const error = new Error("failed");
+  const random = { bytes: () => Uint8Array.of(0, 0, 0, 0, 0, 0, 1, 254) };
+  const leases = createLeases({ onEnd: () => Promise.reject(error) }, { tracer, logger, random, clock });
+  const lease = leases.grant({ ttlSeconds: 3 });
+  lease.attach("a");
+  lease.renew();
+  lease.revoke();
+  await vi.advanceTimersByTimeAsync(1);
+  expect(exporter.getFinishedSpans().map(({ name, attributes }) => [name, attributes])).toMatchObject([
+    ["lease.grant", { "lease.id": "ff", "lease.ttl": 3 }],
+    ["lease.renew", { "lease.id": "ff" }],
+    ["lease.revoke", { "lease.id": "ff", "lease.keys": 1 }],
+  ]);
+  expect(logger.error.mock.calls).toEqual([["onEnd of a lease failed", { "lease.id": "ff", "lease.keys": 1, error }]]);
 });

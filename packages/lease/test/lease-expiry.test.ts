@@ -363,3 +363,39 @@ it("refuses a missing option or port", () => {
     "ports.log.commitIndex must be a function",
   );
 });
+
+describe("a dropped proposal", () => {
+  it("that clears a checkpoint is repeated only once a renewal has waited for a whole scan interval", async () => {
+    const leader = await withCheckpoints();
+    await leader.clock.advance(1);
+    leader.renew(1);
+    leader.proposals.length = 0;
+    await leader.clock.advance(499);
+    expect(leader.checkpoints).toEqual([]);
+    await leader.clock.advance(500);
+    expect(leader.checkpoints).toEqual([0]);
+  });
+
+  it("that expires a lease causes no checkpoint entry for its waiting renewal", async () => {
+    const leader = new ScriptedLeader();
+    leader.grant(1, 2);
+    await leader.clock.advance(2000);
+    const responses = leader.renew(1);
+    leader.proposals.length = 0;
+    await leader.clock.advance(1500);
+    expect([responses, leader.proposals]).toEqual([[], []]);
+  });
+});
+
+it("proposes no further checkpoints once a proposal has ended the leadership", async () => {
+  const proposed: unknown[] = [];
+  const propose = (work: unknown): number => {
+    leader.expiry.follow();
+    return proposed.push(work);
+  };
+  const leader = new ScriptedLeader({ lessor: { checkpointsPerLookMax: 1 }, log: { propose } });
+  for (const id of [1, 2]) leader.grant(id, 60);
+  await leader.clock.advance(2000);
+  leader.expiry.checkpointAll();
+  expect([proposed.length, leader.expiry.hasUncommitted]).toEqual([1, false]);
+});

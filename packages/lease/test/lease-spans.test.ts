@@ -1,3 +1,4 @@
+import { SpanStatusCode } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import type { LeaseId, LogIndex, MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
@@ -51,5 +52,24 @@ describe("LeaseSpans", () => {
       { name: "lease.forward", "lease.id": "ff", "raft.leader": "2" },
       { name: "lease.renew", "lease.id": "ff", "lease.ttl": 0, "error.type": "lease/not-found" },
     ]);
+  });
+
+  it("remembers a grant across renewals, and only the latest 10,000 grants", () => {
+    const { spans, lessor, ended } = buildTraced();
+    for (let one = 1n as LeaseId; one <= 10_001n; one++) {
+      const lease = { id: one, ttlSeconds: one <= 2n ? 5 : 60, grantedAt: 1 as LogIndex };
+      spans.grant(parent, one, () => lessor.grant(lease, 0));
+    }
+    lessor.renew(2n as LeaseId, 1000);
+    for (const expired of lessor.tick(6000).expired) lessor.revoke(expired);
+    expect(ended().slice(10_001)).toEqual([{ name: "lease.expire", "lease.id": "2", "lease.keys": 0 }]);
+  });
+
+  it("fails a span only for an error that is not a refusal", () => {
+    const { exporter, spans, lessor } = buildTraced();
+    expect(() => spans.revoke(parent, id, () => lessor.revoke(id))).toThrow(LeaseError);
+    expect(() => spans.revoke(parent, id, () => lessor.revoke(1 as never))).toThrow(TypeError);
+    const statuses = exporter.getFinishedSpans().map(({ status }) => status.code);
+    expect(statuses).toEqual([SpanStatusCode.UNSET, SpanStatusCode.ERROR]);
   });
 });

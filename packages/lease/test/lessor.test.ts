@@ -277,3 +277,52 @@ it("proposes no checkpoint for a lease that it reports as expired", () => {
   grant(lessor, 1);
   expect(lessor.tick(10_000)).toEqual({ expired: [1n], checkpoints: [] });
 });
+
+it("does not age leases between suspend and resume, and ages them again afterwards", () => {
+  const lessor = buildPrimary();
+  grant(lessor, 1);
+  lessor.suspend(4000);
+  lessor.resume(60_000);
+  expect([lessor.hasWork(65_999), lessor.hasWork(66_000)]).toEqual([false, true]);
+  lessor.suspend(66_000);
+  expect([lessor.hasWork(66_000), lessor.tick(66_000).expired, lessor.takeWork(66_000).expired]).toEqual([false, [], []]);
+  lessor.resume(70_000);
+  expect(lessor.tick(70_000).expired).toEqual([1n]);
+});
+
+describe("checkpoints in flight", () => {
+  it("are forgotten by a promotion, also without a demotion before it", () => {
+    const lessor = buildPrimary();
+    grant(lessor, 1);
+    lessor.checkpointAll(4000);
+    expect(lessor.durableTtlSeconds(leaseId(1))).toBe(6);
+    lessor.promote(4000, 0);
+    expect(lessor.durableTtlSeconds(leaseId(1))).toBe(10);
+  });
+
+  it("are counted correctly after a checkpoint that this primary did not hand out", () => {
+    const lessor = buildPrimary();
+    grant(lessor, 1);
+    lessor.checkpoint(leaseId(1), 8);
+    lessor.checkpoint(leaseId(1), undefined);
+    lessor.checkpointAll(4000);
+    expect(lessor.renew(leaseId(1), 4000)).toMatchObject({ clearsCheckpoint: true });
+  });
+});
+
+it("checkpoints the leases that have aged most when it may not checkpoint all", () => {
+  const lessor = buildPrimary();
+  for (const [id, ttl, at] of [
+    [1, 20, 2000],
+    [2, 90, 0],
+    [3, 30, 3000],
+    [4, 60, 1000],
+  ] as const)
+    grant(lessor, id, { ttl, at });
+  expect(lessor.checkpointAll(5000, 2)).toEqual([
+    [
+      { id: 2n, remainingTtlSeconds: 85 },
+      { id: 4n, remainingTtlSeconds: 56 },
+    ],
+  ]);
+});

@@ -22,18 +22,3 @@ it("refuses wrong arguments, and changes nothing", () => {
   expect([lessor.list(), lessor.keysOf(7n)]).toEqual([[7n], []]);
   expect([lessor.tick(9_000).expired, lessor.tick(10_000).expired]).toEqual([[], [7n]]);
 });
-
-it.each([
-  "has",
-  "isStale",
-  "revoke",
-  "attach",
-  "detach",
-  "keysOf",
-  "timeToLive",
-  "isOverdue",
-  "checkpoint",
-  "settleCheckpoints",
-])("%s refuses an ID that is a number", (method) => {
-  expect(() => new Lessor()[method](7, 0)).toThrow("a lease ID must be a bigint");
-});

@@ -113,7 +113,6 @@ function listSegments(directory: string, ports: { disk: Disk; logger: Logger }):
     else if (!name.endsWith(".tmp") && !name.startsWith(ownerPrefix))
       ports.logger.warn("ignored file in WAL directory", { path: name });
   }
-  segments.sort((a, b) => a.sequence - b.sequence);
   for (const [position, segment] of segments.entries()) {
     const expected = (segments[0] as Segment).sequence + position;
     if (segment.sequence !== expected) throw missingSegment(directory, segment, expected);

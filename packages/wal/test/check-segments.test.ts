@@ -1,8 +1,11 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { LogIndex } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
+import { segmentHeaderBytes } from "../src/format.js";
+import { FoundRecords } from "../src/found-records.js";
 import { checkSegments, RealDisk } from "../src/index.js";
-import { append, buildEntry, mustOpen, saveSnapshot, shown, temporaryDirectory, text } from "./fixtures.js";
+import { SegmentReader } from "../src/segment-reader.js";
+import { append, buildEntry, mustOpen, saveSnapshot, shown, temporaryDirectory, text, writtenWith } from "./fixtures.js";
 
 const segmentsOf = (directory: string): string[] => readdirSync(directory).filter((name) => name.endsWith(".wal"));
 
@@ -56,6 +59,31 @@ describe("a segment", () => {
       writeFileSync(file, altered, { flag: "r+" });
       expect(() => check(directory)).toThrow("wal/corrupt");
     }
+  });
+
+  it.each([
+    ["end", 32],
+    ["checksum", 40],
+  ])("is corrupt if the next one expects another %s of it", async (_, at) => {
+    const { directory, file } = await writeLog();
+    const { wal } = await mustOpen({ directory });
+    wal.retireSegments();
+    await wal.close();
+    const next = `${directory}/${segmentsOf(directory)[1]}`;
+    const content = readFileSync(next);
+    writeFileSync(next, writtenWith(content, at, content.readUInt8(at) ^ 8));
+    const fault = { code: "wal/corrupt", file, reason: "the next segment does not continue this one" };
+    expect(() => check(directory)).toThrow(expect.objectContaining({ fault: expect.objectContaining(fault) }));
+  });
+
+  it("does not yield an intact batch from another offset than it was written to", async () => {
+    const { file } = await writeLog();
+    const content = readFileSync(file);
+    writeFileSync(file, content.copyWithin(segmentHeaderBytes + 8, segmentHeaderBytes));
+    const reader = new SegmentReader(new RealDisk(), file);
+    const batch = reader.readBatch(segmentHeaderBytes + 8, reader.firstChain, new FoundRecords());
+    reader.close();
+    expect(batch).toMatchObject({ kind: "broken", reason: "a batch lies in another place than it was written to" });
   });
 
   it.each([1, 2])("is named when its read number %i meets a bad sector, but not for other errors", async (number) => {

@@ -71,7 +71,8 @@ describe("a disk that fails", () => {
       await harness.clock.advance(10);
       // The batch that filled the segment is safe; the one behind the cut is not.
       expect(harness.done).toEqual(["1"]);
-      expect(harness.faults.map((fault) => fault.code)).toEqual(["wal/io"]);
+      const operation = title === "syncing its front" ? "sync" : "cut";
+      expect(harness.faults).toMatchObject([{ code: "wal/io", operation }]);
       harness.disk.failWhen(() => undefined);
       harness.disk.killProcess();
       const { clock, disk } = harness;
@@ -230,4 +231,16 @@ describe("group commit", () => {
     // The last empty batch found everything synced.
     expect(kinds).toEqual(["write", "sync", "write", "sync"]);
   });
+});
+
+it("names the new segment when its first batch cannot be written", async () => {
+  const harness = await start();
+  let writes = 0;
+  harness.disk.failWhen(({ kind, path }) =>
+    kind === "write" && path.endsWith("next.tmp") && ++writes === 2 ? "EIO" : undefined,
+  );
+  append(harness, 1, "x".repeat(3000));
+  await harness.clock.advance(10);
+  const file = "/wal/0000000000000001-0000000000000002.wal";
+  expect(harness.faults).toMatchObject([{ code: "wal/io", operation: "cut", file }]);
 });

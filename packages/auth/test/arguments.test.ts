@@ -1,5 +1,13 @@
 import { expect, it } from "vitest";
-import { type Auth, type AuthStore, createAuth, JwtTokens, Passwords, prefixRange, SimpleTokens } from "../src/index.js";
+import {
+  type Auth,
+  type AuthStore,
+  createAuth,
+  JwtTokens,
+  Passwords,
+  prefixRange,
+  SimpleTokens,
+} from "../src/index.js";
 import { bytes, enabledStore, HandClock, identityOf, login, range } from "./build.js";
 
 /** Has the wrong type for every parameter. */
@@ -10,13 +18,24 @@ const secret = { privateKey: bytes("secret") };
 const refusal = (text: string) =>
   expect.objectContaining({ code: "argument/invalid", message: expect.stringContaining(text) });
 
-const can = (store: AuthStore, wanted: "read", keys: object) => store.can(identityOf(store, "root"), wanted, keys as never);
+const can = (store: AuthStore, wanted: "read", keys: object) =>
+  store.can(identityOf(store, "root"), wanted, keys as never);
 const restoreUser = (store: AuthStore, fields: object) =>
   store.restore([{ kind: "user", name: "a", user: { name: "a", passwordHash: "", roles: [], ...fields } }]);
 const restoreGrants = (store: AuthStore, grants: unknown) =>
   store.restore([{ kind: "role", name: "a", role: { name: "a", grants: grants as never } }]);
-const restoreKey = (store: AuthStore, key: unknown) => restoreGrants(store, [{ access: 0, range: { kind: "key", key } }]);
-const badKeys = ["a", [1], { 1: 1 }, { 0: -1 }, { 0: 256 }, { 0: 0.5 }, { type: "Buffer" }, { type: "Other", data: [1] }];
+const restoreKey = (store: AuthStore, key: unknown) =>
+  restoreGrants(store, [{ access: 0, range: { kind: "key", key } }]);
+const badKeys = [
+  "a",
+  [1],
+  { 1: 1 },
+  { 0: -1 },
+  { 0: 256 },
+  { 0: 0.5 },
+  { type: "Buffer" },
+  { type: "Other", data: [1] },
+];
 
 type StoreCase = [message: string, call: (store: AuthStore) => unknown];
 
@@ -106,5 +125,7 @@ it("createAuth takes a password cost from 4 to 31", () => {
   const message = "options.passwordCost must be an integer from 4 to 31";
   for (const passwordCost of [4, 31]) expect(createAuth({ passwordCost }).users()).toEqual([]);
   for (const passwordCost of [3, 4.5, 32])
-    expect(() => createAuth({ passwordCost })).toThrow(expect.objectContaining({ code: "argument/out-of-range", message }));
+    expect(() => createAuth({ passwordCost })).toThrow(
+      expect.objectContaining({ code: "argument/out-of-range", message }),
+    );
 });

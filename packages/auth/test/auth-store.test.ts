@@ -279,7 +279,11 @@ it("finds the first key that a user may not read", () => {
   const firstRefused = (user: string | undefined, key: string) =>
     store.firstRefusedKey(user === undefined ? undefined : identityOf(store, user), "read", bytes(key));
   expect([..."abx"].map((key) => firstRefused("u", key))).toEqual([bytes("a"), bytes("d\0"), undefined]);
-  expect(["root", "nobody", undefined].map((user) => firstRefused(user, "b"))).toEqual([undefined, bytes("b"), bytes("b")]);
+  expect(["root", "nobody", undefined].map((user) => firstRefused(user, "b"))).toEqual([
+    undefined,
+    bytes("b"),
+    bytes("b"),
+  ]);
   store.disable();
   expect(firstRefused("u", "b")).toBeUndefined();
 });

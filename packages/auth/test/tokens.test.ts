@@ -197,7 +197,11 @@ describe("JwtTokens", () => {
   });
 
   it("takes a token from the second of its `nbf` on, and limits its revision to a safe integer", () => {
-    const tokens = new JwtTokens({ method: "HS256" }, { privateKey: Buffer.from("secret") }, { clock: new HandClock() });
+    const tokens = new JwtTokens(
+      { method: "HS256" },
+      { privateKey: Buffer.from("secret") },
+      { clock: new HandClock() },
+    );
     const revisionOf = (claims: object) => tokens.identify(hs256({ username: "u", ...claims }, "secret"))?.revision;
     const claims = [{ revision: 0, nbf: 0 }, { revision: 1, nbf: "0" }, { revision: -1 }, { revision: 1e30 }];
     expect(claims.map(revisionOf)).toEqual([0, undefined, undefined, Number.MAX_SAFE_INTEGER]);

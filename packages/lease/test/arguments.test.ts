@@ -17,7 +17,16 @@ const takeId = [
   ...(["has", "isStale", "revoke", "attach", "detach", "keysOf", "renew", "timeToLive"] as const),
   ...(["durableTtlSeconds", "isOverdue", "checkpoint", "settleCheckpoints"] as const),
 ];
-const takeTime = ["msUntilExpiry", "promote", "suspend", "resume", "hasWork", "tick", "takeWork", "checkpointAll"] as const;
+const takeTime = [
+  "msUntilExpiry",
+  "promote",
+  "suspend",
+  "resume",
+  "hasWork",
+  "tick",
+  "takeWork",
+  "checkpointAll",
+] as const;
 
 it.each(takeId)("Lessor.%s refuses an ID that is not a bigint", (method) => {
   expect(() => buildPrimary()[method](bad, bad)).toThrow(refusal("a lease ID"));

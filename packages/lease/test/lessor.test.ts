@@ -285,7 +285,11 @@ it("does not age leases between suspend and resume, and ages them again afterwar
   lessor.resume(60_000);
   expect([lessor.hasWork(65_999), lessor.hasWork(66_000)]).toEqual([false, true]);
   lessor.suspend(66_000);
-  expect([lessor.hasWork(66_000), lessor.tick(66_000).expired, lessor.takeWork(66_000).expired]).toEqual([false, [], []]);
+  expect([lessor.hasWork(66_000), lessor.tick(66_000).expired, lessor.takeWork(66_000).expired]).toEqual([
+    false,
+    [],
+    [],
+  ]);
   lessor.resume(70_000);
   expect(lessor.tick(70_000).expired).toEqual([1n]);
 });

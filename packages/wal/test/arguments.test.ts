@@ -24,14 +24,17 @@ it.each([
 it("the functions that open or lock a directory name an invalid argument", async () => {
   const directory = temporaryDirectory();
   await expect(openWal(bad)).rejects.toThrow(refusal("options must be an object"));
-  await expect(mustOpen({ directory, segmentBytesMax: 1.5 })).rejects.toThrow("options.segmentBytesMax must be an integer");
+  await expect(mustOpen({ directory, segmentBytesMax: 1.5 })).rejects.toThrow(
+    "options.segmentBytesMax must be an integer",
+  );
   await expect(openLog("")).rejects.toThrow(refusal("directory must be a path"));
   await expect(openLog(directory, bad)).rejects.toThrow(refusal("options must be an object"));
   await expect(lockDirectory("")).rejects.toThrow(refusal("directory must be a path"));
   await expect(lockDirectory(directory, {}, { wait: bad })).rejects.toThrow(refusal("options.wait must be a boolean"));
 });
 
-const appendWith = (wal: Wal, fields: object) => wal.append({ entries: [buildEntry(1)], mustSync: true, ...fields }, done);
+const appendWith = (wal: Wal, fields: object) =>
+  wal.append({ entries: [buildEntry(1)], mustSync: true, ...fields }, done);
 const entryWith = (wal: Wal, fields: object) => appendWith(wal, { entries: [{ ...buildEntry(1), ...fields }] });
 const walCalls: [message: string, call: (wal: Wal) => unknown][] = [
   ["batch must be an object", (wal) => wal.append(bad, done)],

@@ -5,7 +5,16 @@ import { segmentHeaderBytes } from "../src/format.js";
 import { FoundRecords } from "../src/found-records.js";
 import { checkSegments, RealDisk } from "../src/index.js";
 import { SegmentReader } from "../src/segment-reader.js";
-import { append, buildEntry, mustOpen, saveSnapshot, shown, temporaryDirectory, text, writtenWith } from "./fixtures.js";
+import {
+  append,
+  buildEntry,
+  mustOpen,
+  saveSnapshot,
+  shown,
+  temporaryDirectory,
+  text,
+  writtenWith,
+} from "./fixtures.js";
 
 const segmentsOf = (directory: string): string[] => readdirSync(directory).filter((name) => name.endsWith(".wal"));
 

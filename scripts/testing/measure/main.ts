@@ -39,7 +39,9 @@ const { positionals, values: options } = parseArgs({
 });
 const measure = { coverage, faults, rules, mutants }[positionals.join()];
 if (measure === undefined)
-  throw new Error("usage: main.ts coverage|faults|rules|mutants [--seed N] [--count N] [--only N,N] [--package NAME]... [--tests FILE]...");
+  throw new Error(
+    "usage: main.ts coverage|faults|rules|mutants [--seed N] [--count N] [--only N,N] [--package NAME]... [--tests FILE]...",
+  );
 {
   using workspace = new Workspace();
   await workspace.run("sh scripts/setup.sh");
@@ -51,7 +53,13 @@ async function rules(workspace: Workspace): Promise<void> {
 }
 
 async function mutants(workspace: Workspace): Promise<void> {
-  const { seed, count = 100, only, tests, package: names = ["lease", "auth", "wal", "raft", "transport", "mvcc"] } = options;
+  const {
+    seed,
+    count = 100,
+    only,
+    tests,
+    package: names = ["lease", "auth", "wal", "raft", "transport", "mvcc"],
+  } = options;
   const jobs = names.map((name) => ({ name, seed, count: Number(count), only, tests }));
   if (!(await packageMutants(workspace, jobs))) process.exitCode = 1;
 }

@@ -23,7 +23,12 @@ export async function packageMutants(workspace: Workspace, jobs: readonly Job[])
   for (const job of jobs) {
     const built = `packages/${job.name}/dist`;
     await workspace.run(`cp -a ${built} ${built}.original`);
-    const command = ["sh", "-c", `ip link set lo up && node --no-warnings ${folder}/main.ts "$0"; exit`, JSON.stringify(job)];
+    const command = [
+      "sh",
+      "-c",
+      `ip link set lo up && node --no-warnings ${folder}/main.ts "$0"; exit`,
+      JSON.stringify(job),
+    ];
     const options = { cwd: workspace.directory, env, stdio: "inherit" } as const;
     const [code] = await once(spawn("unshare", [...sandbox, ...command], options), "close");
     if (code === 0) passed += 1;

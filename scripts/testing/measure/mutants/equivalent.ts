@@ -6,17 +6,17 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   // lease/lease-expiry.ts: this.#applyWaits.length > 0 -> true
   "3b0832b387": "Ending the waits of an empty list does nothing.",
   // lease/lease-expiry.ts: expired.length === overdue.length -> false
-  "d0dda00225": "If every overdue lease was proposed, the loop that follows refuses none.",
+  d0dda00225: "If every overdue lease was proposed, the loop that follows refuses none.",
   // lease/lease-spans.ts: this.#grants.size === 0 -> false
-  "a47b55b663": "The lookup that follows finds nothing in an empty map.",
+  a47b55b663: "The lookup that follows finds nothing in an empty map.",
   // auth/key-range.ts: range.kind === "key" -> false
-  "b6df05da27": "A single key has no `end`, so the next condition is true as well.",
+  b6df05da27: "A single key has no `end`, so the next condition is true as well.",
   // wal/crc32c.ts: end - start >= nativeBytesMin -> true
-  "af500fab82": "The native checksum equals the table's, and is only slower for short inputs.",
+  af500fab82: "The native checksum equals the table's, and is only slower for short inputs.",
   // wal/inline-wal.ts: true -> false
-  "e0dc38aab0": "More flushes are scheduled, and each writes only what is waiting, in order.",
+  e0dc38aab0: "More flushes are scheduled, and each writes only what is waiting, in order.",
   // wal/segment-reader.ts: bytes[8] !== RecordType.batch || bytes… -> bytes[8] !== RecordType.batch && bytes…
-  "e3bc3939b8": "It only skips a call of `getBatchHead`, which checks the same bytes.",
+  e3bc3939b8: "It only skips a call of `getBatchHead`, which checks the same bytes.",
   // wal/segment-reader.ts: from + length <= this.#piece.length -> from + length < this.#piece.length
   "2660862ed2": "The same bytes are read from the file again.",
   // wal/shared-reports.ts: headBytes / Int32Array.BYTES_PER_ELEME… -> headBytes * Int32Array.BYTES_PER_ELEME…

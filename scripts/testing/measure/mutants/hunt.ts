@@ -23,7 +23,9 @@ function firstTests({ id, fileName }: Mutant, tests: readonly Test[]): Test[] {
   const nearness = ([test]: Test[]): number => names.filter((name) => test?.file.includes(name)).length;
   const files = byCost(tests.filter(({ reaches, ms }) => reaches.has(id) && ms < cheapTestMs));
   files.sort((a, b) => nearness(b) - nearness(a));
-  return files.filter((_, index) => files.slice(0, index).reduce((sum, file) => sum + costOf(file), 0) < aloneMs).flat();
+  return files
+    .filter((_, index) => files.slice(0, index).reduce((sum, file) => sum + costOf(file), 0) < aloneMs)
+    .flat();
 }
 
 /**

@@ -18,7 +18,11 @@ const threadsOf = (pid: string): string[] =>
   orNothing(() => readdirSync(`/proc/${pid}/task`)).map((thread) => `/proc/${pid}/task/${thread}`);
 /** The fields from the state on. @see proc_pid_stat(5) */
 const statOf = (directory: string): string[] =>
-  orNothing(() => readFileSync(`${directory}/stat`, "utf8").replace(/^.*\) /s, "").split(" "));
+  orNothing(() =>
+    readFileSync(`${directory}/stat`, "utf8")
+      .replace(/^.*\) /s, "")
+      .split(" "),
+  );
 
 function descendantsOf(pid: string): string[] {
   const children = threadsOf(pid).flatMap((thread) =>

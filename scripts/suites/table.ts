@@ -154,6 +154,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "sim-masking", 900, `nice pnpm sim --masking --from \${SEED:-1} --seeds \${SIM_SEEDS:-500}`, ["tests/sim/src/liveness/**"]],
   ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
   ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],
+  ["slow", "mutants", 600, "nice node scripts/testing/measure/main.ts mutants --package lease --package auth --package wal", ["scripts/testing/measure/**"], { needs: ["ip", "user-namespaces"] }],
   ["slow", "bit-flips", 240, script("chaos", "bit-flips"), chaos],
   ["slow", "exchange", 200, script("compat", "exchange"), compat, { needs: ["etcd"] }],
   ["slow", "installed", 130, node("installed.mjs"), system],

@@ -13,6 +13,7 @@ const sandbox = "--map-root-user --net --pid --kill-child --mount-proc".split(" 
 export async function packageMutants(workspace: Workspace, jobs: readonly Job[]): Promise<boolean> {
   if (spawnSync("unshare", [...sandbox, "ip", "link"]).status !== 0) {
     console.log("SKIPPED mutants: they need Linux with user namespaces, and the program ip");
+    console.log("0 passed, 0 failed, 1 skipped");
     return true;
   }
   await workspace.run(`cd ${folder}/stryker && npm ci --ignore-scripts --no-audit --prefer-offline`);

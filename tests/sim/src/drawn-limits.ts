@@ -47,10 +47,12 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   const compactionRewriteBytes = memory.checkpointBytes % 2 === 0 ? 0 : undefined;
   // Two in five verify next to nothing in a compaction, so that its hash takes unchanged rows from the previous one.
   const compactionVerifyBytes = memory.checkpointBytes % 5 < 2 ? 1 : undefined;
+  // With little memory, that hash has longer pieces, and forgets them during a compaction that takes no hash.
+  const compactionHashBytes = memory.sortBytes;
   // A third of them run one copy or scrub at a time, and count their store as too small for reader threads.
   const threads = memory.responseBytes % 3 === 0 ? { copyThreads: 1, availableBytes: 128 * mebibyte } : {};
   return {
-    memory: { ...memory, ...threads },
+    memory: { ...memory, ...threads, compactionHashBytes },
     compactionRewriteBytes,
     compactionVerifyBytes,
     scheduling,

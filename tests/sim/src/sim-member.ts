@@ -100,7 +100,16 @@ export class SimMember implements SimulatedProcess {
         },
         restart: (cause) => world.fatal(new RestartForRepair(`restart for a repair: ${cause.message}`)),
         passwords: plainPasswords,
-        logger: silentLogger,
+        logger: {
+          ...silentLogger,
+          // Only this line tells the hash of every compaction. One that overlaps another, or is resumed, takes none.
+          info: (message, fields) => {
+            if (message !== "finished scheduled compaction" || typeof fields?.hash !== "number") return;
+            const [what, hash] = [`the compaction to ${fields["compact-revision"]}`, fields.hash];
+            // A store whose logger has thrown could not be closed. The run reports the rejection.
+            void Promise.resolve().then(() => truth.hashed(id, what, hash));
+          },
+        },
         meter: silentMeter,
         observe: {
           ...silentObserver,

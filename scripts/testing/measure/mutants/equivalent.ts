@@ -23,4 +23,10 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "19cea87d1a": "The view is longer, but only its first two words are used.",
   // lease/schedule.ts: parent.dueMs > item.dueMs -> parent.dueMs >= item.dueMs
   "64a3be7b17": "An item that is due with its parent stays in its slot on either path.",
+  // raft/change-configuration.ts: "configuration step" -> ""
+  ad0072a86e: "It is the message of an assertion that cannot fail.",
+  // raft/change-configuration.ts: "voters are members" -> ""
+  "34ea457f98": "It is the message of an assertion that cannot fail.",
+  // raft/codec/message-codec.ts: "propose" -> ""
+  e83c823462: "The next line encodes the same bytes, with one more copy.",
 };

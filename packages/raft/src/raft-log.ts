@@ -47,11 +47,6 @@ export class RaftLog {
     return this.#applied;
   }
 
-  /** The last index handed out for application. */
-  get applying(): LogIndex {
-    return this.#applying;
-  }
-
   get firstIndex(): LogIndex {
     const snapshot = this.unstable.snapshot;
     return snapshot === undefined ? this.#source.firstIndex : ((snapshot.index + 1) as LogIndex);

@@ -21,7 +21,8 @@ export type ClientKind = Readonly<{
 }>;
 
 /** `leader` is the place of the member that is given the leadership before the faults. */
-export type Plan = Faults & Readonly<{ hasAuth: boolean; leader?: number; clients: readonly ClientKind[] }>;
+export type Plan = Faults &
+  Readonly<{ hasAuth: boolean; compactsInMs: number; leader?: number; clients: readonly ClientKind[] }>;
 
 const clientCount = 10;
 /** Longer than any fault. */
@@ -45,6 +46,7 @@ export function drawPlan(seed: number, members: number): Plan {
       // With several floods, two cores would be the worst fault.
       return at === clientCount - 1 ? { ...kind, everyMs: random.pick([20, 50, 250]) } : kind;
     }),
+    compactsInMs: random.pick([0, 1200, 7000]),
   };
 }
 

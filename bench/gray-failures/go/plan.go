@@ -20,9 +20,10 @@ const (
 
 // A plan is the type Plan of ../draw-plan.ts. It names members by their place, and the leader is the first.
 type plan struct {
-	HasAuth bool
-	Leader  int // the place of the member that is given the leadership before the faults
-	Links   []struct {
+	HasAuth      bool
+	CompactsInMs int // from a second before the faults
+	Leader       int // the place of the member that is given the leadership before the faults
+	Links        []struct {
 		From, To, DelayMs, LargestPacket int
 		Loss, BytesPerSecond             float64
 	}
@@ -73,7 +74,10 @@ func runPlan() {
 		pending.Go(func() { client.send(load, requests, &pending) })
 	}
 	time.Sleep(*warmUp - time.Second)
-	must(operator.Compact(ctx, must(operator.Put(ctx, "/compacted", "")).Header.Revision))
+	revision := must(operator.Put(ctx, "/compacted", "")).Header.Revision
+	// During the faults this may fail, or not reach the faulty member. Place 2 is the one that is most often healthy.
+	compactor := connectGo([]string{clientURL(memberAt(2))}, p.HasAuth, 0)
+	time.AfterFunc(milliseconds(p.CompactsInMs), func() { compactor.Compact(requests, revision) })
 	time.Sleep(time.Second)
 
 	c.suffer(p, memberAt)

@@ -15,7 +15,7 @@ import {
   type User,
 } from "./records.js";
 import { Rights } from "./rights.js";
-import type { Login, TokenOutlook, TokenProvider } from "./token-provider.js";
+import type { Login, TokenProvider } from "./token-provider.js";
 
 const firstRevision = 1 as AuthRevision;
 
@@ -233,9 +233,9 @@ export class AuthStore {
     return this.#tokens.entryOf(token);
   }
 
-  /** Whether the holder of a token would still have a valid one after a reconnection. @returns undefined if that is unknown. */
-  outlookOfToken(token: string): TokenOutlook | undefined {
-    return this.#tokens.outlookOf?.(token);
+  /** The letter that was appended to the nonce of a token's login, if any. */
+  markOfToken(token: string): string | undefined {
+    return this.#tokens.markOf?.(token);
   }
 
   // Questions. `undefined` as identity is somebody without credentials.

@@ -20,4 +20,4 @@ export {
   type User,
 } from "./records.js";
 export { makeNonce, SimpleTokens, type SimpleTokensOptions } from "./simple-tokens.js";
-export type { Login, TokenOutlook, TokenProvider } from "./token-provider.js";
+export type { Login, TokenProvider } from "./token-provider.js";

@@ -3,7 +3,7 @@ import { createSigner, createVerifier } from "fast-jwt";
 import { AuthError } from "./auth-error.js";
 import { type JwtKeyFiles, type JwtMethod, jwtMethods, readJwtKeys } from "./jwt-keys.js";
 import type { AuthRevision, Identity } from "./records.js";
-import { type Login, nonceLengthOf, type TokenOutlook, type TokenProvider } from "./token-provider.js";
+import { type Login, markOfNonce, type TokenProvider } from "./token-provider.js";
 
 export type JwtTokensOptions = Readonly<{
   method: JwtMethod;
@@ -13,8 +13,8 @@ export type JwtTokensOptions = Readonly<{
   rememberedMax?: number;
 }>;
 
-type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; nbf?: unknown; renewal?: unknown }>;
-type Verified = Readonly<{ identity: Identity; endsSeconds: number; isRenewal: boolean }>;
+type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; nbf?: unknown; mark?: unknown }>;
+type Verified = Readonly<{ identity: Identity; endsSeconds: number; mark: string | undefined }>;
 
 /**
  * Signed tokens with the claims `username`, `revision` and `exp`. Any member that has the key knows them, also after a restart. They cannot be
@@ -52,12 +52,8 @@ export class JwtTokens implements TokenProvider {
   issue({ user, revision, nonce }: Pick<Login, "user" | "revision"> & Partial<Pick<Login, "nonce">>): string {
     if (this.#sign === undefined) throw new AuthError({ code: "auth/cannot-sign" });
     const exp = Math.floor((this.#clock.wallMs() + this.#options.ttlMs) / 1000);
-    return this.#sign({
-      username: user,
-      revision,
-      exp,
-      ...(nonce?.length === nonceLengthOf(true) && { renewal: true }),
-    });
+    const mark = markOfNonce(nonce ?? "");
+    return this.#sign({ username: user, revision, exp, ...(mark !== undefined && { mark }) });
   }
 
   identify(token: string): Identity | undefined {
@@ -75,10 +71,8 @@ export class JwtTokens implements TokenProvider {
 
   entryOf(): undefined {}
 
-  outlookOf(token: string): TokenOutlook | undefined {
-    const nowSeconds = this.#clock.wallMs() / 1000;
-    const known = this.#verified.get(token) ?? this.#read(token, nowSeconds);
-    return known && { isRenewal: known.isRenewal, validForMs: Math.max(0, 1000 * (known.endsSeconds - nowSeconds)) };
+  markOf(token: string): string | undefined {
+    return (this.#verified.get(token) ?? this.#read(token, this.#clock.wallMs() / 1000))?.mark;
   }
 
   endUser(): void {}
@@ -102,7 +96,11 @@ export class JwtTokens implements TokenProvider {
       user: username,
       revision: Math.min(Math.trunc(revision), Number.MAX_SAFE_INTEGER) as AuthRevision,
     };
-    return { identity, endsSeconds: exp ?? Number.POSITIVE_INFINITY, isRenewal: claims.renewal === true };
+    return {
+      identity,
+      endsSeconds: exp ?? Number.POSITIVE_INFINITY,
+      mark: typeof claims.mark === "string" ? claims.mark : undefined,
+    };
   }
 
   #remember(token: string, verified: Verified): void {

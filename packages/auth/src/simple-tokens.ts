@@ -1,6 +1,6 @@
 import { checkInteger, checkNumber, checkType, type Clock, type LogIndex, type Random } from "@quorate/common";
 import type { AuthRevision, Identity } from "./records.js";
-import { type Login, nonceLengthOf, type TokenOutlook, type TokenProvider } from "./token-provider.js";
+import { type Login, markOfNonce, nonceLetters, type TokenProvider } from "./token-provider.js";
 
 export type SimpleTokensOptions = Readonly<{
   /** A token ends when it has not been used for this long. Default 300_000. */
@@ -71,9 +71,8 @@ export class SimpleTokens implements TokenProvider {
     return index === undefined ? undefined : (Number(index) as LogIndex);
   }
 
-  /** Each member lets a token expire by itself, so none can vouch for the others. */
-  outlookOf(token: string): TokenOutlook {
-    return { isRenewal: token.indexOf(".") === nonceLengthOf(true), validForMs: 0 };
+  markOf(token: string): string | undefined {
+    return markOfNonce(token.slice(0, token.indexOf(".")));
   }
 
   endUser(user: string): void {
@@ -121,11 +120,10 @@ const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 /**
  * The secret part of a simple token: whoever knows it speaks for the user.
  * @param random has to be a source that nobody can predict.
- * @param options `isRenewal` marks the token of a client that already had one.
+ * A caller may append one letter as a mark, which `AuthStore.markOfToken` returns.
  */
-export function makeNonce(random: Pick<Random, "integer">, options?: Readonly<{ isRenewal: boolean }>): string {
-  const length = nonceLengthOf(options?.isRenewal === true);
+export function makeNonce(random: Pick<Random, "integer">): string {
   let nonce = "";
-  for (let i = 0; i < length; i++) nonce += letters[random.integer(0, letters.length - 1)];
+  for (let i = 0; i < nonceLetters; i++) nonce += letters[random.integer(0, letters.length - 1)];
   return nonce;
 }

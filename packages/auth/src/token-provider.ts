@@ -11,19 +11,11 @@ export type Login = Readonly<{
   index: LogIndex;
 }>;
 
-/** Whether the holder of a token would still have a valid one after a reconnection, to any member. */
-export type TokenOutlook = Readonly<{
-  /** It replaced another token, so its holder can log in by itself. */
-  isRenewal: boolean;
-  /** How much longer every member accepts it, as far as this member knows. */
-  validForMs: number;
-}>;
+export const nonceLetters = 16;
 
-const nonceLetters = 16;
-
-/** The nonce of a renewal has one more letter. That needs no new field in the log, and etcd accepts any length. */
-export function nonceLengthOf(isRenewal: boolean): number {
-  return isRenewal ? nonceLetters + 1 : nonceLetters;
+/** A mark is one more letter of the nonce. That needs no new field in the log, and etcd accepts any length. */
+export function markOfNonce(nonce: string): string | undefined {
+  return nonce.length === nonceLetters + 1 ? nonce.at(-1) : undefined;
 }
 
 /** Makes tokens and knows whom they speak for. */
@@ -41,8 +33,8 @@ export interface TokenProvider {
    * before it can say that the token is not valid.
    */
   entryOf(token: string): LogIndex | undefined;
-  /** Does not count as a use of the token. Absent or undefined: nothing is known. */
-  outlookOf?(token: string): TokenOutlook | undefined;
+  /** The mark of the nonce from which the token was made. This neither checks the token nor counts as its use. */
+  markOf?(token: string): string | undefined;
   /** The password has changed or the user is gone: tokens made for it before end, where that is possible. */
   endUser(user: string): void;
   /** Ends all tokens, where that is possible. */

@@ -117,17 +117,14 @@ describe("JwtTokens", () => {
     expect(new JwtTokens({ method }, files(pair), { clock }).identify(token)).toBeUndefined();
   });
 
-  it("tells whether a token replaced another one, and how long every member accepts it", () => {
+  it("carries the mark of its nonce, as a simple token does", () => {
     const clock = new HandClock();
-    const nonces = [false, true].map((isRenewal) => makeNonce({ integer: () => 0 }, { isRenewal }));
-    const outlooksOf = (tokens: JwtTokens | SimpleTokens) =>
-      nonces.map((nonce) => tokens.outlookOf(tokens.issue(login("u", revision, nonce))));
-    const signed = new JwtTokens({ method: "ES256", ttlMs: 10_000 }, files(p256), { clock });
-    const outlooks = (validForMs: number) => [false, true].map((isRenewal) => ({ isRenewal, validForMs }));
-    expect([outlooksOf(signed), outlooksOf(new SimpleTokens({}, { clock }))]).toEqual([outlooks(10_000), outlooks(0)]);
-    const token = signed.issue(login("u", revision));
-    clock.nowMs = 10_000;
-    expect([signed.outlookOf(token), signed.outlookOf("made up")]).toEqual([undefined, undefined]);
+    const nonce = makeNonce({ integer: () => 0 });
+    const marksOf = (tokens: JwtTokens | SimpleTokens) =>
+      [nonce, `${nonce}k`].map((one) => tokens.markOf(tokens.issue(login("u", revision, one))));
+    const signed = new JwtTokens({ method: "ES256" }, files(p256), { clock });
+    expect([...marksOf(signed), ...marksOf(new SimpleTokens({}, { clock }))]).toEqual([undefined, "k", undefined, "k"]);
+    expect(signed.markOf("made up")).toBeUndefined();
   });
 
   it("verifies with the public key alone, and then signs nothing", () => {

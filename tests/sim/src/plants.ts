@@ -150,8 +150,8 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "move-watch-without-revision": {
     file: "/apps/server/dist/front/failover/client-failover.js",
-    from: "endResumably !== undefined &&",
-    to: "false &&",
+    from: "if (endResumably !== undefined)",
+    to: "if (false)",
     why: "a watch is moved although its client would resume before the last compaction",
     firstSeed: 9,
     needsComparison: true,

@@ -60,7 +60,6 @@ const firstState: FrontState = {
   isImpaired: false,
   hasMemory: true,
   service: fullService,
-  compactedRevision: 0,
 };
 
 /**
@@ -223,7 +222,8 @@ export class Front {
 
   openWatch(stream: number, client: { caller: Caller; logsInAgain: boolean }, reader: WatchReader): void {
     this.#watchReaders.set(stream, reader);
-    this.link.send({ kind: "watch-open", stream, ...client });
+    const mayBeMoving = client.logsInAgain && !this.failover.isServing;
+    this.link.send({ kind: "watch-open", stream, ...client, mayBeMoving });
   }
 
   closeWatch(stream: number): void {

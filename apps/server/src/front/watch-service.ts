@@ -41,7 +41,9 @@ class WatchStream {
       front.closeWatch(this.#stream);
       streamChunks.fail(call, fault);
     };
-    front.failover.join(call, end, () => front.link.send({ kind: "watch-move", stream: this.#stream }));
+    front.failover.join(call, end, (servesLogins) =>
+      front.link.send({ kind: "watch-move", stream: this.#stream, servesLogins }),
+    );
     call.onMessage((message) => this.#take(message));
     // Events go on after the client has ended its side: only the end of the call ends the watchers.
     call.onCancel(() => front.closeWatch(this.#stream));

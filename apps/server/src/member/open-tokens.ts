@@ -46,7 +46,7 @@ function refreshed(
   tokens: JwtTokens,
   first: { files: KeyFiles; paths: JwtKeyPaths },
   { clock, logger, readFile }: { clock: Clock; logger: Logger; readFile: ReadFile },
-): TokenProvider {
+): Required<TokenProvider> {
   let { files } = first;
   let nextLookMs = clock.monotonicMs() + lookMs;
   let lastProblem: string | undefined;
@@ -83,6 +83,7 @@ function refreshed(
       return tokens.identify(token);
     },
     entryOf: () => undefined,
+    markOf: (token) => tokens.markOf(token),
     endUser: () => {},
     endAll: () => {},
   };

@@ -76,7 +76,6 @@ export class AnswerPacker {
     if (quotaBytes !== undefined) packer.number(quotaBytes);
     packer.number(state.databaseBytes);
     packer.number(state.applyBacklog);
-    packer.number(state.compactedRevision);
     packer.byte(state.service.level);
     packer.byte(serviceCauses.indexOf(state.service.cause));
     packer.byte(Number(state.service.endsLeaderStreams));
@@ -117,7 +116,6 @@ function readState(unpacker: ByteUnpacker): FrontState {
     quotaBytes: says & State.quota ? unpacker.number() : undefined,
     databaseBytes: unpacker.number(),
     applyBacklog: unpacker.number(),
-    compactedRevision: unpacker.number(),
     service: {
       level: unpacker.byte() as ServiceLevel,
       cause: serviceCauses[unpacker.byte()] as ServiceCause,

@@ -160,15 +160,29 @@ describe("a member that is cut off", () => {
     expect(moves).toEqual([true, false, true]);
   });
 
-  it("gives a watch that is older than the last compaction a revision to resume from", async () => {
+  it("keeps a watch that is still catching up, and has no revision to resume from", async () => {
+    const { harness, cluster, at, cutOff } = await started();
+    for (let count = 0; count < 12; count++)
+      await harness.must(at, "KV/Put", { key: "a", value: "x".repeat(1_000_000) });
+    const watch = harness.stream(at, pathOf("Watch/Watch"), undefined, { ...go(), room: 0 });
+    const value = WatchCreateRequest.create({ key: Buffer.from("a"), startRevision: 1n });
+    watch.receive(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
+    await cluster.advance(100);
+    await cutOff(6000);
+    expect(watch.isOver).toBe(false);
+  });
+
+  it("gives each watch a revision to resume from, because the others may have compacted", async () => {
     const { harness, cluster, at, cutOff } = await started();
     const create = WatchRequest.encode({
-      requestUnion: { kind: "createRequest", value: WatchCreateRequest.create({ key: Buffer.from("quiet") }) },
+      requestUnion: {
+        kind: "createRequest",
+        value: WatchCreateRequest.create({ key: Buffer.from("quiet"), startRevision: 1n }),
+      },
     });
     const watch = harness.stream(at, pathOf("Watch/Watch"), undefined, go());
     watch.receive(create);
     for (const key of "abc") await harness.must(at, "KV/Put", { key });
-    await harness.must(at, "KV/Compact", { revision: 4n });
     await cutOff(700);
     await cluster.until(() => watch.isOver, 4000);
     expect(watch.take().map((message) => WatchResponse.decode(message))).toMatchObject([

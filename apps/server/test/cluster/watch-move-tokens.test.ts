@@ -12,13 +12,13 @@ const go = (token: string) => ({ metadata: goMetadata(["token", token]), connect
 const account = { name: "root", password: "secret" };
 
 async function started() {
-  const { harness, cluster, leader, followers } = await faulty(await mustStart());
+  const { harness, cluster, leader, followers, around } = await faulty(await mustStart());
   const [at] = followers;
   await harness.must(leader, "Auth/UserAdd", account);
   await harness.must(leader, "Auth/UserGrantRole", { user: "root", role: "root" });
   await harness.must(leader, "Auth/AuthEnable", {});
-  const logIn = async (options = {}) =>
-    (await harness.must(leader, "Auth/Authenticate", account, options)).token as string;
+  const logIn = async (options = {}, member = leader) =>
+    (await harness.must(member, "Auth/Authenticate", account, options)).token as string;
   const first = await logIn();
   const watchAt = async (member: MemberId, token: string, more = {}) => {
     const watch = harness.stream(member, pathOf("Watch/Watch"), undefined, go(token));
@@ -31,7 +31,17 @@ async function started() {
     cluster.network.partition([[at]]);
     return cluster.advance(forMs);
   };
-  return { harness, cluster, leader, at, first, renew: () => logIn(go(first)), watchAt, cutOff };
+  return {
+    harness,
+    cluster,
+    leader,
+    at,
+    first,
+    renew: (member?: MemberId) => logIn(go(first), member),
+    watchAt,
+    cutOff,
+    around,
+  };
 }
 
 it("keeps a Go keep-alive stream with a token as long as etcd does, because its next login may take longer than its lease", async () => {
@@ -43,14 +53,26 @@ it("keeps a Go keep-alive stream with a token as long as etcd does, because its 
   expect(stream.status?.message).toBe("etcdserver: no leader");
 });
 
+it("moves a Go watch with a password from a member that lags, where its login would also succeed", async () => {
+  const { cluster, at, first, renew, watchAt, around } = await started();
+  const watches = [await watchAt(at, await renew(at)), await watchAt(at, first)];
+  for (let delayMs = 200; delayMs <= 1000; delayMs += 200) {
+    around(at, { delayMs });
+    await cluster.advance(600);
+  }
+  await cluster.advance(10_000);
+  expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined]);
+});
+
 describe("a Go watch with a token, at a member that is cut off", () => {
-  it("moves only if its client logs in by itself", async () => {
+  it("moves only if its client logs in by itself, and has another endpoint", async () => {
     const { at, first, renew, watchAt, cutOff } = await started();
     const renewed = await renew();
     const proxied = { progressNotify: true, prevKv: true };
     const watches = [await watchAt(at, renewed), await watchAt(at, first), await watchAt(at, renewed, proxied)];
+    watches.push(await watchAt(at, await renew(at)));
     await cutOff(8000);
-    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined]);
+    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined, undefined]);
   });
 
   it("stays if its password has been changed", async () => {
@@ -62,36 +84,28 @@ describe("a Go watch with a token, at a member that is cut off", () => {
     expect(watch.isOver).toBe(false);
   });
 
-  it("is not refused for a token that another member has issued meanwhile", async () => {
-    const { cluster, at, renew, watchAt, cutOff } = await started();
-    await cutOff(0);
-    const watch = await watchAt(at, await renew());
-    await cluster.advance(20_000);
-    expect([watch.isOver, watch.take()]).toEqual([false, []]);
-    cluster.network.heal();
-    await cluster.advance(3000);
-    expect(watch.take().map((message) => WatchResponse.decode(message))[0]).toMatchObject({
-      created: true,
-      canceled: false,
-    });
+  it("is sent away, not closed, with a token that another member of any release has issued meanwhile", async () => {
+    const { harness, cluster, leader, at, watchAt, cutOff } = await started();
+    await cutOff(700);
+    const watch = await watchAt(at, (await harness.must(leader, "Auth/Authenticate", account)).token as string);
+    expect(watch.isOver).toBe(false);
+    await cluster.advance(1000);
+    expect([watch.status, watch.take()]).toMatchObject([refusal, []]);
+  });
+
+  it("waits no longer than any call for a made-up token", async () => {
+    const { cluster, at, watchAt } = await started();
+    const watch = await watchAt(at, `${"z".repeat(17)}.999999`);
+    await cluster.advance(1000);
+    expect(WatchResponse.decode(watch.take()[0] as Uint8Array).cancelReason).toContain("invalid auth token");
   });
 
   it("logs in again, once, if this member has missed its token", async () => {
     const { at, watchAt } = await started();
-    const missed = `${"a".repeat(17)}.1`;
+    const missed = `${"z".repeat(17)}.1`;
     expect((await watchAt(at, missed)).status?.code).toBe(14);
     const [response] = (await watchAt(at, missed)).take();
     expect(WatchResponse.decode(response as Uint8Array).cancelReason).toContain("invalid auth token");
-  });
-
-  it("waits for such a token only with a bounded number of requests", async () => {
-    const { cluster, at, renew, watchAt, cutOff } = await started();
-    await cutOff(0);
-    const watch = await watchAt(at, await renew());
-    const progress = WatchRequest.encode({ requestUnion: { kind: "progressRequest", value: {} } });
-    for (let count = 0; count < 1000; count++) watch.receive(progress);
-    await cluster.advance(1200);
-    expect(WatchResponse.decode(watch.take()[0] as Uint8Array).cancelReason).toContain("invalid auth token");
   });
 
   it("survives a login that times out, because its client tries again after a refusal", async () => {

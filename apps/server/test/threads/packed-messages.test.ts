@@ -91,7 +91,6 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
       hasPressure: fc.boolean(),
       isImpaired: fc.boolean(),
       hasMemory: fc.boolean(),
-      compactedRevision: fc.nat(),
       service: fc.record({
         level: fc.constantFrom(...Object.values(ServiceLevel)),
         cause: fc.constantFrom(...serviceCauses),

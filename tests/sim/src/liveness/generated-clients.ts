@@ -4,6 +4,7 @@ import {
   AuthenticateResponse,
   AuthUserAddRequest,
   AuthUserGrantRoleRequest,
+  CompactionRequest,
   LeaseGrantRequest,
   MoveLeaderRequest,
 } from "@quorate/proto";
@@ -47,7 +48,7 @@ export type GeneratedRun = Readonly<{
 
 /** Runs drawn clients through one episode of drawn faults. The seed alone decides both, and when each request is sent. */
 export async function runGeneratedClients(parts: Parts, seed: number): Promise<GeneratedRun> {
-  const { world, work } = parts;
+  const { world } = parts;
   const { cluster } = world;
   const random = new SimulatedRandom(seed);
   for (const from of cluster.members) for (const to of cluster.members) cluster.network.impair(from, to, {});
@@ -84,7 +85,11 @@ export async function runGeneratedClients(parts: Parts, seed: number): Promise<G
     return { kind, members: kind.route === "balancer" ? endpoints.slice(0, 1) : endpoints, client, watch, session };
   });
   await cluster.advance(warmUpMs - 1000);
-  work.run(leader, { kind: "compact", revisionsBack: 0 });
+  const compaction = CompactionRequest.encode({ revision: BigInt(world.truth.revision), physical: false });
+  // During the faults, the faulty member may not hear of it.
+  const compactsInMs = random.pick([0, 1100, 1000 + forMs / 2]);
+  const compact = () => world.unary(faults.healthy[0] ?? leader, "/etcdserverpb.KV/Compact", compaction, () => {});
+  cluster.clock.after(compactsInMs, compact);
   await cluster.advance(1000);
   injectFaults(parts, faults, forMs, random);
   const leaders: MemberId[] = [];

@@ -19,8 +19,6 @@ type AdmissionParts = Readonly<{
  * valid.
  */
 const waitingMax = 20_000;
-/** A watch stream with more requests than this waits no longer than any other call. */
-const heldMax = 1000;
 
 /**
  * Looks at what fronts say while authorization is on. Reads that wait for a leader are looked at
@@ -150,26 +148,20 @@ export class Admission {
     const index = access.entryToAwait(caller, progress.applied.index);
     if (index === undefined || this.#waiting >= waitingMax) return false;
     this.#waiting++;
-    const run = (isApplied: boolean): void => {
-      if (!isApplied && this.#waitsLonger(message)) return progress.whenApplied(index, this.#waitMs, run);
+    const run = (): void => {
       this.#waiting--;
       // What is still unknown comes back with an empty token, which is never valid and waits for
       // nothing.
       const isKnown = access.entryToAwait(caller, progress.applied.index) === undefined;
       const held = message.kind === "watch-open" ? (this.#held.get(message.stream) ?? []) : [];
       if (message.kind === "watch-open") this.#held.delete(message.stream);
+      // It may have logged in elsewhere to move its watches. An invalid token would close them all.
+      if (!isKnown && message.kind === "watch-open" && message.mayBeMoving === true)
+        return this.#parts.requests.fail(message.stream, { code: "server/try-another-member" });
       core.send(isKnown ? message : ({ ...message, caller: { ...caller, token: "" } } as ToCore));
       for (const later of held) core.send(later);
     };
     progress.whenApplied(index, this.#waitMs, run);
     return true;
-  }
-
-  /** A Go client has just logged in at another member, perhaps to move its watches. A refusal would close them all. */
-  #waitsLonger(message: ToCore): boolean {
-    if (message.kind !== "watch-open" || message.logsInAgain !== true || this.#parts.progress.isStopped) return false;
-    const held = this.#held.get(message.stream) ?? [];
-    const isOpen = !held.some(({ kind }) => kind === "watch-close");
-    return isOpen && held.length < heldMax && this.#parts.access.hasRenewed(message.caller);
   }
 }

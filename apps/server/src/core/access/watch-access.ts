@@ -6,8 +6,9 @@ import type { Caller } from "../contract/core-link.js";
 import type { Access } from "./access.js";
 
 const outdatedTokensMax = 1024;
-/** Covers a reconnection, and the difference between the members' clocks. */
-const moveMs = 30_000;
+
+/** `mayBeProxied`: the stream may be that of a proxy, which has only its client's token. */
+export type MoveCheck = (facts: Readonly<{ servesLogins: boolean; mayBeProxied: boolean }>) => boolean;
 
 /** Who may watch which keys: when a watcher is made, and as long as it lives. */
 export class WatchAccess {
@@ -49,7 +50,8 @@ export class WatchAccess {
     // A client that comes without valid credentials would do so again and again.
     const identity = this.#identityOf(caller);
     // A member that has caught up from a snapshot lacks the tokens that were issued meanwhile.
-    if (identity === undefined && this.#access.hasRenewed(caller) && this.#takeRetry(caller)) return () => true;
+    if (identity === undefined && this.#access.hasRenewedElsewhere(caller) && this.#takeRetry(caller))
+      return () => true;
     if (identity === undefined || (this.#isRefused(caller) && !this.#takeRetry(caller))) return undefined;
     const passwordHash = auth.user(identity.user)?.passwordHash;
     if (passwordHash === undefined) return undefined;
@@ -58,22 +60,19 @@ export class WatchAccess {
 
   /**
    * For a stream of the Go client that is opened now. That client closes its watches if it cannot resume them.
-   * @returns a check that is true if another member would accept its credentials. `mayLogIn` is false for a proxy, which
-   *   has only its client's token.
+   * @returns a check that is true if it could log in again, here or at another member.
    */
-  moveCheck(caller: Caller): (mayLogIn: boolean) => boolean {
+  moveCheck(caller: Caller): MoveCheck {
     const auth = this.#auth;
-    const { token } = caller;
-    if (token === undefined) return () => true;
-    const user = auth.outlookOfToken(token)?.isRenewal === true ? this.#identityOf(caller)?.user : undefined;
+    if (caller.token === undefined) return () => true;
+    const hasOtherMember = this.#access.hasRenewedElsewhere(caller);
+    const user = auth.markOfToken(caller.token) === undefined ? undefined : this.#identityOf(caller)?.user;
     const hashOf = (): string | undefined => (user === undefined ? undefined : auth.user(user)?.passwordHash);
     const passwordHash = hashOf();
-    return (mayLogIn) => {
+    return ({ servesLogins, mayBeProxied }) => {
       if (!auth.isEnabled) return true;
-      // Its login would fail with the old password, however long its token lasts.
-      if (passwordHash !== hashOf()) return false;
-      if (passwordHash !== undefined && mayLogIn) return true;
-      return (auth.outlookOfToken(token)?.validForMs ?? 0) >= moveMs && !this.#isRefused(caller);
+      const hasPassword = !mayBeProxied && passwordHash !== undefined && passwordHash === hashOf();
+      return hasPassword && (servesLogins || hasOtherMember);
     };
   }
 

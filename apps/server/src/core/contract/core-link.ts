@@ -57,13 +57,17 @@ export type ToCore =
    */
   | { kind: "give-up"; serial: number; waitedMs: number }
   | { kind: "raise-no-space" }
-  /** `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches. */
-  | { kind: "watch-open"; stream: number; caller: Caller; logsInAgain?: boolean }
+  /**
+   * `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches.
+   * `mayBeMoving`: such a client has come while this member sends clients away.
+   */
+  | { kind: "watch-open"; stream: number; caller: Caller; logsInAgain?: boolean; mayBeMoving?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Bytes that were sent on the stream have left the front. */
   | { kind: "watch-drained"; stream: number; bytes: number }
   /** Asks to end the stream so that its client resumes at another member. It goes on if a watch would be lost. */
-  | { kind: "watch-move"; stream: number }
+  /** `servesLogins`: this member could complete the login of a client that has no other. */
+  | { kind: "watch-move"; stream: number; servesLogins: boolean }
   | { kind: "watch-close"; stream: number };
 
 /**
@@ -134,8 +138,6 @@ export type FrontState = Readonly<{
   /** This member's disk is stalled, it has stopped applying entries, or the cluster has a `CORRUPT` alarm. */
   isImpaired: boolean;
   service: Service;
-  /** 0 before the first compaction. */
-  compactedRevision: number;
 }>;
 
 /** True when the two tell a front the same. The quota never changes. */
@@ -147,7 +149,6 @@ export function isSameState(one: FrontState, other: FrontState): boolean {
     one.databaseBytes === other.databaseBytes &&
     one.applyBacklog === other.applyBacklog &&
     isSameService(one.service, other.service) &&
-    one.compactedRevision === other.compactedRevision &&
     one.hasRoom === other.hasRoom &&
     one.isImpaired === other.isImpaired &&
     one.hasMemory === other.hasMemory &&

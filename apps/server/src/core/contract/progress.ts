@@ -24,7 +24,6 @@ export class Progress {
   /** A halted member has filled its memory with entries, and has dropped one. It helps to commit no more. */
   isHaltedAndFull = false;
   readonly #clock: Clock;
-  #isStopped = false;
   #waits: Wait[] = [];
 
   /** @param applied the last entry that the database has seen. */
@@ -65,12 +64,7 @@ export class Progress {
     }
   }
 
-  get isStopped(): boolean {
-    return this.#isStopped;
-  }
-
   stop(): void {
-    this.#isStopped = true;
     for (const { timer, run } of this.#waits.splice(0)) {
       timer.cancel();
       run(false);

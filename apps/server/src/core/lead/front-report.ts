@@ -52,7 +52,6 @@ export class FrontReport {
       hasMemory: this.#memory?.pressure() !== "critical",
       isImpaired: stall.cause !== undefined || progress.halt !== undefined || alarms.isActive(AlarmType.CORRUPT),
       service: availability.service,
-      compactedRevision: mvcc.compactedRevision ?? 0,
       hasPressure: (this.#memory?.pressure() ?? "none") !== "none",
     };
     if (this.#told !== undefined && isSameState(this.#told, state)) return;

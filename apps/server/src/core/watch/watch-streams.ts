@@ -24,7 +24,7 @@ import { internalsOf, splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
-import { WatchAccess } from "../access/watch-access.js";
+import { type MoveCheck, WatchAccess } from "../access/watch-access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore, FromCore, Caller } from "../contract/core-link.js";
 import {
@@ -93,7 +93,7 @@ type Stream = {
   /** True once its credentials are invalid and another login would help. */
   readonly needsLogin: (() => boolean) | undefined;
   /** Whether another member would accept its credentials. Undefined: its client deals with a refusal itself. */
-  readonly mayMove: ((mayLogIn: boolean) => boolean) | undefined;
+  readonly mayMove: MoveCheck | undefined;
   readonly compactedAtOpen: Revision | undefined;
   readonly flow: Flow;
   /** The last request that created a watcher. Time spent on catching up is attributed to it. */
@@ -215,7 +215,7 @@ export class WatchStreams {
       case "watch-drained":
         return this.#drained(message.stream, message.bytes);
       case "watch-move":
-        return this.#move(message.stream);
+        return this.#move(message.stream, message.servesLogins);
       case "watch-close":
         return this.#close(message.stream);
     }
@@ -391,18 +391,19 @@ export class WatchStreams {
   }
 
   /** A watch that is behind has no current revision to resume from, so its stream stays until it has caught up. */
-  #move(id: number): void {
+  #move(id: number, servesLogins: boolean): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.large !== undefined) return;
     const watches = [...stream.watches.values()];
-    if (stream.mayMove?.(!watches.some(({ mayBeProxied }) => mayBeProxied)) === false) return;
+    if (stream.mayMove?.({ servesLogins, mayBeProxied: watches.some((watch) => watch.mayBeProxied) }) === false) return;
     const isBehind = ({ watcher }: Watch): boolean => watcher === undefined || this.#hub.isCatchingUp(watcher);
-    if (!watches.some(isBehind)) this.#endResumably(stream, { code: "server/try-another-member" });
+    // The others may have compacted since this member last heard of them.
+    if (!watches.some(isBehind)) this.#endResumably(stream, { code: "server/try-another-member" }, true);
   }
 
-  #endResumably(stream: Stream, fault: Fault): void {
+  #endResumably(stream: Stream, fault: Fault, isOutdated = false): void {
     // The client resumes each watch after its last response, which a compaction may have passed.
-    const mayBeCompacted = this.#mvcc.compactedRevision !== stream.compactedAtOpen;
+    const mayBeCompacted = isOutdated || this.#mvcc.compactedRevision !== stream.compactedAtOpen;
     for (const watch of stream.watches.values()) {
       if (watch.hasPosition && !mayBeCompacted) continue;
       if (this.#isCaughtUp(watch)) this.#sendAll(stream, [this.#replies.progress(watch.id, this.#mvcc.revision)]);

@@ -28,12 +28,11 @@ const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-lead
 type RefusableCall = CallInfo & Pick<StreamCall, "isOver" | "fail">;
 type Stream = {
   readonly call: RefusableCall;
-  readonly compactedRevision: number;
   /** It was opened during this outage and accepted, so its client has no better member. */
   staysIn: number | undefined;
   isMoving: boolean;
   end(fault: Fault): void;
-  readonly endResumably: (() => void) | undefined;
+  readonly endResumably: ((servesLogins: boolean) => void) | undefined;
 };
 
 /**
@@ -121,11 +120,10 @@ export class ClientFailover {
    * @param end ends it, and what belongs to it.
    * @param endResumably ends a watch stream if its client can resume it, with a revision that has not been compacted and valid credentials.
    */
-  join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: () => void): void {
+  join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: (servesLogins: boolean) => void): void {
     if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
     const staysIn = this.#movesStream(call) ? this.#outage : undefined;
-    const { compactedRevision } = this.#front.state;
-    this.#streams.add({ call, end, endResumably, staysIn, compactedRevision, isMoving: false });
+    this.#streams.add({ call, end, endResumably, staysIn, isMoving: false });
     this.#sweepLater();
   }
 
@@ -176,11 +174,13 @@ export class ClientFailover {
     const { peer } = call;
     const nowMs = this.#nowMs;
     const known = this.#connections.get(peer);
-    if (known !== undefined) return known.refusesStream(nowMs);
+    // With a token, each refusal costs another member a login.
+    const weight = hasToken(call) ? 4 : 1;
+    if (known !== undefined) return known.refusesStream(nowMs, weight);
     const address = this.#addresses.get(peer.remoteAddress) ?? new RefusedConnection();
     if (this.#addresses.size >= addressesMax && !this.#addresses.has(peer.remoteAddress)) return false;
     this.#addresses.set(peer.remoteAddress, address);
-    return address.refusesStream(nowMs) && this.#connectionOf(call).refusesStream(nowMs);
+    return address.refusesStream(nowMs) && this.#connectionOf(call).refusesStream(nowMs, weight);
   }
 
   #mayMove(call: RefusableCall): boolean {
@@ -232,7 +232,7 @@ export class ClientFailover {
   }
 
   #move(stream: Stream): void {
-    const { call, compactedRevision, endResumably } = stream;
+    const { call, endResumably } = stream;
     if (!stream.isMoving) {
       stream.isMoving = true;
       this.#hasMovedLeaderStream ||= requiresLeader(call);
@@ -240,8 +240,7 @@ export class ClientFailover {
       this.#connectionOf(call).streamEnded(this.#nowMs);
       this.#trace(call);
     }
-    const needsCheck = hasToken(call) || compactedRevision !== this.#front.state.compactedRevision;
-    if (endResumably !== undefined && needsCheck) endResumably();
+    if (endResumably !== undefined) endResumably(this.#prospect !== "none");
     else stream.end(tryAnother);
   }
 

@@ -37,10 +37,10 @@ export class RefusedConnection {
     this.#streamRefusals -= 2;
   }
 
-  refusesStream(nowMs: number): boolean {
+  refusesStream(nowMs: number, weight = 1): boolean {
     if (nowMs - this.#streamRefusedAtMs > memoryMs) this.#streamRefusals = 0;
     if (this.isPinned(nowMs) || this.#streamRefusals >= streamRefusals) return false;
-    this.#streamRefusals++;
+    this.#streamRefusals += weight;
     this.#streamRefusedAtMs = nowMs;
     return true;
   }

@@ -1,1 +1,0 @@
-export type { TokenOutlook } from "@quorate/auth";

@@ -147,6 +147,17 @@ describe("a member that is cut off", () => {
     expect(again.map(({ isOver }) => isOver)).toEqual([...Array(8).fill(true), false]);
   });
 
+  it("accepts a keep-alive stream that has come back twice, because a renewal may yet get through", async () => {
+    const { cluster, cutOff, open } = await started();
+    await cutOff(2300);
+    const refusals = [];
+    for (let count = 0; count < 4; count++) {
+      refusals.push(open("Lease/LeaseKeepAlive", go()).isOver);
+      await cluster.advance(500);
+    }
+    expect(refusals).toEqual([true, true, true, false]);
+  });
+
   it("moves keep-alive streams only once in half a minute while its links flap", async () => {
     const { cluster, cutOff, open } = await started();
     const moves = [];

@@ -18,8 +18,8 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   [watchPath, ServiceLevel.movingWatches],
 ]);
 const sweepMs = 1000;
-/** After keep-alive streams have been moved, those that are still here stay in further outages within this time. */
-const keepAliveRestMs = 30_000;
+/** Keep-alive streams are sent away for two retries of the Go client, and then not again within the second time. */
+const keepAliveMove = { lastsMs: 1200, restMs: 30_000 };
 /** With more addresses to remember, the streams of further ones are accepted. */
 const addressesMax = 4096;
 /** A member with one of these causes completes no request before its outage ends. */
@@ -48,7 +48,7 @@ export class ClientFailover {
   #requests = new RefusedRequests();
   readonly #addresses = new Map<string, RefusedConnection>();
   #hasMovedLeaderStream = false;
-  #keepAliveMove = { outage: 0, atMs: Number.NEGATIVE_INFINITY };
+  #keepAliveMove = { outage: -1, atMs: Number.NEGATIVE_INFINITY };
   #connections = new WeakMap<PeerInfo, RefusedConnection>();
   #outage = 0;
   #timer: Timer | undefined;
@@ -88,6 +88,7 @@ export class ClientFailover {
   refuseStream(call: RefusableCall): boolean {
     if (!this.#movesStream(call) || !mayBeRefused(call)) return false;
     const isRefused = retryHabitOf(call) === "moves" || this.#refusesNewStream(call);
+    if (isRefused) this.#noteMove(call);
     return isRefused && this.#fail(call);
   }
 
@@ -204,7 +205,14 @@ export class ClientFailover {
    */
   #keepsKeepAlive(call: RefusableCall): boolean {
     const { outage, atMs } = this.#keepAliveMove;
-    return hasToken(call) || (outage !== this.#outage && this.#nowMs - atMs < keepAliveRestMs);
+    const agoMs = this.#nowMs - atMs;
+    return hasToken(call) || (outage === this.#outage ? agoMs > keepAliveMove.lastsMs : agoMs < keepAliveMove.restMs);
+  }
+
+  #noteMove(call: RefusableCall): void {
+    if (call.path === watchPath || retryHabitOf(call) !== "retries" || this.#keepAliveMove.outage === this.#outage)
+      return;
+    this.#keepAliveMove = { outage: this.#outage, atMs: this.#nowMs };
   }
 
   #sweepLater(): void {
@@ -236,7 +244,7 @@ export class ClientFailover {
     if (!stream.isMoving) {
       stream.isMoving = true;
       this.#hasMovedLeaderStream ||= requiresLeader(call);
-      if (call.path !== watchPath) this.#keepAliveMove = { outage: this.#outage, atMs: this.#nowMs };
+      this.#noteMove(call);
       this.#connectionOf(call).streamEnded(this.#nowMs);
       this.#trace(call);
     }

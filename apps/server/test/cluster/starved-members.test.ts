@@ -2,7 +2,8 @@ import type { MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { ServiceLevel } from "../../src/core/contract/service-level.js";
 import { clusters } from "../support/clusters.js";
-import { faulty } from "../support/faulty-cluster.js";
+import { newConnection } from "../support/fake-call.js";
+import { faulty, goMetadata } from "../support/faulty-cluster.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 
 const mustStart = clusters();
@@ -74,6 +75,22 @@ describe.each([
     const { leader, followers, starve, elections } = await started();
     expect([await starve([leader, ...followers], runMs, pauseMs, 10_000), elections()]).toEqual([[], 0]);
   });
+});
+
+it.each([
+  [20, 180, true],
+  [70, 630, false],
+])("with %i ms after each pause of %i ms, a follower refuses the Go client: %s", async (runMs, pauseMs, isRefused) => {
+  const { harness, cluster, followers, causeAt } = await started();
+  const [at] = followers;
+  for (let ms = 0; ms < 7000; ms += runMs + pauseMs) {
+    cluster.pause(at);
+    await cluster.advance(pauseMs);
+    cluster.wake(at);
+    await cluster.advance(runMs);
+  }
+  const put = harness.begin(at, "KV/Put", { key: "a" }, { metadata: goMetadata(), connection: newConnection() });
+  expect([causeAt(at), put.isOver]).toEqual(["cpu-starved", isRefused]);
 });
 
 it("a single long pause of the leader changes nothing", async () => {

@@ -24,7 +24,12 @@ export function decideService(view: View): Service {
   const cause = view.isMasking && links.length > 0 ? findCause(view) : "none";
   const endsLeaderStreams =
     leaderlessMs >= service.noLeader * timing.electionMs || (links.length > 0 && stall.stage === 3);
-  return { level: levelOf(view, cause), cause, endsLeaderStreams };
+  return {
+    level: levelOf(view, cause),
+    cause,
+    endsLeaderStreams,
+    refusesLate: cause === "cpu-starved" && view.wasPaused,
+  };
 }
 
 /** Whether this member's disk and log allow it to lead. */

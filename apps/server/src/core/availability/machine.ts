@@ -152,6 +152,7 @@ export class AvailabilityMachine {
       isDiskFull,
       // A member that diverts its clients keeps doing so between its pauses.
       starvation: starvation !== "none" && this.#service.cause === "cpu-starved" ? "severe" : starvation,
+      wasPaused: this.#cpu.wasPaused,
       isLimited: cpu.isThrottled || cpu.wasThrottled,
       isBackingOff: this.#tickedMs < this.#backoff.untilMs,
     };

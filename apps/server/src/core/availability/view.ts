@@ -20,6 +20,8 @@ export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
     stall: Pick<DiskStall, "cause" | "stage" | "waitMs">;
     isDiskFull: boolean;
     starvation: Starvation;
+    /** It has just been paused for as long as it takes to call a link cut. */
+    wasPaused: boolean;
     /** Its own CPU limit may be the cause of that. */
     isLimited: boolean;
     /** It has recently given up the leadership, or a leader. */

@@ -30,10 +30,22 @@ export type Service = Readonly<{
   cause: ServiceCause;
   /** Streams that require a leader end with etcd's error. */
   endsLeaderStreams: boolean;
+  /** It is starved in long pauses, so a refusal would come as late as the response. */
+  refusesLate: boolean;
 }>;
 
-export const fullService: Service = { level: ServiceLevel.serving, cause: "none", endsLeaderStreams: false };
+export const fullService: Service = {
+  level: ServiceLevel.serving,
+  cause: "none",
+  endsLeaderStreams: false,
+  refusesLate: false,
+};
 
 export function isSameService(one: Service, other: Service): boolean {
-  return one.level === other.level && one.cause === other.cause && one.endsLeaderStreams === other.endsLeaderStreams;
+  return (
+    one.level === other.level &&
+    one.cause === other.cause &&
+    one.endsLeaderStreams === other.endsLeaderStreams &&
+    one.refusesLate === other.refusesLate
+  );
 }

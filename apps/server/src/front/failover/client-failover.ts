@@ -155,6 +155,8 @@ export class ClientFailover {
   #shouldRefuse(call: RefusableCall, message: Uint8Array): boolean {
     const habit = retryHabitOf(call);
     if (habit !== "retries") return habit === "moves";
+    // The Go client's next request would come here again, and a retry of its own clients would wait for another pause.
+    if (this.#front.state.service.refusesLate) return false;
     const nowMs = this.#nowMs;
     const isNewConnection = !this.#connections.has(call.peer);
     const connection = this.#connectionOf(call);

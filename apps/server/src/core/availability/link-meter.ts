@@ -35,6 +35,7 @@ export class LinkMeter {
   /** When the last stalls began, newest first. A stall is a run of late round trips. */
   #stallsAtMs: number[] = [];
   #slowAtMs = Number.NEGATIVE_INFINITY;
+  #lastPadded = 0;
   #isLate = false;
   #isSlow = false;
   #isTooSlow = false;
@@ -85,6 +86,11 @@ export class LinkMeter {
     return this.#isSilent && this.#silentMs - arrivingMs > this.#timing.periodMs;
   }
 
+  /** Later reports wait behind that one. */
+  get isPaddingInFlight(): boolean {
+    return this.#lastPadded > this.#acknowledged.number;
+  }
+
   get silentMs(): number {
     return this.#silentMs;
   }
@@ -103,9 +109,10 @@ export class LinkMeter {
   }
 
   /** Numbers a report that is about to be sent. */
-  sending(nowMs: number, { wantsReply }: { wantsReply: boolean }): Echo {
+  sending(nowMs: number, { wantsReply, paddingBytes }: { wantsReply: boolean; paddingBytes: number }): Echo {
     const number = ++this.#number;
     if (wantsReply) this.#lastProbe = number;
+    if (wantsReply && paddingBytes > 0) this.#lastPadded = number;
     const bytesBefore = this.#acknowledged.sentBytes + this.#acknowledged.receivedBytes;
     if (this.#pending.length < pendingMax)
       this.#pending.push({ number, atMs: nowMs, sentBytes: this.sentBytes, bytesBefore });

@@ -67,7 +67,9 @@ export class Links {
       if (!isDue && nowMs - link.probedAtMs < limits.idleProbe * periodMs) continue;
       link.probedAtMs = nowMs;
       // Small packets may pass where entries do not.
-      const isPadded = isMeasured && (grade === "cut" || ofLeader?.links.get(id) === "cut");
+      const isSuspect = isMeasured && (grade === "cut" || ofLeader?.links.get(id) === "cut");
+      // More padding would keep a link with little bandwidth saturated. After a long silence the connection may be a new one.
+      const isPadded = isSuspect && (!link.meter.isPaddingInFlight || link.meter.silentMs >= periodMs);
       this.#report(id, link, nowMs, { wantsReply: true, paddingBytes: isPadded ? Math.ceil(this.#entryBytes) : 0 });
     }
   }

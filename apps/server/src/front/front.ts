@@ -263,6 +263,7 @@ export class Front {
 
   #setState(state: FrontState): void {
     const before = this.#state.service;
+    if (this.#state.leader !== undefined && state.leader === undefined) this.failover.leaderLost();
     this.#state = state;
     this.onStateChanged?.();
     if (isSameService(before, state.service)) return;

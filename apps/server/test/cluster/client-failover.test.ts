@@ -256,6 +256,15 @@ describe("a member with healthy links", () => {
     expect(await harness.must(followers[0], "KV/Range", { key: "a" })).toMatchObject({ kvs: [{ version: 3n }] });
   });
 
+  it("accepts a Go watch that requires a leader during the election after the leader's process has ended", async () => {
+    const { harness, cluster, leader, at, open } = await started();
+    cluster.crash(leader, "process");
+    await cluster.until(() => harness.member(at).front.state.leader === undefined, 2000);
+    const watch = open("Watch/Watch", go(["hasleader", "true"]));
+    await cluster.advance(5000);
+    expect(watch.isOver).toBe(false);
+  });
+
   it("sends clients away while its disk is stalled, unless all are", async () => {
     const { cluster, at, load, causeAt } = await started();
     for (const id of cluster.running) cluster.machine(id).syncMs = { min: 3000, max: 3000 };

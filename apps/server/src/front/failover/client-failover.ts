@@ -5,6 +5,7 @@ import type { CallInfo, PeerInfo, StreamCall } from "@quorate/transport";
 import type { FrontState, ToCore } from "../../core/contract/core-link.js";
 import type { CoreObserver } from "../../core/contract/core-options.js";
 import { type ServiceCause, ServiceLevel } from "../../core/contract/service-level.js";
+import { thresholds } from "../../core/contract/thresholds.js";
 import { RefusedConnection } from "./refused-connection.js";
 import { type Prospect, RefusedRequests } from "./refused-requests.js";
 import { retryHabitOf } from "./retry-habit.js";
@@ -48,6 +49,7 @@ export class ClientFailover {
   #requests = new RefusedRequests();
   readonly #addresses = new Map<string, RefusedConnection>();
   #hasMovedLeaderStream = false;
+  #leaderLostAtMs = Number.NEGATIVE_INFINITY;
   #keepAliveMove = { outage: -1, atMs: Number.NEGATIVE_INFINITY };
   #connections = new WeakMap<PeerInfo, RefusedConnection>();
   #outage = 0;
@@ -94,10 +96,11 @@ export class ClientFailover {
 
   /**
    * Whether a stream that requires a leader is accepted without one. It may be one that this member has ended, and on etcd
-   * that would have lasted until `endsLeaderStreams`.
+   * that would have lasted until `endsLeaderStreams`. Or it comes from a leader that has just ended, which etcd would not have noticed yet.
    */
   readmits(call: CallInfo): boolean {
-    if (!this.#hasMovedLeaderStream || this.#front.state.service.endsLeaderStreams) return false;
+    const isElecting = this.#nowMs - this.#leaderLostAtMs < thresholds.leader.election * thresholds.periodMsMin;
+    if (!(this.#hasMovedLeaderStream || isElecting) || this.#front.state.service.endsLeaderStreams) return false;
     return streamLevels.has(call.path) && mayBeRefused(call);
   }
 
@@ -126,6 +129,10 @@ export class ClientFailover {
     const staysIn = this.#movesStream(call) ? this.#outage : undefined;
     this.#streams.add({ call, end, endResumably, staysIn, isMoving: false });
     this.#sweepLater();
+  }
+
+  leaderLost(): void {
+    this.#leaderLostAtMs = this.#nowMs;
   }
 
   serviceChanged(): void {

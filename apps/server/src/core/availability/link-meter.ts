@@ -109,7 +109,7 @@ export class LinkMeter {
   }
 
   /** Numbers a report that is about to be sent. */
-  sending(nowMs: number, { wantsReply, paddingBytes }: { wantsReply: boolean; paddingBytes: number }): Echo {
+  sending(nowMs: number, { wantsReply, paddingBytes = 0 }: { wantsReply: boolean; paddingBytes?: number }): Echo {
     const number = ++this.#number;
     if (wantsReply) this.#lastProbe = number;
     if (wantsReply && paddingBytes > 0) this.#lastPadded = number;

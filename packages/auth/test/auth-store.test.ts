@@ -288,7 +288,7 @@ it("finds the first key that a user may not read", () => {
   expect(firstRefused("u", "b")).toBeUndefined();
 });
 
-it("tells a caller without credentials from an unknown user and from one without rights", () => {
+it("tells a caller without credentials from an unknown user and from one without permissions", () => {
   const store = enabledStore();
   addReader(store, "u", []);
   const outcomes = (user: string | undefined) => {

@@ -19,7 +19,7 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   [watchPath, ServiceLevel.movingWatches],
 ]);
 const sweepMs = 1000;
-/** Keep-alive streams are sent away for two retries of the Go client, and then not again within the second time. */
+/** Keep-alive streams are sent away for `lastsMs`, which is two retries of the Go client, and at most once in `restMs`. */
 const keepAliveMove = { lastsMs: 1200, restMs: 30_000 };
 /** With more addresses to remember, the streams of further ones are accepted. */
 const addressesMax = 4096;

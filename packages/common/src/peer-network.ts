@@ -25,6 +25,8 @@ export interface PeerNetwork {
    * @returns false when it was dropped: no link, or the peer's queue is full. True promises nothing but that it was queued.
    */
   send(to: MemberId, parts: readonly Uint8Array[], urgency?: MessageUrgency): boolean;
+  /** Like an urgent `send`, but never on the connection of the ordered messages, which may be blocked without a backlog. */
+  sendSeparately?(to: MemberId, parts: readonly Uint8Array[]): boolean;
   /**
    * Sends a snapshot on a stream of its own, resuming after a broken connection. `done` runs exactly once, never during the call;
    * after it `snapshot.close()` has been called.

@@ -67,7 +67,8 @@ export class SimulatedLink {
     );
   }
 
-  laneOf(urgency: MessageUrgency): MessageUrgency {
+  laneOf(urgency: MessageUrgency | "separate"): MessageUrgency {
+    if (urgency === "separate") return "urgent";
     return this.#fault.hasUrgentLane === true || this.#lanes.ordered.bytes > backlogBytes ? urgency : "ordered";
   }
 

@@ -84,6 +84,7 @@ export class SimulatedNetwork {
         end.peers = new Set(peers.map((peer) => peer.member));
       },
       send: (to, parts, urgency = "ordered") => this.#send(end, to, parts, urgency),
+      sendSeparately: (to, parts) => this.#send(end, to, parts, "separate"),
       sendSnapshot: (to, snapshot, done) => this.#sendSnapshot(end, to, snapshot, done),
       ask: (to, question, { timeoutMs }) => this.#ask(end, { to, question, timeoutMs }),
       receive: (next) => {
@@ -182,7 +183,7 @@ export class SimulatedNetwork {
     return this.#links.get(from)?.get(to);
   }
 
-  #send(end: End, to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency): boolean {
+  #send(end: End, to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency | "separate"): boolean {
     if (end.isGone || !(end.peers.has(to) || end.callers.has(to))) return false;
     this.#sent += 1;
     const frame = Buffer.concat(parts);

@@ -139,6 +139,10 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     return this.#own.send(to, parts, urgency);
   }
 
+  sendSeparately(to: MemberId, parts: readonly Uint8Array[]): boolean {
+    return this.#own.sendSeparately?.(to, parts) ?? this.#own.send(to, parts, "urgent");
+  }
+
   sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {
     if (!this.direct.carries(to)) return this.#own.sendSnapshot(to, snapshot, done);
     const send = async (): Promise<boolean> => {

@@ -24,7 +24,7 @@ describe("the leadership moves", () => {
     ["add 700 ms", { delayMs: 700 }, 3500],
     ["carry 3 kB/s", { bytesPerSecond: 3000 }, 4000],
     ["drop large packets", { frameBytesMax: 1400 }, 1400],
-    ["pass heartbeats but no entries", { frameBytesMax: 1400, hasUrgentLane: true }, 2700],
+    ["pass heartbeats but no entries", { frameBytesMax: 1400, hasUrgentLane: true }, 1400],
     ["are cut", cut, 1300],
   ])("once, from a leader whose links %s", async (_, fault, withinMs) => {
     const { harness, leader, followers, around, load, elections } = await faulty(await mustStart());

@@ -1,7 +1,11 @@
+import type { MessageUrgency } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
 import type { CallStream } from "../calls/running-stream.js";
 import { clusterTrailer, type Refusal, refusalIn } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
+
+/** An urgent message takes the urgent lane while the ordered one has a backlog. A separate one always does. */
+export type LaneChoice = MessageUrgency | "separate";
 
 /** The methods of peers. */
 export const peerMethods = {

@@ -13,7 +13,7 @@ import {
 import type { CallChannel } from "../calls/call-channel.js";
 import { backoffMs, partly } from "./backoff.js";
 import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
-import { LaneStream, laneHeader, peerMethods, type StreamEnd } from "./lane-stream.js";
+import { type LaneChoice, LaneStream, laneHeader, peerMethods, type StreamEnd } from "./lane-stream.js";
 import { logLinkLost, logLinkUp } from "./link-log.js";
 import { MessageQueue } from "./message-queue.js";
 import { PathCheck } from "./path-check.js";
@@ -141,9 +141,9 @@ export class PeerLink {
   }
 
   /** @returns false when the message was dropped. */
-  send(parts: readonly Uint8Array[], length: number, urgency: MessageUrgency): boolean {
+  send(parts: readonly Uint8Array[], length: number, urgency: LaneChoice): boolean {
     if (!this.isUp) return false;
-    const lane = urgency === "urgent" && this.isBehind ? this.urgent : this.ordered;
+    const lane = urgency === "separate" || (urgency === "urgent" && this.isBehind) ? this.urgent : this.ordered;
     const isQueued = lane.queue.push(parts, length);
     if (!isQueued) this.overflow();
     if (!this.isDirty) {

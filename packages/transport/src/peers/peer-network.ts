@@ -23,7 +23,7 @@ import { checkLimits } from "../limits.js";
 import { checkParts, lengthOf } from "../grpc/message-writer.js";
 import { readFrames } from "./batch.js";
 import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
-import { peerMethods } from "./lane-stream.js";
+import { type LaneChoice, peerMethods } from "./lane-stream.js";
 import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
 import { defaultPeerLimits, type PeerLimits } from "./peer-limits.js";
 import { openPeerClient, type PeerTls } from "./peer-client.js";
@@ -141,6 +141,14 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   send(to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency = "ordered"): boolean {
+    return this.sendOn(to, parts, urgency);
+  }
+
+  sendSeparately(to: MemberId, parts: readonly Uint8Array[]): boolean {
+    return this.sendOn(to, parts, "separate");
+  }
+
+  private sendOn(to: MemberId, parts: readonly Uint8Array[], urgency: LaneChoice): boolean {
     checkType(to, "to", "bigint");
     checkParts(parts);
     const length = lengthOf(parts);

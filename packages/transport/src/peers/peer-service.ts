@@ -1,11 +1,11 @@
-import { AssertionError, type MemberId, type MessageUrgency } from "@quorate/common";
+import { AssertionError, type MemberId } from "@quorate/common";
 import type { StreamCall } from "../grpc/call.js";
 import type { GrpcServices } from "../grpc/registry.js";
 import { toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";
 import { batchHeadBytes, framedBytes, readFrames, sealBatch, writeFrame } from "./batch.js";
 import { admit, clusterTrailer, hex } from "./handshake.js";
-import { laneHeader, peerMethods } from "./lane-stream.js";
+import { type LaneChoice, laneHeader, peerMethods } from "./lane-stream.js";
 import type { IncomingCall, IncomingStream, IncomingUnary } from "./peer-calls.js";
 import { probeAnswer } from "./prober.js";
 import { refusingLines } from "./refusal-lines.js";
@@ -55,9 +55,10 @@ export class PeerService {
   }
 
   /** Sends a message back on a stream on which that member speaks to us, for when we cannot reach it. @returns false when it was dropped. */
-  reply(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: MessageUrgency): boolean {
+  reply(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: LaneChoice): boolean {
     const ordered = this.inbound.get(`${to} ordered`);
-    const overtakes = urgency === "urgent" && (ordered?.queuedBytes ?? 0) > this.host.limits.batchBytesMax;
+    const isBehind = (ordered?.queuedBytes ?? 0) > this.host.limits.batchBytesMax;
+    const overtakes = urgency === "separate" || (urgency === "urgent" && isBehind);
     const call = (overtakes ? this.inbound.get(`${to} urgent`) : undefined) ?? ordered;
     if (call === undefined || call.isOver) return false;
     // A message of any size may go when little waits. The listener ends a connection that queues much more.

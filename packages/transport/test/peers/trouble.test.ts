@@ -92,6 +92,19 @@ describe("a peer in trouble", () => {
     expect(a.lost).toEqual([]);
   });
 
+  it("whose ordered connection is blocked without a backlog gets only what is sent separately", async () => {
+    const { a, b, relay } = await startThree();
+    relay.stallAfter(20_000);
+    a.network.send(two, [Buffer.alloc(30_000)]);
+    await until(() => b.messages.length === 1); // The relay stalls after the chunk that crosses its limit.
+    a.network.send(two, [Buffer.from("urgent")], "urgent");
+    expect(a.network.sendSeparately?.(two, [Buffer.from("separate")])).toBe(true);
+    await until(() => b.messages.length > 1);
+    expect(b.messages.slice(1)).toEqual(["1:separate"]);
+    relay.resume();
+    await until(() => b.messages.length === 3);
+  });
+
   it("whose bytes are changed on the way is cut off before a wrong message is handed on", async () => {
     const { a, b, relay } = await startThree();
     relay.corrupt((bytes) => {

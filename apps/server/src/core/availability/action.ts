@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { Service } from "../contract/service-level.js";
 import type { StallCause } from "../contract/stall.js";
-import type { LinkReport } from "./link-report.js";
+import type { BypassReport, LinkReport } from "./link-report.js";
 
 export type LeaderChangeReason = "disk-stalled" | "slow-disk" | "cpu-starved" | "cut-link" | "slow-link" | "no-quorum";
 export type TimerName = "first-election" | "campaign";
@@ -22,6 +22,7 @@ export type Action = Readonly<
   | { kind: "fail-waiting-reads" }
   // Measurements.
   | { kind: "send-report"; to: MemberId; report: LinkReport }
+  | { kind: "send-bypass-report"; to: MemberId; report: BypassReport }
   /** The transport should try new connections to a silent peer. */
   | { kind: "suspect"; peer: MemberId }
   /** Exchanges a small message on another connection. The result goes to `Links.smallProbeEnded`. */

@@ -11,13 +11,13 @@ import type { Progress } from "../contract/progress.js";
 import { type Service, ServiceLevel } from "../contract/service-level.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ReadGate } from "../lead/read-gate.js";
-import type { LinkObserver } from "../peers/link-observer.js";
+import type { LinkObserver, SendReport } from "../peers/link-observer.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
 import type { VoteDelay } from "../peers/vote-delay.js";
 import type { Action, TimerName } from "./action.js";
 import type { Facts, Settings } from "./facts.js";
-import { decodeReport, encodeReport } from "./link-report.js";
+import { decodeBypassReport, decodeReport, encodeBypassReport, encodeReport } from "./link-report.js";
 import type { AvailabilityMachine } from "./machine.js";
 import { timingOf } from "./timing.js";
 
@@ -53,7 +53,7 @@ export class Availability implements LinkObserver {
   readonly #machine: AvailabilityMachine;
   readonly #ports: CorePorts;
   readonly #timers = new Map<TimerName, Timer>();
-  #send: ((to: MemberId, report: Uint8Array) => void) | undefined;
+  #send: SendReport | undefined;
   #usage: ThreadUsage = { cpuMs: 0, activeMs: 0, queuedMs: 0, blocksRead: 0 };
   #hasMembersChanged = false;
   #isStopped = false;
@@ -145,11 +145,17 @@ export class Availability implements LinkObserver {
     this.#carryOut();
   }
 
-  attach(send: (to: MemberId, report: Uint8Array) => void): void {
+  attach(send: SendReport): void {
     this.#send = send;
   }
 
+  isBypassed(peer: MemberId): boolean {
+    return this.#machine.links.isBypassed(peer);
+  }
+
   reported(peer: MemberId, bytes: Uint8Array, isForThisProcess: boolean): void {
+    const bypass = decodeBypassReport(bytes);
+    if (bypass !== undefined) return this.#machine.links.bypassReported(peer, bypass, this.#nowMs);
     const report = decodeReport(bytes);
     if (report === undefined) return;
     const own = isForThisProcess ? report : { ...report, echo: { ...report.echo, acknowledged: 0 } };
@@ -241,7 +247,9 @@ export class Availability implements LinkObserver {
       case "fail-waiting-reads":
         return gate.stalled();
       case "send-report":
-        return this.#send?.(action.to, encodeReport(action.report));
+        return this.#send?.(action.to, encodeReport(action.report), "behind-entries");
+      case "send-bypass-report":
+        return this.#send?.(action.to, encodeBypassReport(action.report), "separately");
       case "suspect":
         return this.#ports.network?.suspect?.(action.peer);
       case "probe-small":

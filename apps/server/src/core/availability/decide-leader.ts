@@ -65,14 +65,16 @@ export function decideSuccessor(view: View, current: readonly MemberId[]): Membe
 
 /**
  * Whether a follower should elect another leader although it still hears this one. Old messages that trickle in keep
- * Raft's election timeout from ever passing, even after the leader has stepped down.
+ * Raft's election timeout from ever passing, even after the leader has stepped down. So do heartbeats on a bypass.
  */
 export function isLeaderUnusable(view: View): boolean {
   const link = leaderLink(view);
-  if (view.isBackingOff || link?.isTooSlow !== true) return false;
+  if (view.isBackingOff || link === undefined || !(link.isTooSlow || link.isBypassed)) return false;
+  // The first padded probe that is overdue shows that the followers' own links may drop large packets too.
+  const passes = link.isTooSlow ? isUsable : isGood;
   return reachesQuorum(
     view,
-    (grade, { status }) => isUsable(grade) && !isUsable(status?.links.get(link.id) ?? "unknown"),
+    (grade, { status }) => passes(grade) && !isUsable(status?.links.get(link.id) ?? "unknown"),
   );
 }
 

@@ -73,10 +73,13 @@ function hasWorkingLeader(view: View): boolean {
 
 /** Members that reach a quorum keep their requests, because they are about to elect a leader. */
 function findCauseWithoutLeader(view: View): ServiceCause {
-  const { leader, leaderlessMs, unavailableMs, lagMs, voters, timing } = view;
+  const { leader, leaderlessMs, unavailableMs, lagMs, voters, links, timing } = view;
   if (!isQuorum(view, voters.length - 1)) return "none";
   // A member that is far behind serves reads later than the others do, even if they need it.
-  if (unavailableMs === 0 && lagMs <= time.pause * timing.periodMs && isNeeded(view)) return "none";
+  const isBehind = lagMs > time.pause * timing.periodMs;
+  // Once it has sent clients away, only current reports can show that the others are no better off.
+  const isInformed = unavailableMs === 0 || links.every(({ isBypassed, isRefusing }) => isBypassed || isRefusing);
+  if (isInformed && !isBehind && isNeeded(view)) return "none";
   if (!reachesQuorum(view, isConnected)) return "no-quorum";
   if (unavailableMs > 0 || leaderlessMs > service.outage * timing.periodMs) return "no-leader";
   const isLeftOut = leader !== undefined || leaderlessMs > thresholds.leader.election * timing.periodMs;

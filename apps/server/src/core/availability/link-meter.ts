@@ -86,9 +86,18 @@ export class LinkMeter {
     return this.#isSilent && this.#silentMs - arrivingMs > this.#timing.periodMs;
   }
 
+  /** Even the narrowest usable link would have carried the entries ahead of the last reports by now. */
+  get isBlocked(): boolean {
+    return this.#silentMs > this.#bytesAhead / limits.usableBytesPerMs;
+  }
+
   /** Later reports wait behind that one. */
   get isPaddingInFlight(): boolean {
     return this.#lastPadded > this.#acknowledged.number;
+  }
+
+  get lastNumber(): number {
+    return this.#number;
   }
 
   get silentMs(): number {
@@ -193,11 +202,17 @@ export class LinkMeter {
     return this.#overdueMs > (this.isThrottled ? time.pause : limits.cut) * this.#timing.periodMs;
   }
 
+  /** The entries that were sent before the oldest unacknowledged report. */
+  get #bytesAhead(): number {
+    const { sentBytes } = this.#acknowledged;
+    return (this.#pending[0]?.sentBytes ?? sentBytes) - sentBytes;
+  }
+
   get #overdueMs(): number {
     const { heartbeatMs, periodMs } = this.#timing;
     if (this.#silentMs <= heartbeatMs) return 0;
-    const { sentBytes, receivedBytes } = this.#acknowledged;
-    const aheadMs = ((this.#pending[0]?.sentBytes ?? sentBytes) - sentBytes) / limits.bytesPerMs;
+    const { receivedBytes } = this.#acknowledged;
+    const aheadMs = this.#bytesAhead / limits.bytesPerMs;
     // Entries keep arriving over a link that works in one direction only.
     const arrivingMs = Math.min((this.receivedBytes - receivedBytes) / limits.bytesPerMs, periodMs);
     return this.#silentMs - heartbeatMs - this.#baselineMs - aheadMs - arrivingMs;

@@ -44,6 +44,17 @@ export type LinkReport = Readonly<{
   paddingBytes: number;
 }>;
 
+/** Takes the other connection while a link is cut. It measures nothing, because entries cannot follow it. */
+export type BypassReport = Readonly<{
+  status: MemberStatus;
+  /** The number of the sender's last ordinary report, whose status is older. */
+  after: number;
+  /** The size of the sender's recent entries, which may never have arrived. */
+  entryBytes: number;
+  /** False while large entries may merely be on their way. */
+  isBlocked: boolean;
+}>;
+
 const flag = {
   wantsReply: 1,
   busy: 2,
@@ -80,6 +91,25 @@ export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }:
   for (const [member, grade] of status.links)
     next = out.writeUInt8(linkGrades.indexOf(grade), out.writeBigUInt64BE(member, next));
   return out;
+}
+
+/** It is a report with the number 0, which release 0.5 ignores, and two further fields. */
+export function encodeBypassReport({ status, after, entryBytes, isBlocked }: BypassReport): Uint8Array {
+  const echo = { number: 0, acknowledged: 0, heldMs: 0 };
+  const fields = Buffer.alloc(2 * numberBytes);
+  fields.writeUIntBE(entryBytes, fields.writeUIntBE(after, 0, numberBytes), numberBytes);
+  const head = encodeReport({ echo, status, wantsReply: false, isBusy: !isBlocked, paddingBytes: 0 });
+  return Buffer.concat([head, fields]);
+}
+
+/** Undefined for any other bytes. */
+export function decodeBypassReport(given: Uint8Array): BypassReport | undefined {
+  if (given.subarray(at.number, at.acknowledged).some((byte) => byte > 0)) return undefined;
+  const report = decodeReport(given);
+  if (report === undefined || report.paddingBytes < 2 * numberBytes) return undefined;
+  const fields = Buffer.from(given.subarray(-report.paddingBytes));
+  const [after, entryBytes] = [fields.readUIntBE(0, numberBytes), fields.readUIntBE(numberBytes, numberBytes)];
+  return { status: report.status, after, entryBytes, isBlocked: !report.isBusy };
 }
 
 /** Undefined for bytes that are too short to be a report. */

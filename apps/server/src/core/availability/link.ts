@@ -3,7 +3,7 @@ import type { LinkState, LinkSummary } from "../contract/link-state.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { Emit } from "./action.js";
 import { LinkMeter } from "./link-meter.js";
-import type { LinkGrade, MemberStatus } from "./link-report.js";
+import type { BypassReport, LinkGrade, LinkReport, MemberStatus } from "./link-report.js";
 import type { Timing } from "./timing.js";
 
 const { link: limits, time } = thresholds;
@@ -17,6 +17,8 @@ export type LinkView = LinkSummary &
     /** The peer's last report, and how long ago that arrived. */
     status: MemberStatus | undefined;
     ageMs: number;
+    /** Both ends find the connection for entries blocked, and the peer's reports arrive on the other one. */
+    isBypassed: boolean;
   }>;
 
 /** All that is known about the link to one peer, and its classification. */
@@ -24,13 +26,18 @@ export class Link {
   readonly meter: LinkMeter;
   /** Undefined until this process of the peer has sent a report. */
   status: MemberStatus | undefined;
-  reportedAtMs = Number.NEGATIVE_INFINITY;
   probedAtMs = Number.NEGATIVE_INFINITY;
   acknowledgedIndex = 0;
   isRefusing = false;
   readonly #id: MemberId;
   readonly #timing: Timing;
   #isConnected = false;
+  /** The position of `status` among the peer's reports, and when it arrived. */
+  #statusOrder = 0;
+  #statusAtMs = Number.NEGATIVE_INFINITY;
+  #reportedAtMs = Number.NEGATIVE_INFINITY;
+  #sinceBypassReportMs = Number.POSITIVE_INFINITY;
+  #isBlockedForPeer = false;
   /** How long the link has been cut without a break, while the peer did not refuse connections. */
   #cutMs = 0;
   #smallProbes = { passed: 0, dueAtCutMs: 0, isPending: false };
@@ -41,10 +48,14 @@ export class Link {
     this.meter = new LinkMeter(timing);
   }
 
+  /** Outlasts the moments in which a new connection works, until a large packet blocks it too. */
+  get needsBypass(): boolean {
+    return this.#sinceBypassReportMs < time.window * this.#timing.periodMs;
+  }
+
   view(nowMs: number): LinkView {
     const { meter, status } = this;
     const isMeasured = status !== undefined;
-    const ageMs = nowMs - this.reportedAtMs;
     return {
       id: this.#id,
       grade: this.#grade,
@@ -54,17 +65,33 @@ export class Link {
       isTooSlow: isMeasured && meter.isTooSlow,
       isUnresponsive: isMeasured && meter.isUnresponsive,
       roundTripMs: meter.roundTripMs,
-      isReceiving: ageMs < this.#timing.periodMs,
+      isReceiving: nowMs - this.#reportedAtMs < this.#timing.periodMs,
       isRefusing: this.isRefusing,
       status,
-      ageMs,
+      ageMs: nowMs - this.#statusAtMs,
+      isBypassed:
+        this.#grade === "cut" && this.#isBlockedForPeer && this.#sinceBypassReportMs <= 2 * this.#timing.heartbeatMs,
     };
+  }
+
+  reported({ status, echo }: LinkReport, nowMs: number): void {
+    this.#reportedAtMs = nowMs;
+    this.#learn(status, echo.number, nowMs);
+  }
+
+  bypassReported({ status, after, isBlocked }: BypassReport, nowMs: number): void {
+    // Without an ordinary report from this process, the meter has nothing to grade the link by.
+    if (this.status === undefined) return;
+    this.#sinceBypassReportMs = 0;
+    this.#isBlockedForPeer = isBlocked;
+    this.#learn(status, after + 0.5, nowMs);
   }
 
   ticked(given: { isLeader: boolean; isConnected: boolean; isThrottled: boolean }, emit: Emit): void {
     const { heartbeatMs, periodMs } = this.#timing;
     const probes = this.#smallProbes;
     this.#isConnected = given.isConnected;
+    this.#sinceBypassReportMs += heartbeatMs;
     this.meter.isThrottled = given.isThrottled || this.status?.isThrottled === true;
     if (this.#grade !== "cut" || this.isRefusing) this.#cutMs = 0;
     this.meter.ticked(given);
@@ -89,8 +116,17 @@ export class Link {
   restarted(): void {
     this.meter.restarted();
     this.status = undefined;
+    this.#statusOrder = 0;
     this.isRefusing = false;
     this.probedAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  #learn(status: MemberStatus, order: number, nowMs: number): void {
+    this.isRefusing = false;
+    if (order < this.#statusOrder) return;
+    this.status = status;
+    this.#statusOrder = order;
+    this.#statusAtMs = nowMs;
   }
 
   get #grade(): LinkGrade {

@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { thresholds } from "../contract/thresholds.js";
 import type { Emit } from "./action.js";
 import type { Facts, Settings } from "./facts.js";
-import type { LinkReport, MemberStatus } from "./link-report.js";
+import type { BypassReport, LinkReport, MemberStatus } from "./link-report.js";
 import { Link, type LinkView } from "./link.js";
 
 const { link: limits, time } = thresholds;
@@ -13,7 +13,8 @@ const paddingDecay = 0.99;
 
 /**
  * Exchanges reports with the peers. The leader's travel with its heartbeats and the replies with the responses.
- * Followers probe each other rarely, and often while any link is in doubt.
+ * Followers probe each other rarely, and often while any link is in doubt. If only the connection for entries is cut,
+ * reports on the other one keep both ends informed, and urgent messages follow them.
  */
 export class Links {
   readonly #settings: Settings;
@@ -62,6 +63,11 @@ export class Links {
       const link = this.#linkTo(id);
       const isMeasured = link.status !== undefined;
       if (isMeasured && link.meter.silentMs >= periodMs) this.#emit({ kind: "suspect", peer: id });
+      if (isMeasured && grade === "cut" && !link.isRefusing) {
+        const { lastNumber: after, isBlocked } = link.meter;
+        const report = { status, after, entryBytes: Math.ceil(this.#entryBytes), isBlocked };
+        this.#emit({ kind: "send-bypass-report", to: id, report });
+      }
       const hasPaused = everyTicks <= 1 || Math.round((nowMs - link.probedAtMs) / heartbeatMs) >= everyTicks;
       const isDue = isMeasured && id === leader ? link.meter.isOverdue : isAlert && hasPaused && grade !== "unknown";
       if (!isDue && nowMs - link.probedAtMs < limits.idleProbe * periodMs) continue;
@@ -77,11 +83,19 @@ export class Links {
   reported(peer: MemberId, report: LinkReport, nowMs: number): void {
     const link = this.#linkTo(peer);
     if (!link.meter.received(report.echo, nowMs, { isBusy: report.isBusy || this.#isBusy(nowMs) })) return;
-    link.status = report.status;
-    link.reportedAtMs = nowMs;
-    link.isRefusing = false;
+    link.reported(report, nowMs);
     const paddingBytes = Math.min(report.paddingBytes, paddingBytesMax);
     if (report.wantsReply) this.#report(peer, link, nowMs, { wantsReply: false, paddingBytes });
+  }
+
+  bypassReported(peer: MemberId, report: BypassReport, nowMs: number): void {
+    this.#linkTo(peer).bypassReported(report, nowMs);
+    this.#entryBytes = Math.min(Math.max(report.entryBytes, this.#entryBytes), paddingBytesMax);
+  }
+
+  /** A peer's own bypass reports are the condition, so a leader that receives nothing does not prolong its term. */
+  isBypassed(peer: MemberId): boolean {
+    return this.#links.get(peer)?.needsBypass === true;
   }
 
   restarted(peer: MemberId): void {

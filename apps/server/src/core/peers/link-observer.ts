@@ -1,9 +1,13 @@
 import type { MemberId } from "@quorate/common";
 
+/** Queues a report behind the entries for that peer, or sends it at once on the other connection. */
+export type SendReport = (to: MemberId, report: Uint8Array, way: "behind-entries" | "separately") => void;
+
 /** Measures the links to the peers from the frames that `PeerMail` carries. */
 export interface LinkObserver {
-  /** @param send queues a report behind the entries for that peer. */
-  attach(send: (to: MemberId, report: Uint8Array) => void): void;
+  attach(send: SendReport): void;
+  /** Whether urgent messages are to avoid the connection that carries entries to that peer. */
+  isBypassed(peer: MemberId): boolean;
   /** A frame has come from another process of the peer than the one before. */
   restarted(peer: MemberId): void;
   /** @param isForThisProcess false if the peer has not heard from this process yet. */

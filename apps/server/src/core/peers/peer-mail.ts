@@ -26,7 +26,7 @@ import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import type { DirectRoute, RoutedNetwork } from "./direct-route.js";
 import { FrameWindow } from "./frame-window.js";
-import type { LinkObserver } from "./link-observer.js";
+import type { LinkObserver, SendReport } from "./link-observer.js";
 import {
   currentLifeMin,
   decodeFrameBody,
@@ -149,7 +149,7 @@ export class PeerMail implements PeerReceiver {
     this.#turn = ports.turn;
     this.#logger = ports.logger;
     this.#life = currentLifeMin + ports.random.integer(0, 2 ** 46 - 1);
-    parts.links?.attach((to, report) => this.#putReport(to, report));
+    parts.links?.attach((to, report, way) => this.#putReport(to, report, way));
     parts.network.receive(this);
     this.#direct = parts.network.direct;
   }
@@ -296,8 +296,15 @@ export class PeerMail implements PeerReceiver {
     const parts = box.parts[urgency];
     if (parts.length === 0) return true;
     box.parts[urgency] = [];
-    parts[0] = encodeFrameHead({ life: this.#life, to: box.window.life, number: ++box.number });
-    return this.#parts.network.send(box.to, parts, urgency);
+    parts[0] = this.#nextHead(box);
+    const { network, links } = this.#parts;
+    if (urgency === "urgent" && links?.isBypassed(box.to) === true && network.sendSeparately !== undefined)
+      return network.sendSeparately(box.to, parts);
+    return network.send(box.to, parts, urgency);
+  }
+
+  #nextHead(box: Box): Uint8Array {
+    return encodeFrameHead({ life: this.#life, to: box.window.life, number: ++box.number });
   }
 
   #put(envelope: Envelope): void {
@@ -325,9 +332,12 @@ export class PeerMail implements PeerReceiver {
   }
 
   /** A report waits behind entries, since it measures their way. It leaves with the other messages of this turn. */
-  #putReport(to: MemberId, report: Uint8Array): void {
+  #putReport(to: MemberId, report: Uint8Array, way: Parameters<SendReport>[2]): void {
     if (this.#isStopped || this.#direct?.carries(to) === true) return;
-    this.#write(this.#box(to), wrapReport(report));
+    if (way === "behind-entries") return this.#write(this.#box(to), wrapReport(report));
+    const body = Buffer.concat(this.#encoder.encodeParts(wrapReport(report)));
+    const frame = [this.#nextHead(this.#box(to)), encodeMessageHead(body.length, undefined), body];
+    this.#parts.network.sendSeparately?.(to, frame);
   }
 
   /** A link works again. The frames keep their numbers, so the leader drops those that it has had. */

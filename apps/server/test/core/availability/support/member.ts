@@ -10,7 +10,8 @@ import type { Agenda, Wire } from "./network.js";
 export type World = Readonly<{
   agenda: Agenda;
   members: readonly Member[];
-  wire(from: Member, to: Member): Wire;
+  /** The connection for entries, or the other one. */
+  wire(from: Member, to: Member, isBypass?: boolean): Wire;
   say(member: Member, text: string): void;
   /** The size of the entry that a leader appends with each tick; 0 for none. */
   entryBytes: number;
@@ -122,6 +123,10 @@ export class Member {
     this.#world.wire(this, to).send(headerBytes + bytes, () => to.enter(run));
   }
 
+  #bypass(to: Member, run: () => void): void {
+    this.#world.wire(this, to, true).send(headerBytes, () => to.enter(run));
+  }
+
   #note(event: Readonly<{ kind: RaftEvent["kind"] }> & Record<string, unknown>): void {
     this.machine.noted(event as RaftEvent, this.#nowMs);
   }
@@ -174,21 +179,27 @@ export class Member {
     for (const peer of this.#peers) {
       if (bytes > 0) this.machine.links.entriesSent(peer.id, bytes);
       this.#send(peer, bytes, () => peer.#append(this, { term, last, commit, bytes }));
+      if (this.machine.links.isBypassed(peer.id)) this.#bypass(peer, () => peer.#hear(this, term, commit));
     }
   }
 
   #append(from: Member, { term, last, commit, bytes }: Record<"term" | "last" | "commit" | "bytes", number>): void {
     if (bytes > 0) this.machine.links.entriesReceived(from.id, bytes);
-    if (term < this.term || this.#drops(from.id, { kind: "append", term })) return;
+    if (!this.#hear(from, term, commit, last)) return;
+    this.#store();
+    const { stored } = this.#log;
+    this.#send(from, 0, () => from.#acknowledged(this, stored));
+  }
+
+  #hear(from: Member, term: number, commit: number, last = this.#log.last): boolean {
+    if (term < this.term || this.#drops(from.id, { kind: "append", term })) return false;
     this.term = term;
     this.#follow(from.id);
     this.#silentTicks = 0;
     this.machine.election.leaderHeard(from.id, term);
     this.#log.last = last;
-    this.#log.commit = Math.max(this.#log.commit, commit);
-    this.#store();
-    const { stored } = this.#log;
-    this.#send(from, 0, () => from.#acknowledged(this, stored));
+    this.#log.commit = Math.max(this.#log.commit, Math.min(commit, last));
+    return true;
   }
 
   #acknowledged(from: Member, index: number): void {
@@ -237,6 +248,10 @@ export class Member {
       this.#send(to, action.report.paddingBytes, () => {
         if (to.release !== "0.4") to.machine.links.reported(this.id, { ...action.report, status }, this.#nowMs);
       });
+    } else if (action.kind === "send-bypass-report") {
+      const to = member(action.to);
+      if (this.release === undefined && to.release === undefined)
+        this.#bypass(to, () => to.machine.links.bypassReported(this.id, action.report, this.#nowMs));
     } else if (action.kind === "set-timer") {
       this.#timers.set(action.name, action);
       this.#after(action.delayMs, () => {

@@ -40,8 +40,8 @@ export class MachineRunner implements ScriptRunner {
     members: this.#members,
     entryBytes: 1000,
     elects: true as boolean,
-    wire: (from: Member, to: Member): Wire => {
-      const key = 100 * Number(from.id) + Number(to.id);
+    wire: (from: Member, to: Member, isBypass = false): Wire => {
+      const key = (100 * Number(from.id) + Number(to.id)) * (isBypass ? -1 : 1);
       if (!this.#wires.has(key)) this.#wires.set(key, new Wire(this.#agenda));
       return this.#wires.get(key) as Wire;
     },
@@ -97,10 +97,11 @@ export class MachineRunner implements ScriptRunner {
       ...numbersOf(options, { bytesMax: "bytes-max", bytesPerSecond: "bytes-per-second" }),
     };
     for (const one of this.#named(from))
-      for (const other of this.#named(to)) {
-        this.#world.wire(one, other).impair(fault);
-        if (!options.has("one-way")) this.#world.wire(other, one).impair(fault);
-      }
+      for (const other of this.#named(to))
+        for (const isBypass of [false, true]) {
+          this.#world.wire(one, other, isBypass).impair(fault);
+          if (!options.has("one-way")) this.#world.wire(other, one, isBypass).impair(fault);
+        }
   }
 
   #change(member: Member, command: string | undefined, options: Options): void {

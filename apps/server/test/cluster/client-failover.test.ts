@@ -6,6 +6,7 @@ import { createMetricsHandler } from "../../src/http/http-handler.js";
 import { viewMember } from "../../src/http/show-member.js";
 import { buildPorts } from "../http/fake-member.js";
 import { clusters } from "../support/clusters.js";
+import { memoryWith } from "../support/drawn-limits.js";
 import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
 import { watchHealth } from "../support/health.js";
@@ -15,8 +16,8 @@ const mustStart = clusters();
 const go = (...more: [string, string][]) => ({ metadata: goMetadata(...more), connection: newConnection() });
 const noLeader = { code: 14, message: "etcdserver: no leader" };
 
-async function started() {
-  const parts = await faulty(await mustStart());
+async function started(settings = {}) {
+  const parts = await faulty(await mustStart(settings));
   const [at] = parts.followers;
   const cutOff = (forMs: number) => {
     parts.cluster.network.partition([[at]]);
@@ -181,6 +182,28 @@ describe("a member that is cut off", () => {
     await cluster.advance(100);
     await cutOff(6000);
     expect(watch.isOver).toBe(false);
+  });
+
+  it("keeps a watch until it has received all of a large revision, because its client would resume after that", async () => {
+    const memory = memoryWith({ watchBytes: 1000, watchRevisionBytes: 500, pieceBytes: 500 });
+    const { harness, cluster, at, cutOff, open } = await started({ options: { memory } });
+    const watch = open("Watch/Watch", go());
+    const value = WatchCreateRequest.create({ key: Buffer.from("a"), rangeEnd: Buffer.from("z") });
+    watch.receive(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
+    await cluster.advance(100);
+    watch.room = 0;
+    const puts = [..."abcdef"].map((key) => ({
+      request: { kind: "requestPut", value: { key, value: "v".repeat(1000) } },
+    }));
+    await harness.must(at, "KV/Txn", { success: puts });
+    await cutOff(6000);
+    expect(watch.isOver).toBe(false);
+    for (let step = 0; step < 40; step++) {
+      watch.drain();
+      await cluster.advance(50);
+    }
+    const events = watch.take().flatMap((message) => WatchResponse.decode(message).events);
+    expect([events.length, watch.status]).toMatchObject([6, refusal]);
   });
 
   it("gives each watch a revision to resume from, because the others may have compacted", async () => {

@@ -206,6 +206,17 @@ describe("a member that is cut off", () => {
     expect([events.length, watch.status]).toMatchObject([6, refusal]);
   });
 
+  it("gives no notification after an event of the latest revision, which older Go clients would receive again", async () => {
+    const { harness, cluster, at, cutOff, open } = await started();
+    const watch = open("Watch/Watch", go());
+    const value = WatchCreateRequest.create({ key: Buffer.from("a") });
+    watch.receive(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
+    await harness.must(at, "KV/Put", { key: "a" });
+    await cutOff(700);
+    await cluster.until(() => watch.isOver, 4000);
+    expect(watch.take().map((message) => WatchResponse.decode(message).events.length)).toEqual([0, 1]);
+  });
+
   it("gives each watch a revision to resume from, because the others may have compacted", async () => {
     const { harness, cluster, at, cutOff } = await started();
     const create = WatchRequest.encode({

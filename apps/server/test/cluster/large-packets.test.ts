@@ -1,5 +1,6 @@
+import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { clusters } from "../support/clusters.js";
+import { asEtcd, clusters } from "../support/clusters.js";
 import { faulty } from "../support/faulty-cluster.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 
@@ -19,6 +20,36 @@ describe("with links that drop large packets", () => {
       await load(1000);
     }
     expect(await harness.must(followers[0], "KV/Range", { key: "leased" })).toMatchObject({ count: 1n });
+    expect(elections()).toBe(1);
+  });
+
+  it("each further leader is replaced as quickly as the first, despite the backoff", async () => {
+    const { harness, cluster, around, load } = await faulty(await mustStart());
+    for (let round = 0; round < 5; round++) {
+      const leader = await harness.led();
+      around(leader, dropsLargePackets);
+      await load(1600);
+      expect(harness.leader).not.toBe(leader);
+      around(leader, {});
+      await cluster.advance(8000);
+    }
+  });
+
+  it("one large write that is lost at a follower does not keep its link blocked", async () => {
+    const { harness, cluster, followers, around, load } = await faulty(await mustStart());
+    for (const id of cluster.running) around(id, dropsLargePackets);
+    harness.begin(followers[0], "KV/Put", {
+      key: "a",
+      value: Buffer.from(new SimulatedRandom(1).bytes(1500)).toString("hex"),
+    });
+    await load(12_000, 5);
+    await harness.must(followers[0], "KV/Put", { key: "a" });
+  });
+
+  it("and no fault masking, a leader is replaced after the election timeout", async () => {
+    const { leader, around, load, elections } = await faulty(await mustStart(asEtcd));
+    around(leader, dropsLargePackets);
+    await load(2500);
     expect(elections()).toBe(1);
   });
 

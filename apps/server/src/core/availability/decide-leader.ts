@@ -69,7 +69,8 @@ export function decideSuccessor(view: View, current: readonly MemberId[]): Membe
  */
 export function isLeaderUnusable(view: View): boolean {
   const link = leaderLink(view);
-  if (view.isBackingOff || link === undefined || !(link.isTooSlow || link.isBypassed)) return false;
+  // A bypass takes away the election timeout, so the backoff must not keep such a leader.
+  if (link === undefined || !(link.isBypassed || (link.isTooSlow && !view.isBackingOff))) return false;
   // The first padded probe that is overdue shows that the followers' own links may drop large packets too.
   const passes = link.isTooSlow ? isUsable : isGood;
   return reachesQuorum(

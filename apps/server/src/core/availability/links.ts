@@ -23,6 +23,7 @@ export class Links {
   #status: MemberStatus | undefined;
   /** The size of recent entries. A link only has to carry what the cluster really sends. */
   #entryBytes = 0;
+  #leader: MemberId | undefined;
   #tickDueMs = Number.POSITIVE_INFINITY;
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -53,7 +54,8 @@ export class Links {
   /** Sends the probes that are due. */
   publish(status: MemberStatus, { nowMs, leader }: Facts): void {
     this.#status = status;
-    const { self, timing } = this.#settings;
+    this.#leader = leader;
+    const { self, timing, isMasking } = this.#settings;
     const { heartbeatMs, periodMs } = timing;
     const ofLeader = leader === undefined ? undefined : this.#links.get(leader)?.status;
     const isAlert = leader === self || !status.isHealthy || hasDoubt(status) || hasDoubt(ofLeader);
@@ -63,7 +65,7 @@ export class Links {
       const link = this.#linkTo(id);
       const isMeasured = link.status !== undefined;
       if (isMeasured && link.meter.silentMs >= periodMs) this.#emit({ kind: "suspect", peer: id });
-      if (isMeasured && grade === "cut" && !link.isRefusing) {
+      if (isMasking && isMeasured && grade === "cut" && !link.isRefusing) {
         const { lastNumber: after, isBlocked } = link.meter;
         const report = { status, after, entryBytes: Math.ceil(this.#entryBytes), isBlocked };
         this.#emit({ kind: "send-bypass-report", to: id, report });
@@ -90,7 +92,8 @@ export class Links {
 
   bypassReported(peer: MemberId, report: BypassReport, nowMs: number): void {
     this.#linkTo(peer).bypassReported(report, nowMs);
-    this.#entryBytes = Math.min(Math.max(report.entryBytes, this.#entryBytes), paddingBytesMax);
+    // Only the leader's size decays with further entries. Another's would keep every new connection blocked.
+    if (peer === this.#leader) this.#entryBytes = Math.min(report.entryBytes, paddingBytesMax);
   }
 
   /** A peer's own bypass reports are the condition, so a leader that receives nothing does not prolong its term. */

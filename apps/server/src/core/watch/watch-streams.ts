@@ -82,8 +82,8 @@ export type Watch = {
   watcher: Watcher<Watch> | undefined;
   /** Events were sent since the last progress notification, so none is due. */
   isFresh: boolean;
-  /** It has a start revision, or has had events. Otherwise the Go client resumes it one revision too early. */
-  hasPosition: boolean;
+  /** Its start revision, or the one after its last event. Without either it is 0, and the Go client resumes it one revision too early. */
+  nextRevision: number;
 };
 
 /** One watch stream of a client: its watchers, and how much is on its way to the client. */
@@ -405,7 +405,8 @@ export class WatchStreams {
     // The client resumes each watch after its last response, which a compaction may have passed.
     const mayBeCompacted = isOutdated || this.#mvcc.compactedRevision !== stream.compactedAtOpen;
     for (const watch of stream.watches.values()) {
-      if (watch.hasPosition && !mayBeCompacted) continue;
+      // Older Go clients resume at a notification's revision, and would receive an event of that revision again.
+      if (watch.nextRevision > (mayBeCompacted ? this.#mvcc.revision : 0)) continue;
       if (this.#isCaughtUp(watch)) this.#sendAll(stream, [this.#replies.progress(watch.id, this.#mvcc.revision)]);
     }
     this.#close(stream.id);
@@ -444,7 +445,7 @@ export class WatchStreams {
       stream,
       watcher: undefined,
       isFresh: false,
-      hasPosition: request.startRevision > 0n,
+      nextRevision: Number(request.startRevision),
     };
     stream.watches.set(id, watch);
     this.#memory.allocated(allotment.bytes);
@@ -502,7 +503,7 @@ export class WatchStreams {
     if (this.#isFull(stream) || this.#deliveryBytesLeft <= 0) return false;
     this.#deliveryBytesLeft -= deliveryCost.baseBytes + Math.min(batch.byteLength, deliveryCost.eventBytesMax);
     watch.isFresh = true;
-    watch.hasPosition = true;
+    watch.nextRevision = batch.lastRevision + 1;
     watch.observer?.sent(batch.byteLength);
     if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);
     const { revision } = batch;
@@ -527,7 +528,7 @@ export class WatchStreams {
       return true;
     }
     watch.isFresh = true;
-    watch.hasPosition = true;
+    watch.nextRevision = batch.firstRevision + 1;
     watch.observer?.sent(batch.byteLength);
     const head = [this.#replies.header(revision), watch.idField];
     const bytesMin = this.#inFlightBytesMin;

@@ -99,7 +99,7 @@ export class ClientFailover {
    * that would have lasted until `endsLeaderStreams`. Or it comes from a leader that has just ended, which etcd would not have noticed yet.
    */
   readmits(call: CallInfo): boolean {
-    const isElecting = this.#nowMs - this.#leaderLostAtMs < thresholds.leader.election * thresholds.periodMsMin;
+    const isElecting = this.#nowMs - this.#leaderLostAtMs < thresholds.periodMsMin;
     if (!(this.#hasMovedLeaderStream || isElecting) || this.#front.state.service.endsLeaderStreams) return false;
     return streamLevels.has(call.path) && mayBeRefused(call);
   }

@@ -52,6 +52,7 @@ export async function hunt(
     const [test] = again.blamed;
     if (test === undefined) return console.log(`failed only once with ${id}: ${blamed[0]?.name}`);
     kills.set(id, { test, isTimeout: again.isTimeout });
+    console.log(`killed ${id}: ${basename(test.file)} > ${test.name}`);
   }
 
   async function attempt(group: readonly string[], candidates: readonly Test[]): Promise<void> {

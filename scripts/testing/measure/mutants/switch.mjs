@@ -3,7 +3,7 @@
 import { appendFileSync, readFileSync } from "node:fs";
 
 export const activeFile = new URL("active.log", import.meta.url);
-/** Lines of `file PATH`, `test ID`, `done` and `reached MUTANT`, in the order in which they happened. */
+/** Lines of `file PATH`, `test ID`, `done MILLISECONDS` and `reached MUTANT`, in the order in which they happened. */
 export const eventFile = new URL("events.log", import.meta.url);
 
 /** @type {{ reached: Set<string>, active?: Set<string> }} Vitest and Node may each load this module. */

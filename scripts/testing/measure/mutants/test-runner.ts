@@ -53,10 +53,12 @@ export class TestRunner {
     }
     // What is reached outside a test, such as a constant, counts for all tests of the file.
     const reached = new Map<string, string[]>();
+    const durations = new Map<string, number>();
     let [file, place] = ["", ""];
     for (const event of events()) {
       const [, kind, value = ""] = /^(\w*) ?(.*)/.exec(event) ?? [];
       if (kind === "reached") reached.set(place, [...(reached.get(place) ?? []), value]);
+      if (kind === "done") durations.set(place, Number(value));
       if (kind === "file") file = value;
       if (kind !== "reached") place = kind === "test" ? value : file;
     }
@@ -64,7 +66,7 @@ export class TestRunner {
       this.#projects.set(file, project);
       return [...children.allTests("passed")].map((test) => {
         const reaches = new Set([...(reached.get(file) ?? []), ...(reached.get(test.id) ?? [])]);
-        return { id: test.id, file, name: test.fullName, ms: test.diagnostic()?.duration ?? 0, reaches };
+        return { id: test.id, file, name: test.fullName, ms: durations.get(test.id) ?? 0, reaches };
       });
     });
   }

@@ -31,6 +31,22 @@ function descendantsOf(pid: string): string[] {
   return children.flatMap((child) => [child, ...descendantsOf(child)]);
 }
 
+/** How long each thread of this process has waited for a core. */
+function waitsMs(): Map<string, number> {
+  const waitOf = (thread: string) => orNothing(() => readFileSync(`${thread}/schedstat`, "utf8").split(" "))[1];
+  return new Map(threadsOf("self").map((thread) => [thread, Number(waitOf(thread) ?? 0) / 1e6]));
+}
+
+/** @returns a function that estimates how long the work since this call would have taken on an idle machine. */
+export function startStopwatch(): () => number {
+  const [startMs, cpuAtStart, waitsAtStart] = [performance.now(), process.cpuUsage(), waitsMs()];
+  return () => {
+    const waits = [...waitsMs()].map(([thread, ms]) => ms - (waitsAtStart.get(thread) ?? 0));
+    const { user, system } = process.cpuUsage(cpuAtStart);
+    return Math.max((user + system) / 1000, performance.now() - startMs - Math.max(0, ...waits));
+  };
+}
+
 export function killDescendants(ancestor: string): void {
   for (const pid of descendantsOf(ancestor)) {
     try {

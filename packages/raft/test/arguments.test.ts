@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
-import { MemoryLog } from "../src/memory-log.js";
-import { RaftNode } from "../src/raft-node.js";
+import { encodeEntry, encodeMessage, MemoryLog, RaftNode } from "../src/index.js";
 import { buildConfState, buildMember, bytes, drain, id } from "./support/small-cluster.js";
 
 const refusal = (text: string) =>
@@ -36,6 +35,8 @@ it.each<[string, object]>([
   ["input.index must", { kind: "applied" }],
   ["input.from must", { kind: "message", from: 2, message: { kind: "timeout-now" } }],
   ["the kind of a decoded message must be a string", { kind: "message", from: id(2), message: context }],
+  ["the kind of a decoded message must be a string", { kind: "message", from: id(2) }],
+  ["change.version must", { kind: "propose-conf-change" }],
   ["input.context must", { kind: "read-index", context: "text" }],
   ["input.to must", { kind: "transfer", to: 2 }],
   ["input.peer must", { kind: "unreachable", peer: 2 }],
@@ -58,4 +59,10 @@ it.each<[string, object]>([
 
 it("a log refuses entries that are not an array", () => {
   expect(() => new MemoryLog().append(null as never)).toThrow(refusal("entries must be an array"));
+});
+
+it("an encoder refuses data that are not bytes", () => {
+  expect(() => encodeEntry({ data: "text" } as never)).toThrow(refusal("entry.data must"));
+  const read = { kind: "read-index", context: "text" };
+  expect(() => encodeMessage(read as never)).toThrow(refusal("the data to encode must"));
 });

@@ -179,3 +179,17 @@ describe("changes of the configuration that ask for nothing or too much", () => 
     });
   }
 });
+
+describe("isSameConfiguration", () => {
+  const lists = { voters: [id(1), id(2)], votersOutgoing: [id(3)], learners: [id(4)], learnersNext: [id(3)] };
+  const joint = { ...lists, autoLeave: true };
+
+  it("ignores the order of members", () => {
+    expect(isSameConfiguration(joint, { ...joint, voters: [id(2), id(1)] })).toBe(true);
+  });
+
+  it.each([{ autoLeave: false }, ...Object.keys(lists).map((list) => ({ [list]: [] }))])("sees %j", (difference) => {
+    const other = { ...joint, ...difference };
+    expect([isSameConfiguration(joint, other), isSameConfiguration(other, joint)]).toEqual([false, false]);
+  });
+});

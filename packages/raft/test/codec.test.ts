@@ -133,6 +133,7 @@ describe("the codec", () => {
     fc.assert(
       fc.property(message, term, (value, otherTerm) => {
         expect(encoder.encode(value)).toEqual(encodeMessage(value));
+        expect(new Uint8Array(Buffer.concat(encoder.encodeParts(value)))).toEqual(encodeMessage(value));
         if (value.kind !== "append") return;
         const next = { ...value, term: otherTerm };
         expect(encoder.encode(next)).toEqual(encodeMessage(next));
@@ -262,6 +263,45 @@ describe("the codec", () => {
     expect(refused(new Uint8Array([...bytes, 0]))).toEqual({ ...head, offset: 11, problem: "bytes are left over" });
     const long = new Uint8Array([1, 255, 255, 255, 255, 255, 255, 255, 255, 255]);
     expect(refused(long)).toEqual({ ...head, offset: 1, problem: "a number is too long" });
+  });
+
+  const decodeChange = (bytes: Uint8Array) => decodeConfChange("conf-change-v2", bytes);
+  const zeros = (count: number): number[] => Array(count).fill(0);
+
+  it.each<[string, string, number, (bytes: Uint8Array) => unknown, number[]]>([
+    ["entry", "ends too early", 0, decodeEntry, []],
+    ["entry", "format version 0 is not 1", 0, decodeEntry, [0]],
+    ["entry", "an unknown kind", 1, decodeEntry, [1, 3]],
+    ["entry", "a number is longer than needed", 2, decodeEntry, [1, 0, 0x81, 0]],
+    ["entry", "a number is too large", 2, decodeEntry, [1, 0, ...Array(7).fill(0x80), 0x10]],
+    ["entry", "a number is too long", 2, decodeEntry, [1, 0, ...Array(8).fill(0x80), 1]],
+    ["configuration", "bytes are left over", 6, decodeConfState, [1, ...zeros(6)]],
+    ["configuration", "a count is larger than what follows", 2, decodeConfState, [1, 0, 1, ...zeros(7)]],
+    ["snapshot metadata", "bytes are left over", 8, decodeSnapshotMetadata, [1, ...zeros(8)]],
+    ["message", "bytes are left over", 3, decodeMessage, [1, 9, 1, 0]],
+    ["message", "ends too early", 3, decodeMessage, [1, 12, 2, 0]],
+    ["message", "a proposal without entries", 3, decodeMessage, [1, 11, 0]],
+    ["conf change", "a count is larger than what follows", 1, decodeChange, [0, 1, ...zeros(8)]],
+    ["conf change", "a normal entry is no conf change", 0, (bytes) => decodeConfChange("normal", bytes), []],
+  ])("refuses a malformed %s: %s", (subject, problem, offset, decode, bytes) => {
+    const fault = { code: "raft/malformed", subject, offset, problem };
+    expect(() => decode(Uint8Array.from(bytes))).toThrow(expect.objectContaining({ fault }));
+  });
+
+  it("writes no bytes for leaving a joint configuration, unless the change has a context", () => {
+    const leave: ConfChange = { version: 2, transition: "auto", changes: [], context: new Uint8Array(0) };
+    expect([...encodeConfChange(leave)]).toEqual([]);
+    expect([...encodeConfChange({ ...leave, context: Uint8Array.of(7) })]).toEqual([0, 0, 7]);
+    expect([...encodeConfChange({ ...leave, transition: "explicit" })]).toEqual([2, 0]);
+    expect(encodeConfChange({ ...leave, changes: [{ kind: "update", member: 1n as MemberId }] }).length).toBe(11);
+  });
+
+  it("writes a counter in as few bytes as possible, into a buffer that grows", () => {
+    const writer = new ByteWriter(0);
+    for (const value of [0x7f, 0x80, 0x3fff, 0x4000]) writer.varint(value);
+    writer.raw(new Uint8Array(100).fill(9));
+    expect(writer.length).toBe(108);
+    expect([...writer.finish()]).toEqual([0x7f, 0x80, 1, 0xff, 0x7f, 0x80, 0x80, 1, ...Array(100).fill(9)]);
   });
 
   it("refuses a count that cannot be true before it makes room for it", () => {

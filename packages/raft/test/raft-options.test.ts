@@ -14,6 +14,12 @@ describe("settingsOf", () => {
     [{ heartbeatTicks: 0 }, "heartbeatTicks is at least 1"],
     [{ electionTicks: 2, heartbeatTicks: 2 }, "electionTicks is above heartbeatTicks"],
     [{ inflightMessagesMax: 0 }, "inflightMessagesMax is at least 1"],
+    [{ heartbeatTicks: 1.5 }, "heartbeatTicks is at least 1"],
+    [{ electionTicks: 2.5 }, "electionTicks is above heartbeatTicks"],
+    [{ messageBytesMax: -1 }, "messageBytesMax is not negative"],
+    [{ uncommittedBytesMax: 0 }, "uncommittedBytesMax is above zero"],
+    [{ applyingBytesMax: 0 }, "applyingBytesMax is above zero"],
+    [{ readsMax: 0 }, "readsMax is at least 1"],
     [{ inflightBytesMax: 10, messageBytesMax: 11 }, "inflightBytesMax is at least messageBytesMax"],
     [{ reads: "lease-based", isCheckQuorumOn: false }, "lease-based reads need check-quorum"],
     [
@@ -30,6 +36,34 @@ describe("settingsOf", () => {
   it("names every problem at once", () => {
     const given: RaftOptions = { id: id(0), start, heartbeatTicks: 0, readsMax: 0 };
     expect(() => settingsOf(given)).toThrow(/the id.*; heartbeatTicks.*; readsMax/);
+  });
+
+  it("takes the lowest value of each limit", () => {
+    const counts = { inflightMessagesMax: 1, readsMax: 1, electionTicks: 2 };
+    const lowest = { ...counts, messageBytesMax: 0, inflightBytesMax: 0, uncommittedBytesMax: 1, applyingBytesMax: 1 };
+    expect(settingsOf({ id: id(1), start, ...lowest })).toMatchObject(lowest);
+  });
+
+  it("has the documented defaults", () => {
+    expect(settingsOf({ id: id(1), start })).toMatchObject({
+      electionTicks: 10,
+      heartbeatTicks: 1,
+      isPreVoteOn: true,
+      isCheckQuorumOn: true,
+      reads: "safe",
+      readConfirmations: "all",
+      isCommitForetold: false,
+      messageBytesMax: 2 ** 20,
+      inflightMessagesMax: 512,
+      inflightBytesMax: 2 ** 26,
+      uncommittedBytesMax: 2 ** 28,
+      applyingBytesMax: 2 ** 26,
+      readsMax: 100_000,
+      isForwardingOn: true,
+      isConfChangeValidationOn: true,
+      isStepDownOnRemovalOn: false,
+      mayApplyUnstable: false,
+    });
   });
 
   it("leaves no limit open", () => {

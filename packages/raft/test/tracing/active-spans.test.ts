@@ -1,13 +1,22 @@
-import { context, trace } from "@opentelemetry/api";
+import { context, ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import {
+  AlwaysOnSampler,
+  BasicTracerProvider,
+  InMemorySpanExporter,
+  SimpleSpanProcessor,
+} from "@opentelemetry/sdk-trace-base";
 import { beforeEach, expect, it } from "vitest";
 import type { RaftInput } from "../../src/index.js";
 import { buildConfState, bytes, id, type MemberSetup, SmallCluster } from "../support/small-cluster.js";
 
 const exporter = new InMemorySpanExporter();
 context.setGlobalContextManager(new AsyncLocalStorageContextManager());
-trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }));
+// This sampler would also record the children of a span that is not sampled.
+const sampler = new AlwaysOnSampler();
+trace.setGlobalTracerProvider(
+  new BasicTracerProvider({ sampler, spanProcessors: [new SimpleSpanProcessor(exporter)] }),
+);
 beforeEach(() => exporter.reset());
 
 /** Steps each input under its own span. @returns the children of each span. */
@@ -59,4 +68,51 @@ it("reports only the rejected part of a batch as dropped", () => {
 it("creates no span when it is turned off", () => {
   spansOf(1, [propose], { isTracingOn: false });
   expect(exporter.getFinishedSpans()).toEqual([]);
+});
+
+function buildPair(): SmallCluster {
+  const cluster = new SmallCluster(buildConfState({ voters: [id(1), id(2)] }), 2);
+  cluster.step(1, { kind: "campaign" });
+  exporter.reset();
+  return cluster;
+}
+
+function under(traceFlags: number, work: () => void): void {
+  const parent = { traceId: "1".repeat(32), spanId: "2".repeat(16), traceFlags };
+  context.with(trace.setSpanContext(ROOT_CONTEXT, parent), work);
+}
+
+const finished = (name: string) => exporter.getFinishedSpans().filter((span) => span.name === name);
+
+it("creates spans only for requests under a sampled span, and names their library", () => {
+  const cluster = buildPair();
+  cluster.step(1, propose);
+  under(0, () => cluster.step(1, propose));
+  under(1, () => cluster.step(1, { kind: "tick" }));
+  expect(exporter.getFinishedSpans()).toEqual([]);
+  under(1, () => cluster.step(1, propose));
+  expect(finished("raft.commit").map((span) => span.instrumentationScope.name)).toEqual(["@quorate/raft"]);
+});
+
+it("does not take an untraced entry for a traced proposal", () => {
+  const cluster = buildPair();
+  cluster.member(1).node.step({ kind: "propose", data: bytes("other") });
+  under(1, () => cluster.step(1, propose));
+  expect(finished("raft.commit").map(({ attributes }) => attributes["raft.index"])).toEqual([3]);
+});
+
+it("traces at most 1,000 proposals that are not in the log, and makes room when their spans expire", () => {
+  const cluster = buildPair();
+  const { node } = cluster.member(2);
+  node.setElectionTimeout(1000);
+  cluster.cut(1);
+  under(1, () => {
+    for (let count = 0; count < 1001; count++) node.step(propose);
+  });
+  cluster.tick(2, 102);
+  expect(finished("raft.propose").length).toBe(1000);
+  cluster.join();
+  cluster.tick(1, 1);
+  under(1, () => cluster.step(2, propose));
+  expect(finished("raft.commit").length).toBe(1);
 });

@@ -37,5 +37,8 @@ describe("RaftEventLog", () => {
     time.nowMs = 10_000;
     log.write({ kind: "became-pre-candidate", term: term(1) });
     expect(lines.at(-1)).toMatchObject({ message: "started pre-vote campaign", suppressed: 84 });
+    log.write({ kind: "became-pre-candidate", term: term(1) });
+    expect(lines.length).toBe(19);
+    expect(lines.at(-1)).not.toHaveProperty("suppressed");
   });
 });

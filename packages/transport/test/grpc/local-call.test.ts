@@ -157,3 +157,84 @@ describe("a local call", () => {
     expect(statuses).toEqual([{ code: Code.Internal, message: "internal error" }]);
   });
 });
+
+describe("the handler of a local call", () => {
+  function open(options: Parameters<typeof build>[0] = {}) {
+    const built = build(options);
+    let handler!: StreamCall;
+    built.services.clientStream("/t.S/Up", (one) => {
+      handler = one;
+    });
+    const local = built.call("/t.S/Up");
+    return { ...built, local, handler, route: built.services.list()[0] };
+  }
+
+  it("sees its method, its caller and its deadline", () => {
+    const { handler, clock, local } = open({ timeoutMs: 50 });
+    const deadlineMs = clock.monotonicMs() + 50;
+    expect(handler).toMatchObject({
+      path: "/t.S/Up",
+      kind: "client-stream",
+      peer,
+      deadlineMs,
+      queuedBytes: 0,
+      isOver: false,
+    });
+    local.cancel();
+    expect([handler.isOver, clock.pending, open().handler.deadlineMs]).toEqual([true, 0, undefined]);
+  });
+
+  it("does not run when the time is over already", () => {
+    expect(open({ timeoutMs: 0 })).toMatchObject({ handler: undefined, statuses: [{ code: Code.DeadlineExceeded }] });
+  });
+
+  it("gets its own copy of what came before it listened, and then the end, once", () => {
+    const { handler, local } = open();
+    const heard: unknown[] = [];
+    const message = text("0123456789");
+    local.onReading(() => heard.push("reading"));
+    expect(local.request(message)).toBe(false);
+    message.fill(0);
+    handler.onMessage((bytes) => heard.push(bytes));
+    expect(local.request(message)).toBe(true);
+    message.fill(1);
+    handler.resumeReading();
+    local.halfClose();
+    handler.onHalfClose(() => heard.push("end"));
+    local.halfClose();
+    expect(heard.map(String)).toEqual([text("0123456789"), "reading", new Uint8Array(10), "end"].map(String));
+  });
+
+  it.each([["halfClose", "halfClose", "cancel"], ["cancel", "halfClose"], ["halfClose"]] as const)(
+    "counts the end of a stream of requests once, and never that of a single one (%#)",
+    (...steps) => {
+      const { services, call, local, route } = open();
+      services.serverStream("/t.S/Down", () => {});
+      const single = call("/t.S/Down");
+      single.request(text(""));
+      for (const step of steps) for (const one of [local, single]) one[step]();
+      expect([route?.requestsEnded, services.list()[1]?.requestsEnded]).toEqual([1, 0]);
+    },
+  );
+
+  it("never makes either side wait after the end, and counts nothing more", () => {
+    const { handler, local, call, route, messages, statuses } = open({ room: 0 });
+    handler.onDrain(() => messages.push("drain"));
+    const late = text("12345678901");
+    expect([local.request(late), call("/t.S/Unknown").request(late)]).toEqual([true, true]);
+    expect([local.request(text("a")), handler.send(late), handler.sendPiece([late], 0)]).toEqual([true, true, true]);
+    local.resume();
+    expect([messages, statuses.length, route]).toMatchObject([[], 2, { received: 0, sent: 0, sentBytes: 0 }]);
+  });
+
+  it.each(["replyParts", "sendParts", "sendPiece"])("cannot pass text to %s", (name) => {
+    const { handler } = open();
+    expect(() => Reflect.get(handler, name).call(handler, ["text"], 0)).toThrow("a message must be a Uint8Array");
+  });
+
+  it("may fail with a code that gRPC does not know", () => {
+    const { handler, route, statuses } = open();
+    handler.fail({ code: 17, message: "" });
+    expect([route?.handled[Code.Unknown], statuses]).toMatchObject([1, [{ code: 17 }]]);
+  });
+});

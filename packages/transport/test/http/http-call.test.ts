@@ -249,3 +249,77 @@ describe("WebSockets", () => {
     );
   });
 });
+
+describe("a WebSocket's call", () => {
+  async function open() {
+    const { promise, resolve } = Promise.withResolvers<HttpCall>();
+    const handle = (call: HttpCall): boolean => {
+      resolve(call);
+      return call.info.target === "/echo";
+    };
+    const url = `ws://127.0.0.1:${await start({ handle })}/echo`;
+    const socket = new WebSocket(url, { headers: { "X-Name": "value" } });
+    const messages: string[] = [];
+    socket.on("message", (data, isBinary) => messages.push(isBinary ? "binary" : data.toString()));
+    await once(socket, "open");
+    return { url, socket, messages, call: await promise };
+  }
+
+  it.each(["whole\n", Uint8Array.from(Buffer.from("whole\n"))])(
+    "joins parts, and ends with its answer %j",
+    async (body) => {
+      const { socket, messages, call } = await open();
+      expect(call.info).toMatchObject({ method: "POST", isWebSocket: true, protocol: "HTTP/1.1" });
+      expect(call.headers).toContainEqual(["X-Name", "value"]);
+      call.onGone(() => messages.push("gone"));
+      expect([call.write(" a ", { isPart: true }), call.write("b\n")]).toEqual([true, true]);
+      call.answer(200, [], body);
+      expect(call.write("late")).toBe(true);
+      await once(socket, "close");
+      expect(messages).toEqual([" a b", "whole"]);
+    },
+  );
+
+  it("waits for a slow client, and hears when it has gone", async () => {
+    const { socket, call } = await open();
+    socket.pause();
+    const text = "x".repeat(1 << 20);
+    while (call.write(text));
+    socket.resume();
+    await new Promise<void>((resolve) => call.onDrain(resolve));
+    expect(call.write("more")).toBe(true);
+    const failed = new Promise((fail) => call.readBody({ chunk: () => true, end() {}, fail }));
+    socket.close();
+    await new Promise<void>((resolve) => call.onGone(resolve));
+    expect(await failed).toMatchObject({ name: "AbortError", message: "the client is gone" });
+  });
+
+  it("is closed if nobody takes it", async () => {
+    const { url, socket } = await open();
+    socket.close();
+    expect((await once(new WebSocket(`${url}/other`), "close"))[0]).toBe(1005);
+  });
+});
+
+it("shows the headers of an HTTP/1.1 call as sent, and fails its reader when the client goes", async () => {
+  const { promise, resolve } = Promise.withResolvers<HttpCall>();
+  const socket = connect(await start({ handle: (call) => resolve(call) ?? true }), "127.0.0.1");
+  socket.write("POST /echo HTTP/1.0\r\nhOst: a\r\nContent-Length: 1\r\n\r\n");
+  const call = await promise;
+  expect([call.info.protocol, call.headers]).toEqual([
+    "HTTP/1.0",
+    [
+      ["hOst", "a"],
+      ["Content-Length", "1"],
+    ],
+  ]);
+  const failed = new Promise((fail) => call.readBody({ chunk: () => true, end() {}, fail }));
+  socket.destroy();
+  expect(await failed).toMatchObject({ code: "transport/bad-body", cause: expect.any(Error) });
+});
+
+it("closes the connection after an answer to a client that still waits to send its body", async () => {
+  const port = await start({ handle: (call) => [1, 2].every((count) => call.answer(400 + count, [], "no") ?? true) });
+  const seen = await exchange(port, "POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n");
+  expect(seen).toMatch(/^HTTP\/1\.1 401 .*\r\nconnection: close\r\n.*no$/s);
+});

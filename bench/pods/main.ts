@@ -1,5 +1,5 @@
 // pnpm bench pods [--peer PATH] [--members 1] [--pods 150000] [--pod-bytes 14000] [--random] [--limited] [--backup]
-//                 [--phases quiet,list,snapshot,compact,defrag,restart,join] [--alternate] [--json FILE]
+//                 [--phases quiet,list,snapshot,compact,defrag,restart,join] [--alternate] [--offline-load] [--json FILE]
 //                 [--rate 300] [--limit-mib 1024] [--volume] [--iops 3000] [--mib-per-second 125] [--latency-ms 0.5]
 //
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
@@ -7,6 +7,7 @@
 // --rate changes both numbers. --limit-mib is the memory of Quorate, and with --limited that of each member's cgroup.
 // The figures of a repeated compaction are numbered: compact2Seconds.
 // With --alternate, they take turns at each phase instead, so that a drift of the machine's speed affects both.
+// --offline-load writes the data into the stopped member's database. It needs --random, one member and no peer.
 // With --volume, or one of its limits, each member has a modelled cloud volume, and is rebooted before the list.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -33,6 +34,7 @@ const { values } = parseArgs({
     limited: flag,
     backup: flag,
     alternate: flag,
+    "offline-load": flag,
     phases: text,
     json: text,
     volume: flag,
@@ -62,6 +64,7 @@ const shape: Shape = {
   isLimited: values.limited,
   hasBackup: values.backup,
   isAlternating: values.alternate,
+  isLoadedOffline: values["offline-load"],
   phases: (values.phases ?? "quiet,list,snapshot,compact,defrag").split(",").filter((phase) => phase !== ""),
 };
 // Fewer pods would reach a new member from the log, and not as a snapshot.
@@ -71,6 +74,10 @@ if (!(shape.pods >= 10_000 && shape.podBytes >= 500 && shape.members >= 1)) {
 }
 if (!(Number.isInteger(shape.updatesPerSecond) && shape.updatesPerSecond >= 1 && shape.memoryBytes >= 128 * 2 ** 20)) {
   console.error("--rate must be a whole number of at least 1, and --limit-mib at least 128");
+  process.exit(2);
+}
+if (shape.isLoadedOffline && !(shape.isRandom && shape.members === 1 && values.peer === undefined)) {
+  console.error("--offline-load needs --random, one member and no --peer");
   process.exit(2);
 }
 const unknown = shape.phases.find(

@@ -1,7 +1,7 @@
 // One side of the pods benchmark: a cluster under the Go program in tests/compat/go/pods.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,6 +10,7 @@ import { versionOf } from "../machine.mjs";
 import { quorateBinary, Server } from "../server.mjs";
 import type { VolumeLimits } from "../volume/ration.ts";
 import { Volume } from "../volume/volume.ts";
+import { loadOffline } from "./offline-load.ts";
 import { settle } from "./settle.ts";
 
 export type Shape = Readonly<{
@@ -25,6 +26,8 @@ export type Shape = Readonly<{
   isLimited: boolean;
   /** Quorate also writes a base of a continuous backup, and restores it. Needs one member. */
   hasBackup: boolean;
+  /** The pods and their history are written into the stopped member's database. */
+  isLoadedOffline?: boolean;
   /** Both stores run at the same time, and take turns at each phase. */
   isAlternating: boolean;
   /** Each member has a modelled volume, and the list follows a reboot. */
@@ -71,6 +74,7 @@ export class PodsRun {
       for (const one of all) this.#volumes.set(one, new Volume(`${one.directory}/data`, volume));
     for (const one of founders) this.#spawn(one, founders);
     await Promise.all(founders.map((one) => one.answered()));
+    if (this.#shape.isLoadedOffline) await this.#loadOffline(founders[0] as Member);
     const sampling = setInterval(() => this.#sampleMemory(founders), 100);
     try {
       yield* this.#runAllPhases(founders, joiner);
@@ -99,6 +103,13 @@ export class PodsRun {
     one.spawn(initial, this.#server.environment, ["--quota-backend-bytes=68719476736", ...flags]);
   }
 
+  async #loadOffline(member: Member): Promise<void> {
+    await member.stop();
+    this.figures.fileGB = statSync(loadOffline(`${member.directory}/data`, this.#shape)).size / 1e9;
+    this.#spawn(member, [member]);
+    await member.answered();
+  }
+
   #sampleMemory(members: readonly Member[]): void {
     const running = members.filter((one) => !one.hasEnded);
     this.figures.peakMB = Math.max(this.figures.peakMB ?? 0, ...running.map((one) => one.memory("RssAnon")));
@@ -106,7 +117,7 @@ export class PodsRun {
 
   /** Unless stores alternate, consecutive phases of the Go program share one process, so that its load continues between them. */
   async *#runAllPhases(members: readonly Member[], joiner: Member): AsyncGenerator<void> {
-    const pending = ["fill", "history"];
+    const pending = this.#shape.isLoadedOffline ? [] : ["fill", "history"];
     for (const phase of this.#shape.phases) {
       const needsReboot = phase === "list" && this.#shape.volume !== undefined;
       if (this.#shape.isAlternating || needsReboot || phase === "restart" || phase === "join") {
@@ -146,9 +157,10 @@ export class PodsRun {
   }
 
   /** Reads of data that was in the page cache before show that the machine has evicted it. */
-  #diskUse(member: Member): Figures {
+  #resourceUse(member: Member): Figures {
     const operations = this.#volumes.get(member)?.operations();
     return {
+      CpuSeconds: cpuSeconds(member),
       ReadMB: ioBytes(member, "read") / 1e6,
       ...(operations && { Reads: operations.reads, Writes: operations.writes }),
     };
@@ -165,16 +177,16 @@ export class PodsRun {
     const exited = once(client, "exit");
     const first = members[0] as Member;
     let before: Record<string, number> = first.cpuByThread();
-    let diskBefore = this.#diskUse(first);
+    let usedBefore = this.#resourceUse(first);
     for await (const line of createInterface({ input: client.stdout })) {
       const reported = JSON.parse(line) as Phase;
       const isRepeated = reported.phase === "compact" && ++this.#compactions > 1;
       const result = isRepeated ? { ...reported, phase: `compact${this.#compactions}` } : reported;
       this.#note(result, first);
-      const disk = this.#diskUse(first);
-      for (const [name, value] of Object.entries(disk))
-        this.figures[result.phase + name] = value - (diskBefore[name] ?? 0);
-      diskBefore = disk;
+      const used = this.#resourceUse(first);
+      for (const [name, value] of Object.entries(used))
+        this.figures[result.phase + name] = value - (usedBefore[name] ?? 0);
+      usedBefore = used;
       const now: Record<string, number> = first.cpuByThread();
       const spent = Object.entries(now).map(([name, us]) => [name, (us - (before[name] ?? 0)) / 1e6] as const);
       const threads = spent
@@ -197,6 +209,7 @@ export class PodsRun {
     } else {
       figures[`${phase}Seconds`] = s;
       figures[`${phase}P99Ms`] = Math.max(put?.[1] ?? 0, watch?.[1] ?? 0);
+      figures[`${phase}WatchMaxMs`] = watch?.[2] ?? Number.NaN;
     }
     if (phase !== "history") return;
     Object.assign(figures, { writtenGB: ioBytes(member, "write") / 1e9, fileGB: (dbMB * 2 ** 20) / 1e9 });
@@ -230,9 +243,11 @@ export class PodsRun {
       if (response.ok) ({ ID } = ((await response.json()) as { member: { ID: string } }).member);
       return response.ok;
     });
+    const cpuBefore = cpuSeconds(members[0] as Member);
     this.#spawn(joiner, [...members, joiner], ["--initial-cluster-state=existing", "--log-level=info"]);
     await until("the snapshot is installed", async () => logs(joiner, "applied snapshot"));
     this.figures.joinSeconds = (performance.now() - joiner.startedAt) / 1000;
+    this.figures.joinCpuSeconds = cpuSeconds(members[0] as Member) - cpuBefore + cpuSeconds(joiner);
     await joiner.stop("SIGKILL");
     rmSync(`${joiner.directory}/data/member`, { recursive: true });
     // After a removal that has timed out but was applied, the member is not found.
@@ -243,6 +258,14 @@ export class PodsRun {
 function ioBytes(member: Member, direction: "read" | "write"): number {
   const counters = readFileSync(`/proc/${member.child.pid}/io`, "utf8");
   return Number(new RegExp(`^${direction}_bytes: (\\d+)`, "m").exec(counters)?.[1]);
+}
+
+/** Includes threads that have ended. The kernel reports hundredths of a second. */
+function cpuSeconds(member: Member): number {
+  const fields = readFileSync(`/proc/${member.child.pid}/stat`, "utf8")
+    .replace(/^.*\) /, "")
+    .split(" ");
+  return (Number(fields[11]) + Number(fields[12])) / 100;
 }
 
 function logs(member: Member, message: string): boolean {

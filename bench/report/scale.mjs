@@ -63,7 +63,6 @@ export function scaleText({ kinds }) {
     "",
     "Each watcher has its own key. Leases have a 60 s TTL and are renewed every 20 s. Both use 10 streams. Each connection reads a key every 10 s. Keys have 64-byte",
     "values and are written in random order, so at ten million nearly every put changes a different database page.",
-    "Latency with a million leases includes the renewal backlog from the forced garbage collection.",
     "With short TTLs, renewal throughput limits the number of leases before [memory](../docs/sizing.md#what-clients-hold) does.",
   ].join("\n");
 }

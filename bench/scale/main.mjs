@@ -58,9 +58,11 @@ function obstacle({ diskBytesEach }, size, server) {
 async function look(server) {
   await sleep(settleMs);
   const memoryMb = server.memory();
-  const { bytes } = await askProbe(server, "live");
   const put = await timesOf("put", server.port);
   const get = await timesOf("get", server.port);
+  // The forced collection stops the member, so it follows the latencies, and its backlog ends before the throughput.
+  const { bytes } = await askProbe(server, "live");
+  await sleep(2 * settleMs);
   return { memoryMb, liveBytes: bytes, put, get };
 }
 

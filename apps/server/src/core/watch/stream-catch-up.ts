@@ -1,5 +1,5 @@
 import type { Clock, Timer, Tracer } from "@quorate/common";
-import type { WatchHub, WatchSink } from "@quorate/mvcc";
+import type { Change, WatchHub, WatchProgress, WatchSink } from "@quorate/mvcc";
 import type { Account, Scheduler } from "../schedule/scheduler.js";
 import { CatchUpSpans, type TracedStream } from "../tracing/catch-up-spans.js";
 
@@ -7,6 +7,11 @@ import { CatchUpSpans, type TracedStream } from "../tracing/catch-up-spans.js";
 const retryMs = 10;
 /** A step counts at least this much, also under a simulated clock. */
 const stepMsMin = 0.01;
+/**
+ * A busy thread has few iterations, and may apply more in each than one step reads. So a stream gets one more step for
+ * every `stepBytes` that were applied since its last turn. A step reads twice as much, with the previous values.
+ */
+const keepUp = { stepBytes: 262_144, changeBytes: 128, stepsMax: 4 };
 
 type Stream<Handle> = Account & TracedStream & Readonly<{ sink: WatchSink<Handle> }>;
 type Parts<Handle> = Readonly<{
@@ -16,13 +21,16 @@ type Parts<Handle> = Readonly<{
   stepBytes(): number | undefined;
 }>;
 
-/** Reads the history for the watchers of each stream that are behind, one step at a time, in its client's share. */
+/** Reads the history for the watchers of each stream that are behind, in steps, in its client's share. */
 export class StreamCatchUp<Handle> {
   readonly #parts: Parts<Handle>;
   readonly #clock: Clock;
   readonly #spans: CatchUpSpans;
   readonly #scheduled = new Set<Stream<Handle>>();
   readonly #full = new Set<Stream<Handle>>();
+  /** The changes that were applied while a stream was behind, and that total at each stream's last turn. */
+  #appliedBytes = 0;
+  readonly #appliedBytesAtTurn = new Map<Stream<Handle>, number>();
   #retry: Timer | undefined;
 
   constructor(parts: Parts<Handle>, ports: { clock: Clock; tracer?: Tracer | undefined }) {
@@ -38,12 +46,18 @@ export class StreamCatchUp<Handle> {
     this.#full.delete(stream);
     this.#scheduled.add(stream);
     const { flow, request } = stream;
-    this.#parts.scheduler.enqueue("step", { flow, request, costMsMin: stepMsMin, run: () => this.#step(stream) });
+    this.#parts.scheduler.enqueue("step", { flow, request, costMsMin: stepMsMin, run: () => this.#turn(stream) });
+  }
+
+  applied(changes: readonly Change[]): void {
+    if (this.#appliedBytesAtTurn.size === 0) return;
+    for (const { valueBytes = 0 } of changes) this.#appliedBytes += valueBytes + keepUp.changeBytes;
   }
 
   /** The stream has ended. */
   forget(stream: Stream<Handle>): void {
     this.#spans.end(stream);
+    this.#appliedBytesAtTurn.delete(stream);
     this.#full.delete(stream);
   }
 
@@ -51,10 +65,17 @@ export class StreamCatchUp<Handle> {
     this.#retry?.cancel();
   }
 
-  #step(stream: Stream<Handle>): void {
+  #turn(stream: Stream<Handle>): void {
     this.#scheduled.delete(stream);
-    const progress = this.#parts.hub.advanceSink(stream.sink, this.#parts.stepBytes());
-    this.#spans.stepped(stream, progress);
+    const appliedBytes = this.#appliedBytes - (this.#appliedBytesAtTurn.get(stream) ?? this.#appliedBytes);
+    const steps = Math.min(1 + Math.floor(appliedBytes / keepUp.stepBytes), keepUp.stepsMax);
+    let progress: WatchProgress = "more";
+    for (let step = 0; step < steps && progress === "more" && (step === 0 || !stream.sink.isFull); step++) {
+      progress = this.#parts.hub.advanceSink(stream.sink, this.#parts.stepBytes());
+      this.#spans.stepped(stream, progress);
+    }
+    if (progress === "idle") this.#appliedBytesAtTurn.delete(stream);
+    else this.#appliedBytesAtTurn.set(stream, this.#appliedBytes);
     if (progress === "idle") stream.sink.flush?.();
     else if (progress === "more") this.wake(stream);
     else if (progress === "waiting") {

@@ -345,6 +345,7 @@ export class WatchStreams {
     this.#hub.publish(committed);
     this.#deliveryBytesLeft = Number.POSITIVE_INFINITY;
     this.#delivered = undefined;
+    if ("changes" in committed) this.#catchUp.applied(committed.changes);
     this.#progressRequests.published();
   }
 

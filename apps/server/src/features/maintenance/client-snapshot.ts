@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { assert, giveAway, type Logger } from "@quorate/common";
+import { assert, type Clock, giveAway, type Logger } from "@quorate/common";
 import type { StoreCopy } from "@quorate/mvcc";
 import { SnapshotResponse } from "@quorate/proto";
 import { MessageBuilder } from "@quorate/state-machine";
@@ -10,8 +10,13 @@ const field = { remainingBytes: 2, blob: 3 } as const;
 /** etcd's size of a message. Those of a large snapshot are larger, since each costs both sides as much as 30 kB do. */
 const chunkBytes = 32_768;
 const large = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as const;
-/** Other requests get the thread after this many bytes. A fast client and a ready copy would never make it wait. */
-const turnBytes = 262_144;
+/**
+ * Other requests get the thread after `bytesMin`, because a fast client and a ready copy would never make it wait.
+ * A busy thread has few iterations, so a turn goes on for a third of the time that it has waited: a quarter of the thread.
+ */
+const turn = { bytesMin: 262_144, bytesMax: 4_194_304, shareOfWait: 1 / 3, msMax: 16 } as const;
+
+type Ports = Readonly<{ logger: Logger; clock: Clock; turn: Turn }>;
 
 /**
  * A backup on its way to a client: the copy of the database in pieces, then the SHA-256 of all of
@@ -23,12 +28,14 @@ export class ClientSnapshot {
   readonly #digest = createHash("sha256");
   readonly #version: Uint8Array;
   readonly #logger: Logger;
+  readonly #clock: Clock;
   readonly #turn: Turn;
   #remaining: number;
   #bytesInTurn = 0;
+  #turnEndsMs = 0;
   #isClosed = false;
 
-  constructor(backup: StoreCopy, options: { storageVersion: string }, ports: { logger: Logger; turn: Turn }) {
+  constructor(backup: StoreCopy, options: { storageVersion: string }, ports: Ports) {
     this.#backup = backup;
     this.#chunks = backup
       .chunks(backup.sizeBytes < large.fromBytes ? chunkBytes : large.chunkBytes)
@@ -36,6 +43,7 @@ export class ClientSnapshot {
     this.#remaining = backup.sizeBytes;
     this.#version = SnapshotResponse.encode({ version: options.storageVersion });
     this.#logger = ports.logger;
+    this.#clock = ports.clock;
     this.#turn = ports.turn;
     this.#logger.info("sending database snapshot to client", { "total-bytes": backup.sizeBytes });
   }
@@ -46,10 +54,7 @@ export class ClientSnapshot {
       this.#logger.info("sending database sha256 checksum to client", { "total-bytes": this.#backup.sizeBytes });
       return { message: this.#encode(this.#digest.digest()), isLast: true };
     }
-    if (this.#bytesInTurn >= turnBytes) {
-      this.#bytesInTurn = 0;
-      await new Promise<void>((resolve) => this.#turn(resolve));
-    }
+    if (this.#isTurnOver) await this.#nextTurn();
     const { value, done } = await this.#chunks.next();
     assert(done !== true, "the copy of a database has as many bytes as it says");
     this.#digest.update(value);
@@ -65,6 +70,19 @@ export class ClientSnapshot {
     this.#backup.close();
     if (this.#remaining > 0) return;
     this.#logger.info("successfully sent database snapshot to client", { "total-bytes": this.#backup.sizeBytes });
+  }
+
+  get #isTurnOver(): boolean {
+    if (this.#bytesInTurn < turn.bytesMin) return false;
+    return this.#bytesInTurn >= turn.bytesMax || this.#clock.monotonicMs() >= this.#turnEndsMs;
+  }
+
+  async #nextTurn(): Promise<void> {
+    const sinceMs = this.#clock.monotonicMs();
+    await new Promise<void>((resolve) => this.#turn(resolve));
+    const nowMs = this.#clock.monotonicMs();
+    this.#bytesInTurn = 0;
+    this.#turnEndsMs = nowMs + Math.min((nowMs - sinceMs) * turn.shareOfWait, turn.msMax);
   }
 
   /** The blob is a part of its own, so it is not copied. */

@@ -249,7 +249,8 @@ export class MaintenanceJobs implements RequestOwner {
         },
       );
     }
-    const job = new ClientSnapshot(backup, { storageVersion }, { logger: this.#logger, turn: this.#turn });
+    const ports = { logger: this.#logger, clock: this.#clock, turn: this.#turn };
+    const job = new ClientSnapshot(backup, { storageVersion }, ports);
     this.#snapshots.set(serial, job);
     // The copy may hold what was written after the caller lost its permission.
     const refusal = this.#parts.requests.recheckPermission(serial);

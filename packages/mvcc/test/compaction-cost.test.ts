@@ -292,7 +292,7 @@ describe("the size in use", () => {
     const isSurveyed = async (work: () => Promise<void>): Promise<boolean> => {
       surveys.mockClear();
       await work();
-      return surveys.mock.calls.length > 0;
+      return (surveys.mock.contexts as SizeSurvey[]).some(({ afterSeq }) => afterSeq === undefined);
     };
     const steady = () => update(() => drawValue(data));
     for (let round = 0; round < 5; round++) expect(await isSurveyed(steady)).toBe(false);
@@ -309,4 +309,31 @@ describe("the size in use", () => {
     expect(await isSurveyed(() => compactFully(store, store.revision)), "there are more keys").toBe(true);
     await store.close();
   }, 120_000);
+
+  it.each(["a survey", "a defragmentation"])(
+    "notices values that outgrow half a page, after %s",
+    async (last) => {
+      const [store, data] = [open(), new DataGenerator(1)];
+      const entries = entriesOf(9000, () => ({ value: data.bytes(1900) })).map((entry, n) => ({
+        ...entry,
+        key: bytes(`key/${10_000 + n}`),
+      }));
+      putAll(store, [...entries, ...entries.slice(0, 200)]);
+      await compactFully(store, store.revision);
+      if (last === "a defragmentation") await store.defragment();
+      const before = store.size().inUseBytes;
+      // All in all, the bytes grow by less than 5%.
+      putAll(
+        store,
+        entries.slice(0, 3000).map((entry) => ({ ...entry, value: data.bytes(2100) })),
+      );
+      await compactFully(store, store.revision);
+      const predicted = store.size().inUseBytes;
+      await store.defragment();
+      expect(store.size().totalBytes / before).toBeGreaterThan(1.25);
+      expect(Math.abs(predicted / store.size().totalBytes - 1)).toBeLessThan(0.03);
+      await store.close();
+    },
+    120_000,
+  );
 });

@@ -259,14 +259,20 @@ export class BodyExecutor {
 
   #advanceSurvey(begins: boolean): boolean {
     const size = this.#writer.size();
-    let slackPages = this.#estimate?.slackPages(size, this.#content());
-    if (slackPages === undefined) {
-      this.#estimate = undefined;
-      if (begins || this.#survey === undefined) this.#survey = new SizeSurvey(this.#db, size);
-      slackPages = this.#survey.advance(size);
+    if (this.#estimate?.slackPages(size, this.#content()) === undefined) this.#estimate = undefined;
+    const afterSeq = this.#estimate?.surveyedSeq;
+    if (begins || this.#survey === undefined || this.#survey.afterSeq !== afterSeq) {
+      this.#survey = new SizeSurvey(this.#db, size, afterSeq);
+    }
+    let slackPages = this.#survey.advance(size);
+    if (slackPages === undefined) return false;
+    const { rows } = this.#survey;
+    this.#survey = undefined;
+    if (this.#estimate === undefined) this.#estimate = new SizeEstimate({ ...size, slackPages }, this.#content(), rows);
+    else {
+      this.#estimate.add(rows);
+      slackPages = this.#estimate.slackPages(size, this.#content());
       if (slackPages === undefined) return false;
-      this.#survey = undefined;
-      this.#estimate = new SizeEstimate({ ...size, slackPages }, this.#content());
     }
     this.#writer.inTransaction(() => this.#writer.writeSlack(slackPages));
     return true;
@@ -287,14 +293,14 @@ export class BodyExecutor {
     guard.hold();
     try {
       this.#db.close();
-      this.#rewriter.replace();
+      const rows = this.#rewriter.replace(size);
       this.#closeFile();
       this.#db = openForWriting(this.#settings);
       this.#writer = new BodyWriter(this.#db);
       this.#compactor = new Compactor(this.#db);
       this.#hasher?.reconnect(this.#db);
       this.#converter = this.#survey = undefined;
-      this.#estimate = new SizeEstimate(this.#writer.size(), this.#content());
+      this.#estimate = new SizeEstimate(this.#writer.size(), this.#content(), rows);
       this.files = identifyDatabase(this.#path);
       guard.noteReplaced();
       return { rewrite, removed: size.historyRows - this.#writer.state.historyRows };

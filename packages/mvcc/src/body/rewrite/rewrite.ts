@@ -11,6 +11,7 @@ import { LeaseIndexCopy } from "./lease-index-copy.js";
 import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, givenLimit, openForCopy, rowKind } from "../format/schema.js";
 import { sliceBytes, sliceRows, takeSlice } from "./rewrite-slices.js";
+import type { SurveyedRows } from "./size-survey.js";
 import { isCompressedAt, originalAt } from "../format/record-decoder.js";
 import { trailer } from "../format/record-encoder.js";
 import { addSavings, noSavings } from "../format/savings.js";
@@ -23,6 +24,8 @@ import { type LatestRow, verifyLatestRow } from "../verify/verify.js";
 const cacheBytes = 4 * 1024 * 1024;
 /** A slice also takes the changes that were written since the last one, up to this many. No flush has more. */
 const extraRowsMax = 250_000;
+/** What the numbers of a row of the history take, about. */
+const rowNumberBytes = 20;
 const noKey = Buffer.alloc(0);
 /** Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile, and mostly fit one step of the write-back. */
 const batchBytes = 768 * 1024;
@@ -54,6 +57,9 @@ export class Rewrite {
   /** The end of the file. The disk is writing it while the next batch is copied. */
   #started: ByteRange = [0, 0];
   #batchRows = 64;
+  /** The end of the file when the history began, and the bytes of its records since. */
+  #indexEnd = 0;
+  #recordBytes = 0;
   /** Of the rows that the copy has. */
   #savings = noSavings;
   /** The last row of the history that was copied or omitted. */
@@ -128,6 +134,12 @@ export class Rewrite {
     syncFile(this.path);
   }
 
+  /** After `finish`: the history of the new file, as a survey would find it. */
+  copiedRows(pageBytes: number): SurveyedRows {
+    const bytes = this.#recordBytes + this.#counts.rows * rowNumberBytes;
+    return { bytes, pages: (this.#started[1] - this.#indexEnd) / pageBytes, lastSeq: this.#copiedSeq };
+  }
+
   discard(): void {
     this.#copy.close();
     this.#file.close();
@@ -176,6 +188,7 @@ export class Rewrite {
     yield* this.#copyLatest();
     yield* this.#leases.copySlices();
     yield* this.#copySignposts();
+    this.#indexEnd = this.#started[1];
   }
 
   /** It ends at the greatest key that it finds at first, so that it does not chase ascending writes. */
@@ -217,6 +230,7 @@ export class Rewrite {
       if (batch.rows === 0) return true;
       this.#verifyCopied(after);
       rows += batch.rows;
+      this.#recordBytes += batch.copiedBytes;
       if (rows > 0) bytes += batch.copiedBytes;
       if (batch.copiedBytes < batchBytes / 2 || bytes >= sliceBytes) continue;
       this.#commit();

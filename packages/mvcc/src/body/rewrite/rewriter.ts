@@ -2,6 +2,7 @@ import { failureFault, failureKindOf, withSystemCause } from "../failures.js";
 import { holdFiles, isMountPoint, realPathOf, replaceFile, rewritePath } from "../file/files.js";
 import { type BodySize, inUseBytesOf, type RewriteState } from "../jobs.js";
 import { type OmittedRows, Rewrite } from "./rewrite.js";
+import type { SurveyedRows } from "./size-survey.js";
 import type { Connection } from "../format/schema.js";
 import { reserveFor } from "../../owner/space.js";
 
@@ -54,13 +55,14 @@ export class Rewriter {
   }
 
   /** Gives the new file the database's name. The old one must be checkpointed, and its writer closed. */
-  replace(): void {
+  replace({ pageBytes }: BodySize): SurveyedRows {
     const { rewrite, target } = this.#running as { rewrite: Rewrite; target: string };
     // Whoever closes a removed file last waits until its space is freed. That must not be the main thread.
     // The store's `DatabaseFile` holds the database itself.
     this.#closeOldFiles = holdFiles(`${target}-wal`);
     replaceFile({ path: target, by: rewrite.path });
     this.#running = undefined;
+    return rewrite.copiedRows(pageBytes);
   }
 
   /** Frees the space of an unfinished file, or of the replaced one's log. A further slice reports a lack of space. */

@@ -19,11 +19,16 @@ function rowBytes(blob: string, integers: readonly string[]): string {
   return `1 + ${length} + 1 + (${length} > 57) + (${length} > 8185) + ${integers.map(integerBytes).join(" + ")}`;
 }
 
+/** The rows of the history up to `lastSeq` that a survey has seen: their bytes, and the pages that they need. */
+export type SurveyedRows = Readonly<{ bytes: number; pages: number; lastSeq: number }>;
+
 /**
  * Computes how many pages a `Rewrite` would need, from the lengths of all rows, in slices. It reads no values.
  * @see https://sqlite.org/fileformat2.html#b_tree_pages
  */
 export class SizeSurvey {
+  readonly afterSeq: number | undefined;
+  readonly rows: { -readonly [Name in keyof SurveyedRows]: number };
   readonly #db: Connection;
   readonly #pageBytes: number;
   readonly #usedPages: number;
@@ -31,7 +36,10 @@ export class SizeSurvey {
   /** The first page, and half an empty page for each table. */
   #pages = 6;
 
-  constructor(db: Connection, size: BodySize) {
+  /** @param afterSeq limits it to the later rows of the history. Only `rows` has a meaning then. */
+  constructor(db: Connection, size: BodySize, afterSeq?: number) {
+    this.afterSeq = afterSeq;
+    this.rows = { bytes: 0, pages: 0, lastSeq: size.lastSeq };
     this.#db = db;
     this.#pageBytes = size.pageBytes;
     this.#usedPages = size.pages - size.freePages;
@@ -54,6 +62,7 @@ export class SizeSurvey {
       `1 + ${rowBytes("record", ["main", "sub", "kind", "previous", ...size, ...checksum])}`,
       lastSeq,
     );
+    if (this.afterSeq !== undefined) return;
     const latest = rowBytes("key", ["seq", "mod", "created", "version", "lease", ...checksum]);
     const leased = `iif(lease IS NULL, '', ',' || (${rowBytes("key", ["lease"])}))`;
     yield* this.#index("latest", ["key"], `(${latest}) || ${leased}`);
@@ -71,7 +80,8 @@ export class SizeSurvey {
          FROM (SELECT seq, ${length} AS bytes FROM history WHERE seq > ? AND seq <= ? ORDER BY seq ${givenLimit})`,
       )
       .raw();
-    let [after, room, leaves] = [0, 0, 0];
+    let [after, room, leaves] = [this.afterSeq ?? 0, 0, 0];
+    const pagesBefore = this.#pages;
     for (let limit = 256; ; yield) {
       const [last, text] = slice.get(after, lastSeq, limit) as [number | null, string | null];
       if (last === null || text === null) break;
@@ -80,11 +90,13 @@ export class SizeSurvey {
         const cellBytes = this.#cellBytes(Number(bytes), pageBytes - 35) + varintLength(last);
         if (cellBytes > room) [room, leaves] = [pageBytes - 8, leaves + 1];
         room -= cellBytes;
+        this.rows.bytes += Number(bytes);
       }
       after = last;
       limit = nextLimit(limit, (leaves - before) * pageBytes);
     }
     this.#pages += leaves + (leaves * (6 + varintLength(lastSeq))) / (pageBytes * indexFill);
+    this.rows.pages = this.#pages - pagesBefore;
   }
 
   /** @param lengths SQL for the length of a row, or for a list of them. */

@@ -4,11 +4,19 @@ import { crc32c } from "@node-rs/crc32";
 const polynomial = 0x82f63b78;
 
 /** The register that four more zero bytes turn into the initial one. */
-const beforeInitial = (() => {
-  let register = -1;
-  for (let bit = 0; bit < 32; bit++) register = register < 0 ? ((register ^ polynomial) << 1) | 1 : register << 1;
+const beforeInitial = rewind(-1, 32);
+
+/** The register as it was so many zero bits earlier. */
+function rewind(later: number, bits: number): number {
+  let register = later | 0;
+  for (let bit = 0; bit < bits; bit++) register = register < 0 ? ((register ^ polynomial) << 1) | 1 : register << 1;
   return register;
-})();
+}
+
+/** The CRC-32C of some bytes, from the `closingChecksum` of those bytes and one more. */
+export function crcBefore(lastByte: number, checksum: number): number {
+  return ~(rewind(checksum ^ beforeInitial, 8) ^ lastByte) >>> 0;
+}
 
 /**
  * The four bytes, little endian, after which the CRC-32C of `bytes` is 0. That is also its initial

@@ -4,6 +4,7 @@ import { Block } from "../../record/block.js";
 import { keyOf, parseRecord } from "../../record/record.js";
 import { corruption, undecodable } from "../verify/corruption.js";
 import { isStandIn, standInBytes } from "../read/large-records.js";
+import { crcBefore } from "./crc.js";
 import { trailer } from "./record-encoder.js";
 import { decompress, resetContexts } from "./zstd.js";
 
@@ -151,6 +152,11 @@ export function isCompressedAt(bytes: Uint8Array, end: number): boolean {
 /** The length and the CRC-32C of the original of a compressed record. */
 export function originalAt(bytes: Uint8Array, end: number): Readonly<{ bytes: number; crc: number }> {
   return { bytes: uint32At(bytes, end + 1), crc: uint32At(bytes, end + 5) };
+}
+
+/** The CRC-32C of a verified record that is not compressed, from its trailer. Undefined if it has none. */
+export function plainCrcAt(bytes: Uint8Array, end: number): number | undefined {
+  return bytes[end] === trailer.plainTag ? crcBefore(trailer.plainTag, uint32At(bytes, end + 1)) : undefined;
 }
 
 function uint32At(bytes: Uint8Array, at: number): number {

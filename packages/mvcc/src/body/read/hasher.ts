@@ -5,7 +5,7 @@ import { blankRecord } from "../../record/record.js";
 import { combineCrc } from "../format/crc.js";
 import type { HashSummary, Piece } from "./hash-summary.js";
 import { HistoryScan, type ScannedRow } from "./history-scan.js";
-import { isCompressedAt, originalAt } from "../format/record-decoder.js";
+import { isCompressedAt, originalAt, plainCrcAt } from "../format/record-decoder.js";
 import { type Connection, isBlankSql, rowKind } from "../format/schema.js";
 import { prepareProbe, seqOfRevision } from "./seq-search.js";
 import { SeqSet } from "../write/seq-set.js";
@@ -165,7 +165,7 @@ export class Hasher {
     work.rows += rowsPerScan;
   }
 
-  /** A compressed record is not decompressed: its trailer has the CRC of the original. */
+  /** A long record is neither decompressed nor read again: its trailer gives the CRC of the original. */
   #hashRow({ seq, main, sub, kind, bytes, start, end }: ScannedRow): void {
     const [input, piece] = [this.#input, this.#piece];
     const isBlank = end - start === blankRecord.length; // its place counts, and it has no bytes
@@ -185,7 +185,9 @@ export class Hasher {
       piece.crc = combineCrc(piece.crc, original.crc, original.bytes);
     } else if (end - start > gatheredBytesMax) {
       this.#hashInput();
-      piece.crc = crc32c(bytes.subarray(start, end), piece.crc);
+      const crc = plainCrcAt(bytes, end);
+      piece.crc =
+        crc === undefined ? crc32c(bytes.subarray(start, end), piece.crc) : combineCrc(piece.crc, crc, end - start);
     } else {
       input.set(bytes.subarray(start, end), this.#inputEnd);
       this.#inputEnd += end - start;

@@ -344,12 +344,15 @@ export class Caller {
 
   async #send(
     attempts: Attempts,
-    { message, metadata }: Readonly<{ message: Uint8Array; metadata: ReadonlyMap<string, string> }>,
+    { message, metadata: given }: Readonly<{ message: Uint8Array; metadata: ReadonlyMap<string, string> }>,
     { endpoint, transport }: Connection,
     signal: AbortSignal | undefined,
   ): Promise<UnaryOutcome> {
     noteEndpoint(attempts.span, endpoint, ++attempts.count);
-    const span = startAttempt(this.ports.tracer, attempts.span, endpoint, attempts.reason);
+    const { span, headers } = startAttempt(this.ports.tracer, attempts.span, endpoint, attempts.reason) ?? {};
+    // The member's spans become children of this attempt, unless the caller has set these headers itself.
+    const own = [...(headers ?? [])].filter(([name]) => given.get(name) === attempts.headers.get(name));
+    const metadata = own.length === 0 ? given : new Map([...given, ...own]);
     const timeoutMs = boundedMs(attempts.deadlineMs - this.ports.clock.nowMs());
     const outcome = await transport.unary(attempts.path, message, { metadata, timeoutMs, signal });
     if (outcome.kind === "failed") {

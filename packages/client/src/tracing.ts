@@ -110,11 +110,12 @@ export function noteEndpoint(span: Span, endpoint: Endpoint, attempt: number): v
 }
 
 /** Starts the span of one attempt of a call that is recorded. */
-export function startAttempt(tracer: Tracer, call: Span, endpoint: Endpoint, reason: string): Span | undefined {
+export function startAttempt(tracer: Tracer, call: Span, endpoint: Endpoint, reason: string): TracedCall | undefined {
   if (!call.isRecording()) return undefined;
   const span = tracer.startSpan("client.attempt", {}, trace.setSpan(ROOT_CONTEXT, call));
   noteEndpoint(span, endpoint, 1);
-  return span.setAttribute("client.attempt.reason", reason);
+  span.setAttribute("client.attempt.reason", reason);
+  return { span, headers: headersOf(trace.setSpan(context.active(), span)) };
 }
 
 /** Ends the span. A refusal is named and is no failure of the span; a broken connection or a lost answer is. */

@@ -67,7 +67,8 @@ describe("a call's span", () => {
       },
     });
     expect(span?.parentSpanContext?.spanId).toBe(outer.spanContext().spanId);
-    const { traceId, spanId } = span?.spanContext() ?? { traceId: "", spanId: "" };
+    const attempt = exporter.getFinishedSpans().find(({ name }) => name === "client.attempt");
+    const { traceId, spanId } = attempt?.spanContext() ?? { traceId: "", spanId: "" };
     expect(member.calls[0]?.metadata.get("traceparent")).toEqual([`00-${traceId}-${spanId}-01`]);
   });
 
@@ -106,6 +107,8 @@ describe("a call's span", () => {
     });
     expect(second?.attributes).toEqual({ ...server, "client.attempt.reason": "etcd/leader-changed" });
     expect(second?.parentSpanContext?.spanId).toBe(call?.spanContext().spanId);
+    const parents = member.calls.map(({ metadata }) => String(metadata.get("traceparent")[0]).split("-")[2]);
+    expect(parents).toEqual([first, second].map((attempt) => attempt?.spanContext().spanId));
   });
 });
 

@@ -7,7 +7,7 @@ import { SpanCollector } from "./support/span-collector.js";
 
 type Root = Pick<ExportedSpan, "traceId" | "spanId">;
 
-/** A call by a client that is traced. @returns its span. */
+/** A call by a client that is traced. @returns the span of its last attempt. */
 async function traced(member: ChaosMember, call: (client: Client) => Promise<unknown>): Promise<Root> {
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
@@ -16,7 +16,8 @@ async function traced(member: ChaosMember, call: (client: Client) => Promise<unk
     { tracer: provider.getTracer("test") },
   );
   await call(client);
-  const span = exporter.getFinishedSpans().find(({ name }) => name !== "client.attempt");
+  const spans = exporter.getFinishedSpans();
+  const span = spans.findLast(({ name }) => name === "client.attempt") ?? spans[0];
   if (span === undefined) throw new Error("the client made no span");
   return span.spanContext();
 }

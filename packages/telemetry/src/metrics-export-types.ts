@@ -4,9 +4,11 @@ import type { Metrics } from "./metrics.js";
 export type MetricsExportOptions = Readonly<{
   /** `host:port` of an OTLP collector that speaks gRPC in the clear. */
   address: string;
+  /** If empty: `OTEL_SERVICE_NAME`, or else `etcd`. */
   serviceName: string;
-  /** Names this process among those of the service. */
+  /** Names this process among those of the service. If empty: that of `OTEL_RESOURCE_ATTRIBUTES`, or else the default. */
   instanceId: string;
+  defaultInstanceId?: string;
   intervalMs: number;
   metrics: Pick<Metrics, "read">;
   /** Milliseconds since the Unix epoch. */

@@ -1,7 +1,6 @@
 import process from "node:process";
 import type { Attributes, HrTime } from "@opentelemetry/api";
 import { OTLPMetricExporter } from "@opentelemetry/exporter-metrics-otlp-grpc";
-import { resourceFromAttributes } from "@opentelemetry/resources";
 import {
   AggregationTemporality,
   type DataPoint,
@@ -14,6 +13,7 @@ import {
 import type { MetricObjectWithValues, MetricValue } from "prom-client";
 import { prepareCollectorUrl } from "./collector-url.js";
 import type { MetricsExport, MetricsExportOptions } from "./metrics-export-types.js";
+import { serviceResource } from "./service-resource.js";
 
 const exportTimeoutMs = 5000;
 
@@ -23,9 +23,9 @@ type Times = Readonly<{ startTime: HrTime; endTime: HrTime }>;
 
 /** The part of the export that needs the exporter; `startMetricsExport` loads it. */
 export function exportMetrics(options: MetricsExportOptions): MetricsExport {
-  const { address, serviceName, instanceId, intervalMs, metrics, wallMs } = options;
+  const { address, intervalMs, metrics, wallMs } = options;
   const startTime = timeOf(wallMs());
-  const resource = resourceFromAttributes({ "service.name": serviceName, "service.instance.id": instanceId });
+  const resource = serviceResource(options);
   const collect = async () => {
     const times = { startTime, endTime: timeOf(wallMs()) };
     const families = (await metrics.read()).flatMap((family) => dataOf(family, times));

@@ -1,5 +1,5 @@
 import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createMetrics, type HistogramCell, startMetricsExport } from "../src/index.js";
 
 /** A collector in this process: keeps the encoded `ExportMetricsServiceRequest`s it is sent. */
@@ -46,6 +46,17 @@ describe("startMetricsExport", () => {
     const bounds = Buffer.from(new Float64Array([1, 2]).buffer);
     expect([sent.includes(counts), sent.includes(bounds)]).toEqual([true, true]);
     server.forceShutdown();
+  });
+
+  it("describes the process with the attributes of the environment, below the given names", async () => {
+    vi.stubEnv("OTEL_RESOURCE_ATTRIBUTES", "cloud.region=north,service.name=ignored,service.instance.id=pod-7");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { address, received, server } = await startCollector();
+    const metrics = createMetrics({ grpcMethods: [] });
+    await (await startMetricsExport({ ...options, instanceId: "", address, metrics })).shutdown();
+    server.forceShutdown();
+    const texts = ["cloud.region", "north", "pod-7", "store", "ignored"];
+    expect(texts.filter((text) => Buffer.concat(received).includes(text))).toEqual(texts.slice(0, -1));
   });
 
   it("ends although nobody takes them", async () => {

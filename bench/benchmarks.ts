@@ -29,6 +29,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["kubernetes", "control-plane/kubernetes.mjs", "throughput and CPU time behind an API server", "--peer BUILD --seconds 1 --objects 50", plane],
 
   ["gray-failures", "gray-failures/main.ts", "downtime while one member or link is faulty", "--scenarios quiet --warm-up 2s --fault 6s", network],
+  ["diagnosis", "diagnosis/main.ts", "how often findings and traces name the causes of random faults", "--seeds 3 --fault 3", [...network, "openssl", "cgroups"]],
   ["failover", "recovery/failover.ts", "time without writes after the leader is killed", "--rounds 1 --members 3"],
   ["catch-up", "recovery/catch-up.mjs", "an empty member catching up", "--gigabytes 0.02 --seconds 0.5"],
   ["repair", "recovery/repair.ts", "a scrub and a repair", "--megabytes 10"],

@@ -10,7 +10,7 @@ const write = [...entry, "mvcc.txn"];
 const read = ["raft.read-index", "mvcc.range"];
 const asks = ["core.ask"];
 /** These are answered from memory. */
-const local = ["auth.token"];
+const local = ["auth.token", "auth.permission"];
 const key = Buffer.from("key");
 
 type CallOptions = { at?: ChaosMember; responses?: number; error?: RegExp; headers?: Record<string, string> };
@@ -83,7 +83,7 @@ async function callData({ call }: Caller): Promise<void> {
   await call("KV/RangeStream", { key }, read);
   await call("KV/DeleteRange", { key }, write);
   const requestUnion = { kind: "createRequest", value: { key, startRevision: 1n } };
-  await call("Watch/Watch", { requestUnion }, ["core.catch-up"], { responses: 2 });
+  await call("Watch/Watch", { requestUnion }, [...local, "core.catch-up"], { responses: 2 });
   await call("KV/Compact", { revision: 3n, physical: true }, [...entry, "mvcc.compact"]);
 
   await call("Lease/LeaseGrant", { ID: 5n, TTL: 600n }, [...entry, "lease.grant"]);
@@ -105,11 +105,11 @@ async function callData({ call }: Caller): Promise<void> {
 
 async function callOperations({ call }: Caller, leader: ChaosMember): Promise<void> {
   const { header } = await call<proto.StatusResponse>("Maintenance/Status", {}, local);
-  await call("Maintenance/Alarm", {}, entry);
-  await call("Maintenance/Hash", {}, ["mvcc.hash"]);
-  await call("Maintenance/HashKV", {}, ["mvcc.hash"]);
-  await call("Maintenance/Defragment", {}, ["mvcc.defragment"]);
-  await call("Maintenance/Snapshot", {}, ["core.snapshot"]);
+  await call("Maintenance/Alarm", {}, [...local, ...entry]);
+  await call("Maintenance/Hash", {}, [...local, "mvcc.hash"]);
+  await call("Maintenance/HashKV", {}, [...local, "mvcc.hash"]);
+  await call("Maintenance/Defragment", {}, [...local, "mvcc.defragment"]);
+  await call("Maintenance/Snapshot", {}, [...local, "core.snapshot"]);
   await call("Health/Check", {}, []);
   await call("Health/List", {}, []);
   await call("Health/Watch", {}, [], { responses: 1 });

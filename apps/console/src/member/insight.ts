@@ -33,7 +33,12 @@ export type Trace = Readonly<{
   spans?: readonly TraceSpan[];
   silent_members?: readonly string[];
 }>;
-export type Traces = Readonly<{ traces?: readonly TraceSummary[]; more?: boolean; count?: string }>;
+export type Traces = Readonly<{
+  traces?: readonly TraceSummary[];
+  more?: boolean;
+  count?: string;
+  silent_members?: readonly string[];
+}>;
 
 export type Finding = Readonly<{
   severity?: "WARNING" | "CRITICAL";
@@ -41,6 +46,8 @@ export type Finding = Readonly<{
   sentence?: string;
   advice?: string;
 }>;
+
+export type Cause = Readonly<{ finding: Finding; symptoms?: readonly Finding[]; reactions?: readonly string[] }>;
 
 /** When a revision was made, and by whom, as far as the members know. */
 export type ChangeNote = Readonly<{
@@ -116,6 +123,8 @@ export type LeaderChange = Readonly<{
 type Diagnosis = Readonly<{
   header?: Readonly<{ cluster_id?: string }>;
   findings?: readonly Finding[];
+  /** Absent up to Quorate 0.5. */
+  analysis?: Readonly<{ causes?: readonly Cause[]; risk?: string }>;
   members?: readonly MemberCondition[];
   /** Absent up to Quorate 0.4. */
   network?: Readonly<{ links?: readonly ClusterLink[]; leader_changes?: readonly LeaderChange[] }>;

@@ -11,6 +11,7 @@ import { defineCommand } from "../frame/command.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
+import { causesOf, printCauses, severityOf, withFindings } from "./diagnose-causes.js";
 import { findDifferentStores, groupByStore, hasQuorum, conditionsToRelay } from "./diagnose-views.js";
 import { describeLeaderless, findingsOf, findUnusable, isOutage, probeEndpoints } from "./probe-endpoints.js";
 import { corruptEndpoints, repairingEndpoints } from "./repairing-endpoints.js";
@@ -19,13 +20,11 @@ const probeMsMax = 2000;
 /** Once a quorum has responded, another endpoint is waited for only if it shows a sign of life within this time. */
 const signOfLifeMs = 1000;
 
-const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [value as number, name]));
-
 export const diagnose = defineCommand({
   name: "diagnose",
   short: "Diagnoses cluster problems and suggests fixes",
-  long: `Collects the state of all members through all endpoints and reports problems, most severe first: faulty links, disk latency,
-clock skew, databases near their quota, slow watchers, and unreachable or inconsistent members.
+  long: `Collects the state of all members through all endpoints and reports the causes of problems, most severe first, such as a faulty link,
+a slow disk, a shortage of CPU time or memory, or an unreachable member. Each has its symptoms, the cluster's response and one action.
 
 If no member can give a diagnosis, it reports which endpoints are unreachable or have no leader, and fails.`,
   group: "Cluster maintenance commands",
@@ -94,14 +93,30 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
   const members = conditionsToRelay(views);
   const merged = members.length === 0 ? best : await ask(best.endpoint, { relayed: { members } });
   const { response } = "response" in merged ? merged : best;
-  const findings = [
-    ...findDifferentStores(stores),
-    ...response.findings,
-    ...failures.flatMap(({ endpoint, error }) =>
-      leaderless.has(endpoint) ? describeLeaderless([endpoint], Severity.WARNING) : findUnusable(endpoint, error),
-    ),
-  ];
-  return { ...response, findings: findings.sort((a, b) => b.severity - a.severity) };
+  const owners =
+    failures.length > 0 && response.analysis !== undefined ? await findOwners(session, best.endpoint) : undefined;
+  const unusable = failures.flatMap(({ endpoint, error }) => {
+    const found = leaderless.has(endpoint)
+      ? [describeLeaderless([endpoint], Severity.WARNING)]
+      : findUnusable(endpoint, error);
+    return found.map((finding) => ({ finding, member: owners?.get(addressOf(endpoint)) }));
+  });
+  return withFindings(response, findDifferentStores(stores), unusable);
+}
+
+/** The members by the addresses that they advertise. Empty without a response. */
+async function findOwners({ client }: Session, endpoint: string): Promise<ReadonlyMap<string, bigint>> {
+  try {
+    const { members } = await client.call(rpcs.memberList, {}, { endpoint, timeoutMs: signOfLifeMs });
+    return new Map(members.flatMap(({ ID, clientURLs }) => clientURLs.map((url) => [addressOf(url), ID] as const)));
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return new Map();
+  }
+}
+
+function addressOf(url: string): string {
+  return url.replace(/^\w+:\/\//, "");
 }
 
 /** A member that is cut off takes a while for its diagnosis, but lists the members at once. */
@@ -117,8 +132,8 @@ function formsOf(answer: DiagnoseResponse): Forms {
   return {
     simple: (page) => {
       if (findings.length === 0) page.line(`No problems found. Members checked: ${members.length}`);
-      for (const one of findings)
-        page.line(rowOf(one).slice(0, 2).join("  ")).line(`          ${harmless(one.advice)}`);
+      printCauses(page, causesOf(answer));
+      if (answer.analysis?.risk) page.line(harmless(answer.analysis.risk));
       if (members.some(({ version }) => version !== "")) page.line(`Versions: ${versionsOf(members)}`);
     },
     json: () => messageJson(DiagnoseResponse.name, answer),
@@ -134,6 +149,6 @@ function versionsOf(members: readonly MemberCondition[]): string {
   return harmless(texts.join(", "));
 }
 
-function rowOf({ severity, sentence, advice }: Finding): string[] {
-  return [(severityNames.get(severity) ?? "").padEnd(8), harmless(sentence), harmless(advice)];
+function rowOf(finding: Finding): string[] {
+  return [severityOf(finding), harmless(finding.sentence), harmless(finding.advice)];
 }

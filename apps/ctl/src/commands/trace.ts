@@ -1,4 +1,3 @@
-import { rpcs } from "@quorate/client";
 import { TraceResponse, type TraceSummary, TracesRequest_Order as Order, TracesResponse } from "@quorate/proto";
 import { defineCommand } from "../frame/command.js";
 import type { FlagTable } from "../frame/flag-table.js";
@@ -6,6 +5,7 @@ import { messageJson } from "../output/json.js";
 import { silentLines } from "../output/silent-members.js";
 import { harmless } from "../output/terminal-text.js";
 import { drawWaterfall, shownTime } from "../output/waterfall.js";
+import { findTrace, listTraces } from "./find-traces.js";
 import { badArguments } from "./message-forms.js";
 
 const flags = {
@@ -24,6 +24,7 @@ export const trace = defineCommand({
   long: `Lists the slowest requests of each method and the failed ones of the last hour, as recorded by all members.
 Given a request ID, shows that request's spans on each member as a timeline.
 Given a trace ID, shows the slowest request of that trace and lists the others.
+A member that is cut off from the others is asked directly, if it is among the endpoints.
 
 To trace a request of your own: put --trace <key> <value>`,
   group: "Cluster maintenance commands",
@@ -37,7 +38,7 @@ To trace a request of your own: put --trace <key> <value>`,
     if (id !== undefined) {
       // Machine-readable output keeps the names that it was released with.
       const exportedNames = context.globals["write-out"] === "simple";
-      const answer = await session.call(rpcs.trace, { id, exportedNames }, { timeoutMs });
+      const answer = await findTrace(session, { id, exportedNames }, timeoutMs);
       const silent = await silentLines(session, answer.silentMembers);
       return {
         simple: (page) => {
@@ -52,7 +53,7 @@ To trace a request of your own: put --trace <key> <value>`,
     }
     const order = newest ? Order.NEWEST : Order.SLOWEST;
     const request = { after, failed, limit, method, order, minDurationUs: BigInt(Math.round(minMs * 1000)) };
-    const answer = await session.call(rpcs.traces, request, { timeoutMs });
+    const answer = await listTraces(session, request, timeoutMs);
     const silent = await silentLines(session, answer.silentMembers);
     return {
       simple: (page) => {

@@ -1,5 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { DiagnoseRequest, DiagnoseResponse, Finding, MemberCondition, ResponseHeader } from "@quorate/proto";
+import {
+  DiagnoseRequest,
+  DiagnoseResponse,
+  Finding,
+  Member as ListedMember,
+  MemberCondition,
+  MemberListResponse,
+  ResponseHeader,
+} from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { runFake } from "../fake-world.js";
 
@@ -46,6 +54,41 @@ describe("diagnose with several endpoints", () => {
     expect(await diagnose(undefined, { hears: [2, 1] })).toMatch(
       /^WARNING +No member responds at 127.0.0.1:1.*judged by 2/s,
     );
+  });
+
+  it("prints each cause with its symptoms, among them the endpoint of a member that is away", async () => {
+    const finding = Finding.create({
+      severity: 1,
+      kind: "member-away",
+      sentence: "Gone.",
+      advice: "Start it.",
+      memberIds: [2n],
+    });
+    const symptom = Finding.create({ kind: "slow-request", sentence: "Slow.", advice: "See it." });
+    const view = DiagnoseResponse.encode({
+      findings: [finding, symptom],
+      members: [MemberCondition.create({ memberId: 1n })],
+      analysis: { causes: [{ finding, symptoms: [symptom], reactions: ["Elected."] }], risk: "No spare." },
+    });
+    const members = [ListedMember.create({ ID: 2n, clientURLs: ["http://gone:1"] })];
+    const refused = { status: 14, message: "refused", wasSent: false };
+    const { stdout } = await runFake(["diagnose", "--endpoints=well:1,gone:1,wrong:1"], {
+      answers: {
+        "/quoratepb.Insight/Diagnose": (_, { host }) => (host === "well" ? view : refused),
+        "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ members }),
+      },
+    });
+    expect(stdout.replaceAll(/:1: .*/g, "").split("\n")).toEqual([
+      "WARNING   Gone.",
+      "          Symptom:  Slow. See it.",
+      "          Symptom:  No member responds at gone",
+      "          Response: Elected.",
+      "          Action:   Start it.",
+      "WARNING   No member responds at wrong",
+      "          Action:   Check that the member is running, its log, the address and the TLS options.",
+      "No spare.",
+      "",
+    ]);
   });
 
   it("stops waiting for a silent endpoint, but not for a slow diagnosis", async () => {

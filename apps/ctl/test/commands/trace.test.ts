@@ -4,6 +4,7 @@ import {
   MemberCondition,
   MemberListResponse,
   PutResponse,
+  ResponseHeader,
   TraceRequest,
   TraceResponse,
   TraceSpan,
@@ -120,6 +121,54 @@ describe("trace", () => {
     expect(stdout).toMatch(/\nOther requests of this trace:\n.* other {2}etcdserverpb.KV\/Range\n$/);
   });
 
+  describe("with a member that is cut off", () => {
+    const failed = {
+      ...summary,
+      id: "f".repeat(32),
+      memberId: 2n,
+      memberName: "two",
+      durationUs: 5_000_000n,
+      explanation: "Put failed",
+    };
+    const notFound = { status: 5, message: "quorate: no member remembers this request", wasSent: true };
+    /** Member 3 is down. */
+    const answers: FakeSettings["answers"] = {
+      "/quoratepb.Insight/Trace": (request, { port }) =>
+        port === 2 && TraceRequest.decode(request).id === failed.id
+          ? TraceResponse.encode({ trace: failed })
+          : notFound,
+      "/quoratepb.Insight/Traces": (request, { port = 0 }) => {
+        const { local, after } = TracesRequest.decode(request);
+        const own = port === 1 ? summary : failed;
+        if (after !== "" && after !== own.id) return notFound;
+        const header = ResponseHeader.create({ memberId: BigInt(port) });
+        const silentMembers = local ? [] : [BigInt(3 - port), 3n];
+        return TracesResponse.encode({ header, traces: after === "" ? [own] : [], count: 1n, silentMembers });
+      },
+    };
+    const run = (...words: string[]) => runFake(["trace", "--endpoints=a:1,b:2", ...words], { answers });
+    const idsIn = (text: string) => text.match(/[0-9a-f]{32}/g);
+
+    it("lists its requests too, in pages, and names only the member that nobody reaches", async () => {
+      const { stdout } = await run();
+      expect([idsIn(stdout), stdout.match(/No response.*/g)]).toEqual([
+        [failed.id, id],
+        ["No response from member 3."],
+      ]);
+      expect(idsIn((await run("--limit=1")).stdout)).toEqual([failed.id]);
+      expect(idsIn((await run(`--after=${failed.id}`)).stdout)).toEqual([id]);
+    });
+
+    it("finds its request", async () => {
+      expect((await run(failed.id)).stdout).toMatch(/^Put failed\n/);
+    });
+
+    it("names the member that may have a request that the others lack", async () => {
+      const { exitCode, stderr } = await run("0".repeat(32));
+      expect([exitCode, stderr.match(/No response.*/g)]).toEqual([1, ["No response from member 3."]]);
+    });
+  });
+
   it("refuses more than one id", async () => {
     expect((await runFake(["trace", id, id], member)).exitCode).toBe(128);
   });
@@ -147,7 +196,7 @@ describe("--trace", () => {
 describe("diagnose", () => {
   it("says what is wrong and what to do", async () => {
     const run = await runFake(["diagnose"], member);
-    expect(run.stdout).toBe("WARNING   The disk of member \ufffd is slow.\n          Buy one.\n");
+    expect(run.stdout).toBe("WARNING   The disk of member \ufffd is slow.\n          Action:   Buy one.\n");
   });
 
   it("says that nothing is", async () => {

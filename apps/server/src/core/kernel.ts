@@ -35,6 +35,7 @@ import { Flows } from "./schedule/flows.js";
 import { QueueWaits } from "./schedule/queue-waits.js";
 import { Scheduler } from "./schedule/scheduler.js";
 import { layerTracer } from "./tracing/layer-tracer.js";
+import { LeaderWaits } from "./tracing/leader-waits.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
 import { ReadSpans } from "./tracing/read-spans.js";
 import { Stages } from "./tracing/stages.js";
@@ -74,6 +75,7 @@ export type Kernel = CoreParts &
     headers: AnswerHeaders;
     spans: ProposalSpans;
     readSpans: ReadSpans;
+    leaderWaits: LeaderWaits;
     stages: Stages;
     flows: Flows;
     waits: QueueWaits;
@@ -123,7 +125,7 @@ export function openKernel(
   const headers = new AnswerHeaders({ state, progress });
   const spans = new ProposalSpans(
     ports.tracer,
-    { proposer: ids.proposer, verboseTracer: ports.verboseTracer },
+    { proposer: ids.proposer, clock: ports.clock, verboseTracer: ports.verboseTracer },
     { id: member, tracer: layerTracer(ports, "raft") },
   );
   const readSpans = new ReadSpans(ports, spans.raft);
@@ -174,7 +176,7 @@ export function openKernel(
   );
   const witness = new ChangeWitness({ raft, gate }, ports);
   const conditions: MemberConditions = new MemberConditions(
-    { state, progress, leadership, stall, stages, questions, others, hub, linkTo: (id) => availability.linkTo(id) },
+    { state, progress, leadership, stall, stages, questions, others, hub, availability: machine },
     options,
     ports,
   );
@@ -195,6 +197,10 @@ export function openKernel(
     headers,
     spans,
     readSpans,
+    leaderWaits: new LeaderWaits(
+      { raft, spans, readSpans, stages, questions, others, leaders: conditions.leaders },
+      ports,
+    ),
     stages,
     flows,
     waits,

@@ -73,6 +73,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       inbox,
       progress,
       spans,
+      leaderWaits: kernel.leaderWaits,
       gate,
       leadership,
       leaderLease,

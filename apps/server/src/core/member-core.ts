@@ -356,8 +356,9 @@ export class MemberCore implements CoreLink {
 
   #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {
     const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
-    this.#kernel.conditions.leaders.resigning("requested");
+    const withdraw = this.#kernel.conditions.leaders.requested(to);
     this.#kernel.leadership.move(to, (fault) => {
+      if (fault !== undefined) withdraw();
       span?.setAttributes({ "raft.peer": to.toString(16), "error.type": fault?.code }).end();
       if (fault === undefined) this.#kernel.requests.reply(serial, [new Uint8Array(0)]);
       else this.#kernel.requests.fail(serial, fault);

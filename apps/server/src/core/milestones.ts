@@ -19,6 +19,7 @@ import type { Proposals } from "./propose/proposals.js";
 import type { WriteQueue } from "./propose/write-queue.js";
 import type { CatchUp } from "./snapshot/catch-up.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
+import type { LeaderWaits } from "./tracing/leader-waits.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
 
 type MilestoneParts = Readonly<{
@@ -26,6 +27,7 @@ type MilestoneParts = Readonly<{
   inbox: Inbox;
   progress: Progress;
   spans: ProposalSpans;
+  leaderWaits: LeaderWaits;
   gate: ReadGate;
   leadership: Leadership;
   leaderLease: LeaderLease;
@@ -75,6 +77,7 @@ export class Milestones {
     leaderLease.leaderChanged();
     if (!leadership.isLeader) leaseExpiry.follow();
     if (isOtherLeader) {
+      this.#parts.leaderWaits.leaderChanged();
       gate.leaderChanged({ asksAgain: this.#masksFaults });
       spans.leaderChanged();
       proposals.release();

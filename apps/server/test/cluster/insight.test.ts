@@ -215,7 +215,25 @@ describe("a trace that a member remembers", () => {
       expect(await explainInterrupted(at, interrupt)).toBe(explanation);
     });
 
-    it("for a put that waited for an election", async () => {
+    it.each(["KV/Put", "KV/Range"])("for a %s that waited for the successor of a silent leader", async (method) => {
+      const harness = await mustStart({ options: { electionTicks: 30 } });
+      const leader = await harness.led();
+      await harness.level();
+      await harness.cluster.advance(1000);
+      const followers = harness.founders.filter((id) => id !== leader);
+      harness.cluster.pause(leader);
+      const calls = followers.map((at) => harness.begin(at, method, { key: "a" }));
+      await harness.cluster.until(() => calls.every(({ isOver }) => isOver));
+      const { traces } = await tracesAt(harness, followers[0] as MemberId, { method: `etcdserverpb.${method}` });
+      const story = new RegExp(
+        ` s waiting for the election of member m\\d, because leader m${leader} did not respond$`,
+      );
+      const expected = { explanation: expect.stringMatching(story), wait: { kind: "election", memberIds: [leader] } };
+      expect(traces).toMatchObject([expected, expected]);
+      harness.cluster.wake(leader);
+    });
+
+    it("for a put that waited for a quorum", async () => {
       const harness = await mustStart();
       const leader = await harness.led();
       const [at, other] = harness.founders.filter((id) => id !== leader) as [MemberId, MemberId];
@@ -227,7 +245,10 @@ describe("a trace that a member remembers", () => {
       harness.cluster.network.heal();
       await harness.cluster.until(() => put.isOver);
       const { trace } = await traceAt(harness, at, await onlyPut(harness, at));
-      expect(trace?.explanation).toMatch(/ s waiting for a leader election$/);
+      const [one, two] = [leader, other].sort();
+      expect(trace?.explanation).toContain(
+        ` s waiting for a quorum, because member m${at} could not reach members m${one} and m${two}`,
+      );
     });
   });
 
@@ -285,6 +306,20 @@ describe("a diagnosis", () => {
     expect(others).toEqual([]);
     expect([finding?.kind, finding?.memberIds]).toEqual(["slow-disk", [slow]]);
     expect(finding?.sentence).toContain(`The disk of member m${slow} is slow: median fsync latency is 300 ms`);
+  });
+
+  it("names a disk that has just become slow", async () => {
+    const harness = await mustStart();
+    const leader = await harness.led();
+    for (let i = 0; i < 30; i++) await harness.must(leader, "KV/Put", { key: "a" });
+    await harness.cluster.advance(6000);
+    const slow = harness.founders.find((id) => id !== leader) as MemberId;
+    harness.cluster.machine(slow).syncMs = { min: 200, max: 200 };
+    for (let i = 0; i < 4; i++) {
+      await harness.must(leader, "KV/Put", { key: "a" });
+      await harness.cluster.advance(300);
+    }
+    expect(await troublesAt(harness, leader)).toMatchObject([{ kind: "slow-disk", memberIds: [slow] }]);
   });
 
   it("tells a link that is cut from a member that is away", async () => {

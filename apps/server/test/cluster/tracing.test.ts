@@ -269,3 +269,49 @@ describe("an election", () => {
     ]);
   });
 });
+
+describe("a failover", () => {
+  const named = (spans: Spans, name: string): Spans => spans.filter(({ span }) => span.name === name);
+  const wonIn = (spans: Spans) =>
+    named(spans, "raft.election").find(({ span }) => span.attributes["raft.election.outcome"] === "won")?.span;
+
+  it("links the writes and reads that waited for it, on every member, to the election that names the old leader", async () => {
+    const { harness, exporters, tracerOf } = await tracedCluster();
+    const old = await harness.led();
+    harness.cluster.pause(old);
+    const requests = harness.founders
+      .filter((id) => id !== old)
+      .flatMap((at) =>
+        ["KV/Put", "KV/Range"].map((method) => {
+          const span = tracerOf(at).startSpan(method, { kind: SpanKind.SERVER }, ROOT_CONTEXT);
+          return { span, call: harness.begin(at, method, { key: "a" }, { span }) };
+        }),
+      );
+    await harness.cluster.until(() => requests.every(({ call }) => call.isOver));
+    await harness.cluster.advance(100);
+    harness.cluster.wake(old);
+    const spans = spansOf(exporters);
+    const election = wonIn(spans);
+    const leaders = { "raft.leader.old": old.toString(16), "raft.leader": election?.attributes["raft.member"] };
+    expect(election?.attributes).toMatchObject({ ...leaders, "raft.election.reason": "no-leader-contact" });
+    const { traceId, spanId } = election?.spanContext() ?? {};
+    for (const request of requests) {
+      const parent = request.span.spanContext().spanId;
+      const waits = named(spans, "core.wait-leader").filter(({ span }) => span.parentSpanContext?.spanId === parent);
+      expect(waits).toMatchObject([{ span: { attributes: leaders, links: [{ context: { traceId, spanId } }] } }]);
+    }
+  });
+
+  it("has the old leader's reason for a transfer in the election's trace", async () => {
+    const { harness, exporters } = await tracedCluster();
+    const old = await harness.led();
+    await harness.cluster.advance(200);
+    await harness.must(old, "Maintenance/MoveLeader", { targetID: `${harness.founders.find((id) => id !== old)}` });
+    await harness.cluster.advance(100);
+    const spans = spansOf(exporters);
+    const parentSpanContext = { spanId: wonIn(spans)?.spanContext().spanId };
+    expect(named(spans, "core.hand-over")).toMatchObject([
+      { at: old, span: { parentSpanContext, attributes: { reason: "requested" } } },
+    ]);
+  });
+});

@@ -1,12 +1,15 @@
-import type { MemberId, Span, Tracer } from "@quorate/common";
+import type { MemberId, Span, SpanContext, Term, Tracer } from "@quorate/common";
 import type { RaftEvent } from "../raft-event.js";
 import { lineOf } from "./event-line.js";
 
 /** One `raft.election` span from a member's first campaign until it knows a leader, with the events between them. */
 export class ElectionSpans {
+  /** The last election that this member has won. */
+  won: Readonly<{ term: Term; context: SpanContext }> | undefined;
   readonly #tracer: Tracer;
   readonly #id: MemberId;
   #span: Span | undefined;
+  #lastLeader: MemberId | undefined;
   #campaigns = 0;
   #isAfterPreVote = false;
 
@@ -22,6 +25,7 @@ export class ElectionSpans {
       if (event.kind === "became-pre-candidate" || !this.#isAfterPreVote) this.#campaigns++;
       this.#isAfterPreVote = event.kind === "became-pre-candidate";
     }
+    if (event.kind === "leader-changed") this.#lastLeader = event.leader ?? this.#lastLeader;
     if (this.#span === undefined) return;
     if (event.kind !== "leader-changed" || event.leader === undefined) {
       const { message, fields } = lineOf(event);
@@ -29,6 +33,7 @@ export class ElectionSpans {
       return;
     }
     this.#span.setAttributes({ "raft.term": event.term, "raft.leader": event.leader.toString(16) });
+    if (event.leader === this.#id) this.won = { term: event.term, context: this.#span.spanContext() };
     this.end(event.leader === this.#id ? "won" : "lost");
   }
 
@@ -40,7 +45,11 @@ export class ElectionSpans {
   }
 
   #start(event: RaftEvent): Span {
-    const attributes = { "raft.member": this.#id.toString(16), "raft.election.reason": lineOf(event).fields.reason };
+    const attributes = {
+      "raft.member": this.#id.toString(16),
+      "raft.election.reason": lineOf(event).fields.reason,
+      ...(this.#lastLeader !== undefined && { "raft.leader.old": this.#lastLeader.toString(16) }),
+    };
     return this.#tracer.startSpan("raft.election", { root: true, attributes });
   }
 }

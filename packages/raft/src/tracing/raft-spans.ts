@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, SpanContext, Tracer } from "@quorate/common";
+import type { LogIndex, MemberId, SpanContext, Term, Tracer } from "@quorate/common";
 import type { Entry, ProposedEntry } from "../entry.js";
 import type { Envelope } from "../message.js";
 import type { RaftEvent } from "../raft-event.js";
@@ -87,6 +87,12 @@ export class RaftSpans<Key = string> {
   /** Traces a read that `RaftNode.loneReadIndex` has allowed without a request. */
   readAlone(parent: SpanContext, index: LogIndex): void {
     this.#reads.start(parent, { "raft.index": index }).end();
+  }
+
+  /** The `raft.election` span with which this member became the leader of that term, for other spans to link to. */
+  electionContext(term: Term): SpanContext | undefined {
+    const { won } = this.#elections;
+    return won?.term === term ? won.context : undefined;
   }
 
   /** An input is about to be stepped. */

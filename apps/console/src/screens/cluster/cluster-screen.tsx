@@ -40,7 +40,19 @@ export function ClusterScreen() {
   );
   const conditions = diagnosis?.members ?? [];
   const links = diagnosis?.network?.links ?? [];
+  const causes = diagnosis?.analysis?.causes ?? diagnosis?.findings?.map((finding) => ({ finding })) ?? [];
+  const hasProblem = causes[0]?.finding.severity !== undefined;
   const hasLinkFault = diagnosis?.findings?.some(({ kind }) => kind === "cut-link" || kind === "slow-link") === true;
+  const verdict =
+    members.length === 0 ? (
+      <p class="faint">{say("Loading member status…")}</p>
+    ) : (
+      <Verdict
+        members={members}
+        hasProblem={hasProblem}
+        risk={diagnosis?.analysis?.risk ?? (hasLinkFault ? say("Some links between members are faulty.") : undefined)}
+      />
+    );
   return (
     <>
       <ScreenHead title={say("Cluster")}>
@@ -50,12 +62,9 @@ export function ClusterScreen() {
           </button>
         ) : undefined}
       </ScreenHead>
-      {members.length === 0 ? (
-        <p class="faint">{say("Loading member status…")}</p>
-      ) : (
-        <Verdict members={members} hasLinkFault={hasLinkFault} />
-      )}
-      <Diagnosis findings={diagnosis?.findings ?? []} />
+      {hasProblem ? undefined : verdict}
+      <Diagnosis causes={causes} />
+      {hasProblem ? verdict : undefined}
       {mayDiagnose ? <Migration /> : undefined}
       <AlarmList mayChange={mayChange} />
       <div class="members">
@@ -90,13 +99,15 @@ export function ClusterScreen() {
   );
 }
 
-/** The state of the cluster in a sentence or two. */
-function Verdict({ members, hasLinkFault }: { members: readonly MemberHealth[]; hasLinkFault: boolean }) {
+type VerdictProps = Readonly<{ members: readonly MemberHealth[]; hasProblem: boolean; risk: string | undefined }>;
+
+/** The state of the cluster in a sentence or two. It is the headline unless the diagnosis has found a problem. */
+function Verdict({ members, hasProblem, risk }: VerdictProps) {
   const { voters, answering, majority, leader } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";
   const spare = answering - majority;
   const isWorking = leader !== undefined && spare >= 0;
-  const state = !isWorking ? "bad" : answering < voters || hasLinkFault ? "careful" : "good";
+  const state = !isWorking ? "bad" : hasProblem ? "note" : answering < voters ? "careful" : "good";
   return (
     <p class={`verdict ${state}`}>
       <strong>
@@ -104,16 +115,17 @@ function Verdict({ members, hasLinkFault }: { members: readonly MemberHealth[]; 
           ? say("The reachable members have no leader: writes are unavailable.")
           : answering < voters
             ? say("{answering} of {voters} voting members are reachable from this browser.", { answering, voters })
-            : say("All members are reachable. The leader is {name}.", { name })}
+            : hasProblem
+              ? say("The leader is {name}.", { name })
+              : say("All members are reachable. The leader is {name}.", { name })}
       </strong>{" "}
       {say("The quorum is {majority} of {voters}.", { majority, voters })}{" "}
       {!isWorking
         ? ""
-        : hasLinkFault
-          ? say("Some links between members are faulty.")
-          : spare > 0
+        : (risk ??
+          (spare > 0
             ? say("Further member failures tolerated: {spare}.", { spare })
-            : say("One more failure loses the quorum and stops writes.")}
+            : say("One more failure loses the quorum and stops writes.")))}
     </p>
   );
 }

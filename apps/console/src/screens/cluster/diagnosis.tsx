@@ -1,24 +1,43 @@
 import { plainCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
-import type { Finding } from "../../member/insight.js";
+import type { Cause } from "../../member/insight.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { addressOf } from "../../route.js";
 
-/** What is wrong in the cluster and what to do, in the member's own sentences. */
-export function Diagnosis({ findings }: { findings: readonly Finding[] }) {
-  if (findings.length === 0) return undefined;
+/** The causes of what is wrong in the cluster, the worst first, in the member's own sentences. */
+export function Diagnosis({ causes }: { causes: readonly Cause[] }) {
+  if (causes.length === 0) return undefined;
   return (
     <section class="findings" aria-label={say("Diagnosis")}>
-      {findings.map(({ severity, kind = "", sentence = "", advice = "" }) => (
-        <p
-          key={kind + sentence}
-          class={`verdict ${severity === "CRITICAL" ? "bad" : severity === "WARNING" ? "careful" : "note"}`}
-        >
-          <strong>{sentence}</strong> <WithTraces text={advice} />
-        </p>
+      {causes.map((cause) => (
+        <CauseCard key={`${cause.finding.kind} ${cause.finding.sentence}`} {...cause} />
       ))}
       <CommandLine command={plainCommand("diagnose")} />
     </section>
+  );
+}
+
+function CauseCard({ finding: { severity, sentence, advice = "" }, symptoms = [], reactions = [] }: Cause) {
+  return (
+    <div class={`verdict cause ${severity === "CRITICAL" ? "bad" : severity === "WARNING" ? "careful" : "note"}`}>
+      <h2>{sentence}</h2>
+      <dl>
+        {symptoms.length === 0 ? undefined : <dt>{say("Symptoms")}</dt>}
+        {symptoms.map((one) => (
+          <dd key={one.sentence}>
+            {one.sentence} {one.kind === "slow-request" ? <WithTraces text={one.advice ?? ""} /> : undefined}
+          </dd>
+        ))}
+        {reactions.length === 0 ? undefined : <dt>{say("Response")}</dt>}
+        {reactions.map((one) => (
+          <dd key={one}>{one}</dd>
+        ))}
+        <dt>{say("Action")}</dt>
+        <dd>
+          <WithTraces text={advice} />
+        </dd>
+      </dl>
+    </div>
   );
 }
 

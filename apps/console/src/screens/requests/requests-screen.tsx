@@ -19,7 +19,7 @@ type Choice = "slowest" | "newest" | "failed";
 
 /** The slowest and the failed requests of the last hour, and where their time went. */
 export function RequestsScreen() {
-  const { insight } = useApp();
+  const { health, insight } = useApp();
   const id = route.value.values.get("id");
   const [choice, setChoice] = useState<Choice>("slowest");
   const [limit, setLimit] = useState(firstTraces);
@@ -34,6 +34,9 @@ export function RequestsScreen() {
   );
   if (id !== null) return <Waterfall id={id} />;
   const traces = value?.traces ?? [];
+  const silent = (value?.silent_members ?? []).map(
+    (silentId) => health.members.value.find(({ member }) => member.id === silentId)?.member.name || silentId,
+  );
   const names: Readonly<Record<Choice, string>> = {
     slowest: say("Slowest"),
     newest: say("Newest"),
@@ -49,6 +52,11 @@ export function RequestsScreen() {
         ))}
       </ScreenHead>
       <Problem error={error} />
+      {silent.length === 0 ? undefined : (
+        <p class="faint">
+          {say("No response from {names}: requests served there are missing.", { names: silent.join(", ") })}
+        </p>
+      )}
       {value !== undefined && traces.length === 0 ? (
         <p class="faint">{say("No such request in the last hour.")}</p>
       ) : undefined}

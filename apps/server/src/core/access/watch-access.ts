@@ -1,8 +1,10 @@
 import type { Identity } from "@quorate/auth";
+import type { SpanContext } from "@quorate/common";
 import type { KeyRange } from "@quorate/mvcc";
-import { type Fault, faultOf, type MemberState, publicError } from "@quorate/state-machine";
+import { checkPermission, type Fault, faultOf, type MemberState, publicError } from "@quorate/state-machine";
 import { Code } from "@quorate/transport";
 import type { Caller } from "../contract/core-link.js";
+import { ifSampled } from "../tracing/sampled.js";
 import type { Access } from "./access.js";
 
 const outdatedTokensMax = 1024;
@@ -10,8 +12,11 @@ const outdatedTokensMax = 1024;
 /** `mayBeProxied`: the stream may be that of a proxy, which has only its client's token. */
 export type MoveCheck = (facts: Readonly<{ servesLogins: boolean; mayBeProxied: boolean }>) => boolean;
 
+type State = Pick<MemberState, "auth" | "authSpans">;
+
 /** Who may watch which keys: when a watcher is made, and as long as it lives. */
 export class WatchAccess {
+  readonly #state: State;
   readonly #auth: MemberState["auth"];
   readonly #access: Access;
   /** What the watchers were last held against. */
@@ -20,7 +25,9 @@ export class WatchAccess {
   /** Tokens that were already outdated when a stream was opened with them. */
   readonly #outdatedTokens = new Set<string | undefined>();
 
-  constructor(auth: MemberState["auth"], access: Access) {
+  constructor(state: State, access: Access) {
+    const { auth } = state;
+    this.#state = state;
     this.#auth = auth;
     this.#access = access;
     this.#seenRevision = auth.revision;
@@ -31,11 +38,16 @@ export class WatchAccess {
    * May this caller watch these keys?
    * @returns for whom the watcher is made, or the reason for its end in etcd's words.
    */
-  findWatcher(caller: Caller, range: KeyRange): { user: string | undefined } | { refusal: string } {
+  findWatcher(
+    caller: Caller,
+    range: KeyRange,
+    stream?: SpanContext,
+  ): { user: string | undefined } | { refusal: string } {
     if (!this.#auth.isEnabled) return { user: undefined };
-    const identified = this.#access.identify(caller);
+    const trace = ifSampled(stream);
+    const identified = this.#access.identify(caller, trace);
     if ("fault" in identified) return { refusal: reasonOf(identified.fault) };
-    const fault = faultOf(this.#auth.authorize(identified.identity, "read", range));
+    const fault = checkPermission(this.#state, { identity: identified.identity, trace }, findReadRefusal, range);
     return fault === undefined ? { user: identified.identity?.user } : { refusal: reasonOf(fault) };
   }
 
@@ -119,6 +131,10 @@ export class WatchAccess {
     const fault = faultOf(this.#auth.authorize({ user, revision: this.#auth.revision }, "read", range));
     return fault === undefined ? undefined : reasonOf(fault);
   }
+}
+
+function findReadRefusal({ auth }: State, identity: Identity | undefined, range: KeyRange): Fault | undefined {
+  return faultOf(auth.authorize(identity, "read", range));
 }
 
 /** A status as Go's gRPC library writes it: etcd puts that into the answer. */

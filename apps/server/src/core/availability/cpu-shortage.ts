@@ -33,6 +33,11 @@ export class CpuShortage {
     this.#timing = timing;
   }
 
+  /** The time that was lost before the last tick. */
+  get lastLostMs(): number {
+    return this.#lostMs.at(-1) ?? 0;
+  }
+
   ticked({ nowMs, peers, cpu: { usage } }: Facts): void {
     const { heartbeatMs, periodMs } = this.#timing;
     const windowMs = time.window * periodMs;

@@ -69,6 +69,11 @@ export class AvailabilityMachine {
     return this.#cpu.starvation !== "none";
   }
 
+  /** The time before the last tick in which the main thread had work and did not run. */
+  get lostCpuMs(): number {
+    return this.#cpu.lastLostMs;
+  }
+
   /** The links as of the last decision. */
   get peers(): readonly LinkView[] {
     return this.#peers;

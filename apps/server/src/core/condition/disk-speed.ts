@@ -10,16 +10,27 @@ const syncsMin = 10;
 const behindMax = 1000;
 /** A member that is throttled in so many scheduling periods is short of CPU time. */
 export const throttledPercentMin = 10;
+/** So is one that waits for a CPU for this share of the time. */
+export const cpuWaitPercentMin = 20;
 /** What throttling can add to a sync or a round trip: a few periods of 100 ms. */
 export const throttledDelayUs = 500_000;
 
+/** Whether a member's CPU limit has slowed it noticeably in the last minute. */
+export function isThrottled({ cpuThrottledPercent }: MemberCondition): boolean {
+  return cpuThrottledPercent >= throttledPercentMin;
+}
+
+/** Whether it lacks CPU time, because of its limit or its host. */
+export function isShortOfCpu(member: MemberCondition): boolean {
+  return isThrottled(member) || (member.resources?.cpuWaitPercent ?? 0n) >= cpuWaitPercentMin;
+}
+
 /** Whether a member's syncs look slow because its threads wait for the CPU. */
-export function isSyncCpuBound({ syncMedianUs, delayMedianUs, cpuThrottledPercent }: MemberCondition): boolean {
-  if (syncMedianUs < slowSyncUs) return false;
-  return (
-    2n * delayMedianUs >= syncMedianUs ||
-    (cpuThrottledPercent >= throttledPercentMin && syncMedianUs < throttledDelayUs)
-  );
+export function isSyncCpuBound(member: MemberCondition, syncUs = member.syncMedianUs): boolean {
+  if (syncUs < slowSyncUs) return false;
+  if (2n * member.delayMedianUs >= syncUs) return true;
+  // A sync wakes two threads in turn, and each may wait for the longest delay.
+  return isShortOfCpu(member) && (syncUs < throttledDelayUs || syncUs < 2n * member.delayMaxUs);
 }
 
 /** @returns the leader and the voter that should lead in its place, when the leader's disk is far slower. */

@@ -23,6 +23,7 @@ export const findingKinds = [
   "measuring-prefixes",
   "member-away",
   "member-behind",
+  "memory-pressure",
   "near-quota",
   "no-leader",
   "old-data-format",
@@ -40,6 +41,9 @@ export const findingKinds = [
 
 export type FindingKind = (typeof findingKinds)[number];
 
+/** A finding with the findings that it explains, and with what the cluster has done about it. */
+export type Cause = { finding: Finding; symptoms: Finding[]; reactions: string[] };
+
 type Words = Readonly<{
   severity: number;
   kind: FindingKind;
@@ -54,6 +58,10 @@ export function finding(
 ): Finding {
   const list = Object.entries(facts).map(([name, value]): Fact => ({ name, value: String(value) }));
   return Finding.create({ ...words, memberIds: [...about], facts: list });
+}
+
+export function factOf({ facts }: Finding, name: string): string | undefined {
+  return facts.find((fact) => fact.name === name)?.value;
 }
 
 /** The part of the quota that may be used before it is mentioned. */

@@ -17,6 +17,8 @@ export class LeaderHistory {
   readonly #clock: Clock;
   #last: { leader: MemberId; term: number; sinceMs: number; seenAtMs: number } | undefined;
   #resignation: Readonly<{ reason: string; atMs: number }> | undefined;
+  /** The transfers that clients have asked for, by their target, and when. */
+  readonly #requests = new Map<MemberId, number>();
 
   constructor(self: MemberId, ports: { clock: Clock }) {
     this.#self = self;
@@ -33,6 +35,21 @@ export class LeaderHistory {
     this.#resignation = { reason, atMs: this.#clock.monotonicMs() };
   }
 
+  /** A client asks for a transfer. It explains only a change to that member. @returns what to call if it is refused. */
+  requested(to: MemberId): () => void {
+    if (to !== this.#self) this.#requests.set(to, this.#clock.monotonicMs());
+    return () => void this.#requests.delete(to);
+  }
+
+  /** Why this member has given its leadership to that one, if it has just done so. */
+  reasonForHandOver(to: MemberId): string | undefined {
+    if (this.#last?.leader !== this.#self) return undefined;
+    const { seenAtMs } = this.#last;
+    const isRecent = (atMs = Number.NEGATIVE_INFINITY): boolean => seenAtMs - atMs < explainsMs;
+    if (isRecent(this.#requests.get(to))) return "requested";
+    return isRecent(this.#resignation?.atMs) ? this.#resignation?.reason : undefined;
+  }
+
   ticked({ leader, term }: { leader: MemberId | undefined; term: number }, isDown: (id: MemberId) => boolean): void {
     if (leader === undefined) return;
     const nowMs = this.#clock.monotonicMs();
@@ -46,12 +63,11 @@ export class LeaderHistory {
       newest.reason = "stopped";
   }
 
-  #record(leader: MemberId, term: number, previous: { leader: MemberId; seenAtMs: number }): void {
-    const resignation = previous.leader === this.#self ? this.#resignation : undefined;
+  #record(leader: MemberId, term: number, previous: { leader: MemberId }): void {
+    let reason = this.reasonForHandOver(leader) ?? "";
+    if (reason === "" && leader === this.#self) reason = term === this.#transferTerm ? "transfer" : "timeout";
     this.#resignation = undefined;
-    let reason = "";
-    if (resignation !== undefined && previous.seenAtMs - resignation.atMs < explainsMs) reason = resignation.reason;
-    else if (leader === this.#self) reason = term === this.#transferTerm ? "transfer" : "timeout";
+    this.#requests.clear();
     const timeUs = BigInt(Math.round(this.#clock.wallMs() * 1000));
     const change = { term: BigInt(term), leaderId: leader, previousId: previous.leader, timeUs, reason };
     this.changes = [LeaderChange.create(change), ...this.changes.slice(0, changesMax - 1)];

@@ -8,12 +8,26 @@ const keptMax = 2048;
 export class TickDelays {
   readonly #atMs = new Float64Array(keptMax).fill(Number.NEGATIVE_INFINITY);
   readonly #lateMs = new Float64Array(keptMax);
+  readonly #lostMs = new Float32Array(keptMax);
   #next = 0;
 
-  add(nowMs: number, lateMs: number): void {
+  /** @param lostMs the time before this tick in which the thread had work and did not run. */
+  add(nowMs: number, lateMs: number, lostMs = 0): void {
+    this.#lostMs[this.#next] = lostMs;
     this.#atMs[this.#next] = nowMs;
     this.#lateMs[this.#next] = Math.max(0, lateMs);
     this.#next = (this.#next + 1) % keptMax;
+  }
+
+  /** The time that was lost since a moment. The longest loss is left out, because one pause is no shortage. */
+  lostSince(startMs: number): number {
+    let [totalMs, longestMs] = [0, 0];
+    for (let at = 0; at < keptMax; at++) {
+      const ms = Math.min(this.#lostMs[at] as number, Math.max(0, (this.#atMs[at] as number) - startMs));
+      totalMs += ms;
+      longestMs = Math.max(longestMs, ms);
+    }
+    return totalMs - longestMs;
   }
 
   /** Of the ticks since a moment; both are 0 without any. */

@@ -38,17 +38,19 @@ export class AdminCheck {
   }
 
   /** @returns false if there is nobody to ask. Otherwise `serve` runs later, unless the request is refused or has ended. */
-  defers({ serial, caller }: ClientQuestion, serve: () => void): boolean {
+  defers({ serial, caller, trace }: ClientQuestion, serve: () => void): boolean {
     const { state, leadership, others, requests } = this.#parts;
     const { leader } = leadership;
     if (caller.isMember || leader === undefined || leader === state.member) return false;
     const question = encode(this.#questionAbout(caller));
-    void others.ask<Answer>(PeerQuestion.adminCheck, question, { decode }, { members: [leader] }).then(([found]) => {
-      if (!requests.hasPermissionCheck(serial)) return;
-      const fault = found?.answer.fault ?? requests.recheckPermission(serial);
-      if (fault === undefined) serve();
-      else requests.fail(serial, fault);
-    });
+    void others
+      .ask<Answer>(PeerQuestion.adminCheck, question, { decode }, { members: [leader], trace })
+      .then(([found]) => {
+        if (!requests.hasPermissionCheck(serial)) return;
+        const fault = found?.answer.fault ?? requests.recheckPermission(serial);
+        if (fault === undefined) serve();
+        else requests.fail(serial, fault);
+      });
     return true;
   }
 

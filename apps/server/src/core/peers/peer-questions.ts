@@ -25,6 +25,7 @@ export const PeerQuestion = {
   load: 21,
   loadFindings: 22,
   adminCheck: 23,
+  electionSpan: 24,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

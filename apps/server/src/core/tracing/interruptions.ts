@@ -1,50 +1,77 @@
+import type { MemberId } from "@quorate/common";
+
 /** A period in which a member could not work on requests. Times are monotonic milliseconds. */
-export type Interruption = Readonly<{ kind: InterruptionKind; startMs: number; endMs: number }>;
+export type Interruption = Readonly<{
+  kind: InterruptionKind;
+  startMs: number;
+  endMs: number;
+  /** The other end of a link. */
+  peer?: MemberId | undefined;
+}>;
 
 /**
- * "down": the process was not running. "stalled": its main thread was blocked, or the process was
- * suspended or throttled. "leaderless": it knew no leader.
+ * - `down`: the process was not running.
+ * - `stalled`: its main thread was blocked, or the process was suspended.
+ * - `starved`: it was short of CPU time.
+ * - `leaderless`: it knew no leader.
+ * - `disk`: a write to its log was slow.
+ * - `link-late`, `link-cut`, `peer-stopped`: a peer responded late, did not respond, or refused connections.
  */
 export type InterruptionKind = (typeof interruptionKinds)[number];
-export const interruptionKinds = ["down", "stalled", "leaderless"] as const;
+export const interruptionKinds = [
+  "down",
+  "stalled",
+  "starved",
+  "leaderless",
+  "disk",
+  "link-late",
+  "link-cut",
+  "peer-stopped",
+] as const;
 
-/** A tick that is late by less than this is scheduling noise. */
-const stalledMsMin = 50;
+/** A leader, and when this member learned of it. */
+export type KnownLeader = Readonly<{ leader: MemberId; sinceMs: number }>;
+
 /** A member cannot know since when it was down. No request lasts this long. */
 const downMs = 86_400_000;
-const keptMax = 32;
+const keptMax = 96;
+const leadersMax = 8;
 
 /** The recent interruptions of this member, found by its ticks and therefore accurate to one tick. */
 export class Interruptions {
+  /** Oldest first. Each change makes a new array. */
+  leaders: readonly KnownLeader[] = [];
   readonly #recent: Interruption[];
-  #tickedMs: number;
+  #tick: { startMs: number; endMs: number };
 
   constructor(startMs: number) {
     this.#recent = [{ kind: "down", startMs: startMs - downMs, endMs: startMs }];
-    this.#tickedMs = startMs;
+    this.#tick = { startMs, endMs: startMs };
   }
 
-  /** In order of time, without overlap. */
+  /** In the order of their ends. */
   get recent(): readonly Interruption[] {
     return this.#recent;
   }
 
-  ticked(
-    nowMs: number,
-    { lateMs, isThrottled, hasLeader }: Readonly<{ lateMs: number; isThrottled?: boolean; hasLeader: boolean }>,
-  ): void {
-    if (lateMs >= stalledMsMin || isThrottled) this.#add({ kind: "stalled", startMs: this.#tickedMs, endMs: nowMs });
-    else if (!hasLeader) this.#add({ kind: "leaderless", startMs: this.#tickedMs, endMs: nowMs });
-    this.#tickedMs = nowMs;
+  ticked(nowMs: number, leader: MemberId | undefined): void {
+    this.#tick.startMs = this.#tick.endMs;
+    this.#tick.endMs = nowMs;
+    if (leader === undefined) this.add("leaderless");
   }
 
-  #add(next: Interruption): void {
-    const last = this.#recent.at(-1);
-    if (last?.kind === next.kind && last.endMs === next.startMs) {
-      this.#recent[this.#recent.length - 1] = { ...last, endMs: next.endMs };
-      return;
-    }
-    this.#recent.push(next);
+  /** This does not wait for a tick, because the requests that an election has held up end at once. */
+  leaderKnown(sinceMs: number, leader: MemberId): void {
+    if (leader !== this.leaders.at(-1)?.leader)
+      this.leaders = [...this.leaders.slice(1 - leadersMax), { leader, sinceMs }];
+  }
+
+  /** The time between the last two ticks was interrupted. */
+  add(kind: InterruptionKind, peer?: MemberId): void {
+    const { startMs, endMs } = this.#tick;
+    const at = this.#recent.findLastIndex((one) => one.kind === kind && one.peer === peer && one.endMs === startMs);
+    const [continued] = at < 0 ? [] : this.#recent.splice(at, 1);
+    this.#recent.push({ kind, peer, startMs: continued?.startMs ?? startMs, endMs });
     if (this.#recent.length > keptMax) this.#recent.shift();
   }
 }

@@ -1,10 +1,11 @@
 import { type Context, ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
-import type { LogIndex, MemberId } from "@quorate/common";
+import type { Clock, LogIndex, MemberId } from "@quorate/common";
 import type { Committed, LargeCommit } from "@quorate/mvcc";
 import { decodeConfChange, type Entry, type RaftInput, type RaftMessage, RaftSpans, type Ready } from "@quorate/raft";
 import { viewEntry } from "@quorate/state-machine";
 import { readConfChange } from "../wire/conf-change-id.js";
 import { FollowerSpans } from "./follower-spans.js";
+import type { WaitingRequest } from "./leader-waits.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 
@@ -17,6 +18,8 @@ type Traced = {
   readonly root: Span | undefined;
   /** Open from the moment the entry first leaves for a follower until a quorum has it. */
   replicate: Span | undefined;
+  /** When it was proposed, on the wall clock. */
+  readonly sinceMs: number;
   index: number;
   isPersisted: boolean;
 };
@@ -62,11 +65,12 @@ export class ProposalSpans {
   readonly #byIndex = new Map<number, Traced>();
   readonly #follower: FollowerSpans | undefined;
   readonly #proposer: number;
+  readonly #clock: Pick<Clock, "wallMs">;
 
   /** @param options `proposer`: the number that this member puts into its request ids. */
   constructor(
     tracer: Tracer | undefined,
-    options: { proposer: number; verboseTracer?: VerboseTracer | undefined },
+    options: { proposer: number; clock: Pick<Clock, "wallMs">; verboseTracer?: VerboseTracer | undefined },
     raft?: { id: MemberId; tracer: Tracer | undefined },
   ) {
     const keyOf = (entry: Pick<Entry, "kind" | "data">): Key => this.#keyOf(entry);
@@ -76,11 +80,17 @@ export class ProposalSpans {
     this.#verbose = options.verboseTracer ?? withoutVerboseSpans;
     this.#follower = tracer && new FollowerSpans(this.#verbose);
     this.#proposer = options.proposer;
+    this.#clock = options.clock;
   }
 
   /** True when no entry is traced right now. */
   get isQuiet(): boolean {
     return this.#bySerial.size === 0 && this.#follower?.isQuiet !== false && this.raft?.isQuiet !== false;
+  }
+
+  /** This member's own requests that are not applied yet. */
+  get waitingRequests(): WaitingRequest[] {
+    return [...this.#bySerial.values()].filter(({ key }) => typeof key === "number");
   }
 
   /** These inputs are about to be stepped. */
@@ -271,7 +281,17 @@ export class ProposalSpans {
     if (this.#bySerial.size >= tracedMax) this.dropped(this.#bySerial.keys().next().value as Key, "core/untraced");
     const propose = this.#verbose.startSpan("core.propose", {}, parent);
     this.raft?.proposed(key, trace.getSpanContext(parent) as SpanContext);
-    this.#bySerial.set(key, { key, parent, propose, root, replicate: undefined, index: 0, isPersisted: false });
+    const sinceMs = this.#clock.wallMs();
+    this.#bySerial.set(key, {
+      key,
+      parent,
+      propose,
+      root,
+      sinceMs,
+      replicate: undefined,
+      index: 0,
+      isPersisted: false,
+    });
   }
 
   /** The span that the other member's spans go under. */

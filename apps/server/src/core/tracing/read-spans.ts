@@ -1,7 +1,8 @@
 import { ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
-import type { LogIndex } from "@quorate/common";
+import type { Clock, LogIndex } from "@quorate/common";
 import type { RaftSpans } from "@quorate/raft";
 import type { Fault } from "@quorate/state-machine";
+import type { WaitingRequest } from "./leader-waits.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 
@@ -16,7 +17,7 @@ export type ReadSpan = Readonly<{
 }>;
 
 /** A read that may not be served yet. `forApply` starts once its read index is known. */
-type Waiting = { readonly span: Span; forApply: Span | undefined };
+type Waiting = WaitingRequest & { readonly span: Span; forApply: Span | undefined };
 
 /**
  * Spans of reads, under the call's server span: `core.wait-applied` while a read waits for this
@@ -26,17 +27,19 @@ type Waiting = { readonly span: Span; forApply: Span | undefined };
 export class ReadSpans {
   readonly #tracer: Tracer | undefined;
   readonly #verbose: VerboseTracer;
+  readonly #clock: Pick<Clock, "wallMs">;
   readonly #waiting = new Map<number, Waiting>();
   /** Those of the waiting reads for which the leader has not been asked yet. */
   readonly #unasked = new Map<number, SpanContext>();
   readonly #raft: Pick<RaftSpans, "readRequested" | "readAlone"> | undefined;
 
   constructor(
-    ports: { tracer?: Tracer | undefined; verboseTracer?: VerboseTracer | undefined },
+    ports: { clock: Pick<Clock, "wallMs">; tracer?: Tracer | undefined; verboseTracer?: VerboseTracer | undefined },
     raft?: Pick<RaftSpans, "readRequested" | "readAlone">,
   ) {
     this.#tracer = ports.tracer;
     this.#verbose = ports.verboseTracer ?? withoutVerboseSpans;
+    this.#clock = ports.clock;
     this.#raft = raft;
   }
 
@@ -45,12 +48,18 @@ export class ReadSpans {
     return this.#waiting.size === 0;
   }
 
+  /** The reads that have no read index yet. */
+  get waitingRequests(): WaitingRequest[] {
+    return [...this.#waiting.values()].filter(({ forApply }) => forApply === undefined);
+  }
+
   /** A read waits until it may be served. */
   waiting(serial: number, caller: SpanContext | undefined): void {
     if (this.#tracer === undefined || caller === undefined || !isSampled(caller)) return;
     if (this.#waiting.size >= tracedMax) return;
-    const span = this.#verbose.startSpan("core.read-index", {}, trace.setSpanContext(ROOT_CONTEXT, caller));
-    this.#waiting.set(serial, { span, forApply: undefined });
+    const parent = trace.setSpanContext(ROOT_CONTEXT, caller);
+    const span = this.#verbose.startSpan("core.read-index", {}, parent);
+    this.#waiting.set(serial, { parent, sinceMs: this.#clock.wallMs(), span, forApply: undefined });
     this.#unasked.set(serial, span.spanContext());
   }
 

@@ -1,6 +1,6 @@
 import type { Clock, LogIndex, MemberId } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
-import { Interruptions } from "./interruptions.js";
+import { type Interruption, Interruptions } from "./interruptions.js";
 
 /** What happened to entries that were given to the log together. Times are monotonic milliseconds. */
 export type LogWrite = {
@@ -50,6 +50,11 @@ const noWatchers = -1;
 /** The slowest sync is kept for each of these pieces of the last minute. */
 const pieceMs = 5000;
 const pieces = 12;
+/** A write to the log that takes this long is an interruption. So many of them are reported. */
+const slowWriteMs = 50;
+const slowWritesMax = 32;
+/** The median of the last piece needs this many syncs. */
+const latestSyncsMin = 3;
 
 /**
  * When each stage of recent requests happened. This is written for every request and read for the
@@ -204,22 +209,43 @@ export class Stages {
     };
   }
 
-  /** Syncs of the last minute: how many, the middle one as far as it is remembered, and the longest. */
-  syncs(): Readonly<{ count: number; medianMs: number; maxMs: number }> {
+  /** Those that ticks have noticed, and the slow writes to the log. */
+  recentInterruptions(): Interruption[] {
+    const nowMs = this.#clock.monotonicMs();
+    const slow: Interruption[] = [];
+    for (let at = this.#writeCount - 1; at >= Math.max(0, this.#writeCount - batchesKept); at--) {
+      const { handedMs: startMs, persistedMs: endMs = nowMs } = this.#writes[at % batchesKept] as LogWrite;
+      if (nowMs - endMs > pieces * pieceMs || slow.length === slowWritesMax) break;
+      if (endMs - startMs < slowWriteMs) continue;
+      const later = (slow.at(-1)?.startMs ?? Number.POSITIVE_INFINITY) <= endMs ? slow.pop() : undefined;
+      slow.push({ kind: "disk", startMs, endMs: later?.endMs ?? endMs });
+    }
+    return [...this.interruptions.recent, ...slow];
+  }
+
+  /**
+   * Syncs of the last minute: how many, the middle one as far as it is remembered, and the longest.
+   * `latestMedianMs` is the middle one of the last five seconds, or 0 if there were too few.
+   */
+  syncs(): Readonly<{ count: number; medianMs: number; maxMs: number; latestMedianMs: number }> {
     const nowMs = this.#clock.monotonicMs();
     const recent: number[] = [];
+    let latestCount = 0;
     let pendingMs = 0;
     for (let at = this.#writeCount - 1; at >= Math.max(0, this.#writeCount - batchesKept); at--) {
       const { handedMs, persistedMs, syncMs } = this.#writes[at % batchesKept] as LogWrite;
       if (persistedMs !== undefined && nowMs - persistedMs > pieces * pieceMs) break;
       if (persistedMs === undefined) pendingMs = nowMs - Math.max(handedMs, this.#writtenMs);
       else if (syncMs !== undefined) recent.push(syncMs);
+      if (persistedMs !== undefined && nowMs - persistedMs <= pieceMs) latestCount = recent.length;
     }
+    const latest = latestCount < latestSyncsMin ? [] : recent.slice(0, latestCount).sort((a, b) => a - b);
     recent.sort((a, b) => a - b);
     const current = this.#slowest.filter(({ piece }) => piece > Math.floor(nowMs / pieceMs) - pieces);
     return {
       count: current.reduce((sum, { syncs }) => sum + syncs, 0),
       medianMs: recent[recent.length >> 1] ?? 0,
+      latestMedianMs: latest[latest.length >> 1] ?? 0,
       maxMs: Math.max(pendingMs, recent.at(-1) ?? 0, ...current.map(({ ms }) => ms)),
     };
   }

@@ -190,7 +190,7 @@ export class WatchStreams {
     );
     this.#mvcc = parts.state.mvcc;
     this.#replies = new WatchReplies(parts.headers);
-    this.#access = new WatchAccess(parts.state.auth, parts.access);
+    this.#access = new WatchAccess(parts.state, parts.access);
     this.#emit = (message) => parts.emit(message);
     this.#deliveryBytes = options.deliveryBytes;
     this.#progressMs = options.limits.watchProgressMs;
@@ -418,7 +418,7 @@ export class WatchStreams {
     if (stream.watches.size === 0 && this.#endsForLogin(stream)) return;
     let user: string | undefined;
     const plan = planWatch(request, (range) => {
-      const permission = this.#access.findWatcher(stream.caller, range);
+      const permission = this.#access.findWatcher(stream.caller, range, stream.trace);
       if ("refusal" in permission) return permission.refusal;
       user = permission.user;
       return undefined;

@@ -8,7 +8,9 @@ import {
 } from "@quorate/proto";
 import type { Told } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
-import { findTroubles } from "./find-troubles.js";
+import { explainImpact, withImpactInAdvice } from "./explain-impact.js";
+import { findCauses } from "./find-causes.js";
+import { type Evidence, findTroubles } from "./find-troubles.js";
 import { mergeConditions, mergeLeaderChanges, mergeLinks } from "./merge-views.js";
 import type { TraceAnswers } from "./trace-answers.js";
 
@@ -27,22 +29,29 @@ export async function diagnose(
   moreFindings: MoreFindings,
 ): Promise<Told<DiagnoseResponse>> {
   const slow = TracesRequest.create({ minDurationUs: slowRequestUs, limit: 1000n });
-  const [heard, told] = await Promise.all([conditions.all(), traces.list(slow)]);
+  const [heard, told] = await Promise.all([conditions.all({ isPatient: true }), traces.list(slow)]);
   const members = mergeConditions(heard, relayed?.members ?? []);
   const sinceUs = (ports.clock.wallMs() - mentionedMs) * 1000;
   const slowRequests = "fault" in told ? [] : told.answer.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
   const alarms = state.alarms.list(AlarmType.NONE);
   const hasLeader = leadership.leader !== undefined;
-  const findings = findTroubles({
-    members,
-    hasLeader,
-    alarms,
-    heartbeatMs: options.raft.heartbeatMs,
-    slowRequests,
-    nowMs: ports.clock.wallMs(),
+  const more = await moreFindings(members);
+  const { heartbeatMs } = options.raft;
+  return {
+    answer: judgeCluster({ members, hasLeader, alarms, heartbeatMs, slowRequests, nowMs: ports.clock.wallMs() }, more),
+  };
+}
+
+/** @param more the findings of other features. */
+export function judgeCluster(evidence: Evidence, more: readonly Finding[] = []): DiagnoseResponse {
+  const { members, heartbeatMs } = evidence;
+  const findings = [...findTroubles(evidence), ...more].sort((a, b) => b.severity - a.severity);
+  const network = { links: mergeLinks(members, heartbeatMs), leaderChanges: mergeLeaderChanges(members) };
+  const analysis = explainImpact(findCauses(findings, evidence), network, evidence);
+  return DiagnoseResponse.create({
+    findings: withImpactInAdvice(findings, analysis),
+    members: [...members],
+    network,
+    analysis,
   });
-  findings.push(...(await moreFindings(members)));
-  findings.sort((a, b) => b.severity - a.severity);
-  const network = { links: mergeLinks(members, options.raft.heartbeatMs), leaderChanges: mergeLeaderChanges(members) };
-  return { answer: DiagnoseResponse.create({ findings, members, network }) };
 }

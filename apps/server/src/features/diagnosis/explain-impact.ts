@@ -1,60 +1,94 @@
-import type { ClusterLink, Finding, MemberCondition } from "@quorate/proto";
+import type { ClusterLink, ClusterNetwork, Finding, LeaderChange, MemberCondition } from "@quorate/proto";
+import type { Cause, FindingKind } from "../../core/condition/finding.js";
 import { isLinkFault } from "../../core/contract/link-state.js";
 import type { ServiceCause } from "../../core/contract/service-level.js";
 import { isAway, nameOf } from "./find-absent.js";
-import { mergeLeaderChanges } from "./merge-views.js";
+import type { Evidence } from "./find-troubles.js";
 
+type CauseAnalysis = { causes: Cause[]; risk: string };
 type Members = readonly MemberCondition[];
+/** Why the cluster has acted, and the kinds of findings that can be behind that. */
+type Trigger = readonly [words: string, kinds: readonly FindingKind[]];
+type Reaction = Readonly<{ sentence: string; member: bigint; kinds: readonly string[] }>;
 
-const causes = new Map<string, string>([
-  ["no-quorum", "it reaches no quorum"],
-  ["no-leader", "it reaches no leader"],
-  ["slow-link", "its link to the leader is poor"],
-  ["disk-stalled", "its disk is stalled"],
-  ["disk-full", "its disk is full"],
-  ["catching-up", "it is catching up"],
-  ["cpu-starved", "it is short of CPU time"],
-] satisfies [ServiceCause, string][]);
+const absence: FindingKind[] = ["member-away", "cut-link", "slow-link"];
+const cpu: FindingKind[] = ["cpu-throttled", "cpu-saturated"];
+const disk: FindingKind[] = ["disk-stalled", "disk-full", "slow-disk"];
+const delays = [...absence, ...cpu, ...disk];
 
-/** The reasons that a faulty member or link can explain. */
-const reasons = new Map([
-  ["cut-link", "had a cut link"],
-  ["slow-link", "had slow or lossy links"],
-  ["cpu-starved", "was short of CPU time"],
-  ["no-quorum", "reached no quorum"],
-  ["timeout", "did not respond"],
-  ["stopped", "stopped"],
+const refusalTriggers = new Map<string, Trigger>([
+  ["no-quorum", ["it reaches no quorum", delays]],
+  ["no-leader", ["it reaches no leader", delays]],
+  ["slow-link", ["its link to the leader is poor", delays]],
+  ["disk-stalled", ["its disk is stalled", disk]],
+  ["disk-full", ["its disk is full", disk]],
+  ["catching-up", ["it is catching up", [...delays, "member-behind"]]],
+  ["cpu-starved", ["it is short of CPU time", cpu]],
+] satisfies [ServiceCause, Trigger][]);
+
+/** The reasons of leader changes that a fault can explain. */
+const changeTriggers = new Map<string, Trigger>([
+  ["cut-link", ["had a cut link", delays]],
+  ["slow-link", ["had slow or lossy links", delays]],
+  ["cpu-starved", ["was short of CPU time", cpu]],
+  ["disk-stalled", ["had a stalled or full disk", disk]],
+  ["slow-disk", ["had a slow disk", disk]],
+  ["no-quorum", ["reached no quorum", delays]],
+  ["timeout", ["did not respond", delays]],
+  ["stopped", ["stopped", ["member-away"]]],
 ]);
 
-/** Adds to the last of these findings what the cluster has done about them, and what one more failure would cost. */
-export function explainImpact(faults: readonly Finding[], links: readonly ClusterLink[], members: Members): Finding[] {
-  const last = faults.at(-1);
-  if (last === undefined) return [];
-  const impact = [
-    ...describeLeaderChange(faults, members),
-    ...describeRefusals(members),
-    ...describeRisk(links, members),
-  ];
-  return faults.with(-1, { ...last, advice: [last.advice, ...impact].join(" ") });
+/** Adds to each cause what the cluster has done about it, and says what one more failure would cost. */
+export function explainImpact(
+  causes: readonly Cause[],
+  { links, leaderChanges }: ClusterNetwork,
+  { members }: Pick<Evidence, "members">,
+): CauseAnalysis {
+  const reactions = [...describeLeaderChange(leaderChanges[0], members), ...describeRefusals(members)];
+  const behind = ({ member, kinds }: Reaction): Cause | undefined => {
+    const concerns = (one: Finding): boolean => kinds.includes(one.kind) && one.memberIds.includes(member);
+    return causes.find(({ finding }) => concerns(finding)) ?? causes.find(({ symptoms }) => symptoms.some(concerns));
+  };
+  const hasAbsence = causes.some(({ finding, symptoms }) => [finding, ...symptoms].some(isAbsence));
+  return {
+    causes: causes.map((cause) => ({
+      ...cause,
+      reactions: reactions.filter((one) => behind(one) === cause).map(({ sentence }) => sentence),
+    })),
+    risk: hasAbsence ? describeRisk(links, members) : "",
+  };
 }
 
-function describeLeaderChange(faults: readonly Finding[], members: Members): string[] {
-  const [change] = mergeLeaderChanges(members);
-  if (change === undefined || change.previousId === change.leaderId || !reasons.has(change.reason)) return [];
-  if (!faults.some(({ memberIds }) => memberIds.includes(change.previousId))) return [];
+/** Readers of the plain list find the impact in the advice of the last finding about a member or link that has failed. */
+export function withImpactInAdvice(findings: readonly Finding[], { causes, risk }: CauseAnalysis): Finding[] {
+  const last = findings.findLast(isAbsence);
+  const impact = [...causes.flatMap(({ reactions }) => reactions), risk];
+  return findings.map((one) => (one === last ? { ...one, advice: [one.advice, ...impact].join(" ").trim() } : one));
+}
+
+function isAbsence({ kind }: Finding): boolean {
+  return absence.includes(kind as FindingKind);
+}
+
+function describeLeaderChange(change: LeaderChange | undefined, members: Members): Reaction[] {
+  const trigger = changeTriggers.get(change?.reason ?? "");
+  if (change === undefined || change.previousId === change.leaderId || trigger === undefined) return [];
   const time = new Date(Number(change.timeUs / 1000n)).toUTCString();
   const [from, to] = [nameOf(change.previousId, members), nameOf(change.leaderId, members)];
-  return [`Member ${to} became the leader because member ${from} ${reasons.get(change.reason)} (${time}).`];
+  const sentence = `Member ${to} became the leader because member ${from} ${trigger[0]} (${time}).`;
+  return [{ sentence, member: change.previousId, kinds: trigger[1] }];
 }
 
-function describeRefusals(members: Members): string[] {
-  return members.flatMap(({ memberName, service }) => {
-    const cause = causes.get(service?.cause ?? "");
-    return cause === undefined ? [] : [`Member ${memberName} sends its clients to other members because ${cause}.`];
+function describeRefusals(members: Members): Reaction[] {
+  return members.flatMap(({ memberId, memberName, service }) => {
+    const trigger = refusalTriggers.get(service?.cause ?? "");
+    if (trigger === undefined) return [];
+    const sentence = `Member ${memberName} sends its clients to other members because ${trigger[0]}.`;
+    return [{ sentence, member: memberId, kinds: trigger[1] }];
   });
 }
 
-function describeRisk(links: readonly ClusterLink[], members: Members): string[] {
+function describeRisk(links: readonly ClusterLink[], members: Members): string {
   const voters = members.filter(({ learner }) => !learner);
   const running = voters.filter((member) => !isAway(member, members)).map(({ memberId }) => memberId);
   const passable = links.filter(({ state }) => state !== "cut" && state !== "drops-large-packets");
@@ -72,12 +106,12 @@ function describeRisk(links: readonly ClusterLink[], members: Members): string[]
       .map((id) => nameOf(id, members))
       .sort()
       .join(" or ");
-  if (!hasQuorum(passable)) return [];
+  if (!hasQuorum(passable)) return "";
   const fatal = essential(passable);
-  if (fatal !== "") return [`If member ${fatal} fails too, the cluster loses its quorum.`];
+  if (fatal !== "") return `If member ${fatal} fails too, the cluster loses its quorum.`;
   const sound = links.filter(({ state }) => !isLinkFault(state));
-  if (!hasQuorum(sound)) return ["Every write waits for a faulty link."];
+  if (!hasQuorum(sound)) return "Every write waits for a faulty link.";
   const slowing = essential(sound);
-  if (slowing !== "") return [`If member ${slowing} fails too, every write waits for a faulty link.`];
-  return ["The cluster tolerates the failure of one more member."];
+  if (slowing !== "") return `If member ${slowing} fails too, every write waits for a faulty link.`;
+  return "The cluster tolerates the failure of one more member.";
 }

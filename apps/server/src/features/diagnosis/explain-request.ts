@@ -1,55 +1,50 @@
 import type { MemberId } from "@quorate/common";
-import { attributeWaits, type Cause, type Period, type Stretch, type Wait } from "./attribute-waits.js";
+import { attributeWaits, longestCause, type Period, type Stretch, type Wait } from "./attribute-waits.js";
 import { type MemberPart, type Piece, pieceNamed } from "./entry-part.js";
 import type { KeptRequest } from "./kept-request.js";
 import type { NameOf } from "./span-tree.js";
+import { diskOf, type Stage, type Viewpoint } from "./wait-cause.js";
 
 /** A stretch is named when it is at least this part of the whole. */
 const shareMin = 0.3;
 
+/** `sentence` is empty when nothing stands out. `wait` is the one that it names. */
+export type Explanation = Readonly<{ sentence: string; wait?: Stretch }>;
+
 /**
  * Says in a sentence where most of the time of a request went: "Put took 812 ms: 790 ms waiting for
  * fdatasync on member two". What went on at the same time and held nobody up is left out.
- * @returns an empty text when nothing stands out.
  */
-export function explainRequest(request: KeptRequest, self: MemberId, nameOf: NameOf): string {
-  const { tookMs, refusal } = request;
-  const longest = longestStretch(request, self, nameOf);
-  const isNamed = longest !== undefined && longest.ms > 0 && longest.ms >= tookMs * shareMin;
-  const why = isNamed ? `${duration(Math.min(longest.ms, tookMs))} ${longest.what}` : "";
+export function explainRequest(request: KeptRequest, view: Viewpoint): Explanation {
+  const { tookMs, refusal, hasFailed } = request;
   const method = request.path.slice(request.path.lastIndexOf("/") + 1);
-  if (request.hasFailed) {
-    const failed = `${method} failed after ${duration(tookMs)}${refusal === "" ? "" : `: ${refusal}`}`;
-    return why === "" || tookMs < 100 ? failed : `${failed} (${why})`;
-  }
-  return why === "" ? "" : `${method} took ${duration(tookMs)}: ${why}`;
+  const failed = hasFailed ? `${method} failed after ${duration(tookMs)}${refusal === "" ? "" : `: ${refusal}`}` : "";
+  const longest = hasFailed && tookMs < 100 ? undefined : longestCause(stretchesOf(request, view));
+  if (longest === undefined || longest.ms <= 0 || longest.ms < tookMs * shareMin) return { sentence: failed };
+  const wait = { ...longest, ms: Math.min(longest.ms, tookMs) };
+  const why = `${duration(wait.ms)} ${wait.what}`;
+  return { sentence: hasFailed ? `${failed} (${why})` : `${method} took ${duration(tookMs)}: ${why}`, wait };
 }
 
-function longestStretch(request: KeptRequest, self: MemberId, nameOf: NameOf): Stretch | undefined {
-  const { work, steps } = request;
-  if (steps !== undefined) return longestOfSteps(steps, self, nameOf);
-  if (work.kind === "none") return undefined;
-  const waits = work.kind === "read" ? readWaits(request, self, nameOf) : writeWaits(request, self, nameOf);
+function stretchesOf(request: KeptRequest, view: Viewpoint): Stretch[] {
+  const { work, steps, interruptions, leaders, startMs, endMs } = request;
+  const { self, nameOf } = view;
+  if (steps !== undefined) {
+    const holder = { kind: "other", what: "waiting for another holder or candidate", culprits: [] } as const;
+    return steps.flatMap((step) =>
+      step.path.endsWith("/Watch") ? [{ ...holder, ms: step.tookMs }] : stretchesOf(step, view),
+    );
+  }
+  if (work.kind === "none") return [];
+  const waits = work.kind === "read" ? readWaits(request, self, nameOf) : writeWaits(request, view);
   // An entry's stages go on after a timeout, and those of other members are placed only approximately.
-  const clamp = (ms: number): number => Math.min(Math.max(ms, request.startMs), request.endMs);
+  const clamp = (ms: number): number => Math.min(Math.max(ms, startMs), endMs);
   const during = waits.map((wait) => ({ ...wait, startMs: clamp(wait.startMs), endMs: clamp(wait.endMs) }));
-  const stretches = attributeWaits(withQueueTime(during, request, nameOf(self)), request.interruptions, nameOf);
-  return stretches.reduce<Stretch | undefined>((best, one) => (best && best.ms >= one.ms ? best : one), undefined);
-}
-
-function longestOfSteps(steps: readonly KeptRequest[], self: MemberId, nameOf: NameOf): Stretch | undefined {
-  const totals = new Map<string, number>();
-  for (const step of steps) {
-    const stretch = step.path.endsWith("/Watch")
-      ? { what: "waiting for another holder or candidate", ms: step.tookMs }
-      : longestStretch(step, self, nameOf);
-    if (stretch !== undefined) totals.set(stretch.what, (totals.get(stretch.what) ?? 0) + stretch.ms);
-  }
-  return [...totals].map(([what, ms]) => ({ what, ms })).sort((a, b) => b.ms - a.ms)[0];
+  return attributeWaits(withQueueTime(during, request, view), { ...view, interruptions, leaders, startMs, endMs });
 }
 
 /** Takes a request's time in the queue out of the stage in which it first waited, and the rest out of its last stage. */
-function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, name: string): readonly Wait[] {
+function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, { self, nameOf }: Viewpoint): readonly Wait[] {
   if (queued === undefined) return waits;
   const firstMs = queued.endMs - queued.startMs;
   const first = waits.find(({ endMs }) => endMs >= queued.endMs);
@@ -57,62 +52,60 @@ function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, name: st
     const ms = (wait === first ? firstMs : 0) + (wait === waits.at(-1) ? queued.totalMs - firstMs : 0);
     return { ...wait, endMs: Math.max(wait.startMs, wait.endMs - ms) };
   });
-  const what = `queued behind other requests on member ${name}`;
+  const cause = {
+    kind: "queue",
+    what: `queued behind other requests on member ${nameOf(self)}`,
+    culprits: [self],
+  } as const;
   return [
     ...shortened,
-    { members: [], ...first, what, startMs: queued.startMs, endMs: queued.startMs + queued.totalMs },
+    { members: [], ...first, disks: [], ...cause, startMs: queued.startMs, endMs: queued.startMs + queued.totalMs },
   ];
 }
 
 function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
   const servedMs = (work.kind === "read" ? work.servedMs : undefined) ?? endMs;
   const isLeaderAsked = work.kind === "read" && work.isLinearizable && !work.isAlone;
-  const what = isLeaderAsked
-    ? "waiting for the read index from the leader"
-    : `waiting for the main thread of member ${nameOf(self)}`;
+  // A read also waits for the entries before it to be applied.
+  const stage = isLeaderAsked
+    ? { ...leaderWait("waiting for the read index from the leader", self), disks: [self] }
+    : mainThreadOf(self, nameOf);
   return [
-    { startMs, endMs: servedMs, what, members: [self], needsLeader: isLeaderAsked },
-    // A long read is itself what keeps the main thread busy.
-    { startMs: servedMs, endMs, what: `reading on member ${nameOf(self)}`, members: [] },
+    { startMs, endMs: servedMs, ...stage },
+    { startMs: servedMs, endMs, ...workOn("reading", self, nameOf) },
   ];
 }
 
-function writeWaits(request: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
+function writeWaits(request: KeptRequest, { self, voters, nameOf }: Viewpoint): Wait[] {
   const { path, parts, startMs, endMs } = request;
-  const name = nameOf(self);
-  const compacting = path.endsWith("/Compact") && {
-    what: `removing compacted revisions on member ${name}`,
-    members: [],
-  };
+  const compacting = path.endsWith("/Compact") && workOn("removing compacted revisions", self, nameOf);
   const own = parts.find(({ member }) => member === self);
   const leader = parts.find(({ isLeader }) => isLeader);
   const propose = pieceNamed(leader, "core.propose");
   if (leader === undefined || propose === undefined) {
     // The stages of an entry are forgotten within seconds, so this request went on long after its apply.
     if (!request.hasFailed && own === undefined) return compacting ? [{ startMs, endMs, ...compacting }] : [];
-    return [{ startMs, endMs, what: "waiting for a leader to accept the proposal", members: [self] }];
+    return [{ startMs, endMs, ...leaderWait("waiting for a leader to accept the proposal", self), disks: [self] }];
   }
-  const busy = { what: `waiting for the main thread of member ${nameOf(self)}`, members: [self] };
+  const busy = mainThreadOf(self, nameOf);
+  const quorum = { ...leaderWait("waiting for a quorum", leader.member), disks: voters };
   const replicate = pieceNamed(leader, "core.replicate");
   const apply = pieceNamed(own, "core.apply");
   const committedMs = (replicate ?? propose).endMs;
   const submitted = leader === own ? busy : between(self, leader.member, nameOf);
-  const waits = [
-    { startMs, endMs: propose.startMs, ...submitted, needsLeader: true },
-    ...majorityWaits(parts, leader, { propose, replicate }, nameOf),
-  ];
-  if (committedMs === undefined) {
-    return [...waits, { startMs: propose.startMs, endMs, what: "waiting for a quorum", members: [leader.member] }];
-  }
-  if (apply?.endMs === undefined) return waits;
+  const submitting = { startMs, endMs: propose.startMs, ...submitted, needsLeader: true };
+  if (committedMs === undefined) return [submitting, { startMs: propose.startMs, endMs, ...quorum }];
+  const waits = [submitting, ...majorityWaits(parts, leader, { propose, replicate, quorum }, nameOf)];
+  const notifying = { ...(leader === own ? busy : between(leader.member, self, nameOf)), needsLeader: leader !== own };
+  if (apply?.endMs === undefined) return [...waits, { startMs: committedMs, endMs, ...notifying, disks: [self] }];
   const knownMs = leader === own ? committedMs : Math.max(committedMs, own?.committedMs ?? apply.startMs);
   const appliedMs = pieceNamed(own, "core.watch")?.startMs ?? apply.endMs;
   return [
     ...waits,
-    { startMs: committedMs, endMs: knownMs, ...between(leader.member, self, nameOf) },
-    { startMs: knownMs, endMs: apply.startMs, what: `waiting for earlier entries on member ${name}`, members: [] },
-    { startMs: apply.startMs, endMs: appliedMs, what: `applying it on member ${name}`, members: [] },
-    { startMs: appliedMs, endMs: apply.endMs, what: `delivering watch events on member ${name}`, members: [] },
+    { startMs: committedMs, endMs: knownMs, ...notifying, disks: [self] },
+    { startMs: knownMs, endMs: apply.startMs, ...workOn("waiting for earlier entries", self, nameOf), disks: [self] },
+    { startMs: apply.startMs, endMs: appliedMs, ...workOn("applying it", self, nameOf) },
+    { startMs: appliedMs, endMs: apply.endMs, ...workOn("delivering watch events", self, nameOf) },
     { startMs: apply.endMs, endMs, ...(compacting || busy) },
   ];
 }
@@ -121,20 +114,15 @@ function writeWaits(request: KeptRequest, self: MemberId, nameOf: NameOf): Wait[
 function majorityWaits(
   parts: readonly MemberPart[],
   leader: MemberPart,
-  { propose, replicate }: { propose: Piece; replicate: Piece | undefined },
+  { propose, replicate, quorum }: { propose: Piece; replicate: Piece | undefined; quorum: Stage },
   nameOf: NameOf,
 ): Wait[] {
-  const syncOn = (member: MemberId): Cause => ({
-    what: `waiting for fdatasync on member ${nameOf(member)}`,
-    members: [member],
-  });
+  const syncOn = (member: MemberId): Stage => ({ ...diskOf(member, nameOf), members: [member] });
   const id = replicate?.facts?.find(({ name }) => name === "raft.quorum.member")?.value;
   const last = parts.find(({ member }) => member.toString(16) === id);
   const sync = pieceNamed(last, "core.sync");
   if (replicate === undefined || last === leader) return [{ ...periodOf(propose), ...syncOn(leader.member) }];
-  if (last === undefined || sync === undefined) {
-    return [{ ...periodOf(replicate), what: "waiting for a quorum", members: [leader.member] }];
-  }
+  if (last === undefined || sync === undefined) return [{ ...periodOf(replicate), ...quorum }];
   const [whole, synced] = [periodOf(replicate), periodOf(sync)];
   const way = between(leader.member, last.member, nameOf);
   return [
@@ -144,8 +132,28 @@ function majorityWaits(
   ];
 }
 
-function between(one: MemberId, other: MemberId, nameOf: NameOf): Cause {
-  return { what: `in transit between members ${nameOf(one)} and ${nameOf(other)}`, members: [one, other] };
+function between(one: MemberId, other: MemberId, nameOf: NameOf): Stage {
+  const members = [one, other];
+  return {
+    kind: "link",
+    what: `in transit between members ${nameOf(one)} and ${nameOf(other)}`,
+    culprits: members,
+    members,
+  };
+}
+
+function leaderWait(what: string, member: MemberId): Stage {
+  return { kind: "other", what, culprits: [], members: [member], needsLeader: true };
+}
+
+function mainThreadOf(member: MemberId, nameOf: NameOf): Stage {
+  const members = [member];
+  return { kind: "queue", what: `waiting for the main thread of member ${nameOf(member)}`, culprits: members, members };
+}
+
+/** Such work is itself what keeps the main thread busy, so a stall does not explain it. */
+function workOn(doing: string, member: MemberId, nameOf: NameOf): Stage {
+  return { kind: "work", what: `${doing} on member ${nameOf(member)}`, culprits: [member], members: [] };
 }
 
 /** A piece that has not ended has no length. */

@@ -1,8 +1,17 @@
-import { type Finding, Finding_Severity as Severity, type MemberCondition, type PeerCondition } from "@quorate/proto";
+import {
+  type Finding,
+  Finding_Severity as Severity,
+  type MemberCondition,
+  type PeerCondition,
+  type ReportedShortage,
+} from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 
 /** All members, the one that was asked first. */
 type Members = readonly MemberCondition[];
+
+/** A member that is short of CPU time can be silent for this long before it counts as away. */
+const starvedSilenceUs = 10_000_000;
 
 /** Reports a missing leader or a lost quorum. A member believes in its leader for a while after the quorum is gone. */
 export function findLeaderless(members: Members, hasLeader: boolean): Finding[] {
@@ -68,15 +77,21 @@ export function findSilent(members: Members): Finding[] {
   return members
     .filter((member) => isAway(member, members))
     .map((member) => {
-      const sentence = isConnected(members[0], member)
+      const isOpen = isConnected(members[0], member);
+      const sentence = isOpen
         ? `Member ${member.memberName} does not respond, although its connections are open: it may be suspended or overloaded, or have just lost its network.`
         : `Member ${member.memberName} is unreachable from all other members.`;
-      const advice = `Restart it, or check its host and network. ${ifLost}`;
+      const advice = isOpen
+        ? "Check its process, and the load and the network of its host."
+        : `Restart it, or check its host and network. ${ifLost}`;
+      const starved = reportedStarvation(member, members) && {
+        sentence: `Member ${member.memberName} does not respond, and was short of CPU time when it last did. The evidence does not decide whether it still runs.`,
+        advice: "Check its CPU limit and the load of its host.",
+      };
       const words = {
         severity: Severity.WARNING,
         kind: "member-away",
-        sentence,
-        advice,
+        ...(starved ?? { sentence, advice }),
         about: [member.memberId],
       } as const;
       return finding(words, { member: member.memberName });
@@ -85,13 +100,25 @@ export function findSilent(members: Members): Finding[] {
 
 /** It has not responded, and a cut link between it and the asked member does not explain that. */
 export function isAway(member: MemberCondition, members: Members): boolean {
-  if (!member.silent) return false;
+  if (!member.silent || starvationOfSilent(member, members) !== undefined) return false;
   const states = members.map((other) => viewOf(other, member)?.link?.state);
   if (states.some((state) => state === "slow" || state === "lossy" || state === "drops-large-packets")) return false;
   if (states[0] === "cut" && states.includes("good")) return false;
   // The connections to a frozen member time out one after another.
   const isReached = members.some((other, at) => isConnected(other, member) && states[at] !== "cut");
   return isConnected(members[0], member) || !isReached;
+}
+
+/** What a member has last told a peer about a shortage of CPU time. */
+function reportedStarvation(member: MemberCondition, members: Members): ReportedShortage | undefined {
+  const reports = members.flatMap((other) => viewOf(other, member)?.link?.starved ?? []);
+  return reports.sort((a, b) => Number(a.ageUs - b.ageUs))[0];
+}
+
+/** The report of a member that has not responded, if it is recent enough to explain that. */
+export function starvationOfSilent(member: MemberCondition, members: Members): ReportedShortage | undefined {
+  const report = member.silent ? reportedStarvation(member, members) : undefined;
+  return report !== undefined && report.ageUs < starvedSilenceUs ? report : undefined;
 }
 
 function isConnected(from: MemberCondition | undefined, to: MemberCondition): boolean {
@@ -106,12 +133,12 @@ export function nameOf(id: bigint, members: Members): string {
   return members.find(({ memberId }) => memberId === id)?.memberName ?? id.toString(16);
 }
 
-function isQuorumLost(members: Members): boolean {
+export function isQuorumLost(members: Members): boolean {
   const voters = members.filter(({ learner }) => !learner);
   return 2 * voters.filter((member) => isAway(member, members)).length >= voters.length;
 }
 
-function listed(members: Members): string {
+export function listed(members: Members): string {
   const names = members.map(({ memberName }) => memberName);
   return `${names.length === 1 ? "member" : "members"} ${names.join(" and ")}`;
 }

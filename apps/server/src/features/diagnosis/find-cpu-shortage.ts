@@ -1,18 +1,19 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition, type PeerCondition } from "@quorate/proto";
-import { isSyncCpuBound, throttledDelayUs, throttledPercentMin } from "../../core/condition/disk-speed.js";
+import { isShortOfCpu, isSyncCpuBound, isThrottled, throttledDelayUs } from "../../core/condition/disk-speed.js";
 import { duration } from "./explain-request.js";
+import { starvationOfSilent } from "./find-absent.js";
 import { finding } from "../../core/condition/finding.js";
+
+const hostAdvice = "Reduce the other load on its host, or move it to a host with free CPUs.";
 
 /** Whether the main threads at the ends of a link account for its round-trip time. */
 export function isRoundTripCpuBound(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
-  if ((isThrottled(one) || isThrottled(other)) && roundTripUs < throttledDelayUs) return true;
+  if ([one, other].some((end) => starvationOfSilent(end, [one, other]) !== undefined)) return true;
+  if ((isShortOfCpu(one) || isShortOfCpu(other)) && roundTripUs < throttledDelayUs) return true;
   // A probe waits for each thread more than once, and ticks sample only some of the delays.
-  return 3n * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
-}
-
-/** Whether a member's CPU limit has slowed it noticeably in the last minute. */
-export function isThrottled({ cpuThrottledPercent }: MemberCondition): boolean {
-  return cpuThrottledPercent >= throttledPercentMin;
+  // Members that measure their shortage directly need no such allowance.
+  const factor = one.resources === undefined || other.resources === undefined ? 3n : 1n;
+  return factor * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
 }
 
 function describeThrottling({
@@ -29,9 +30,50 @@ function describeThrottling({
   );
 }
 
-/** Names the members whose lack of CPU time would otherwise be reported as a slow link or disk. */
+function describeWaiting(member: MemberCondition): Finding {
+  const { memberId, memberName: name, delayMedianUs, delayMaxUs, cpuLimitMillicores, cpuThrottledPercent } = member;
+  const cpuWaitPercent = member.resources?.cpuWaitPercent ?? 0n;
+  const delay = duration(Math.max(Number(delayMaxUs), Number(delayMedianUs)) / 1000);
+  const facts = { member: name, delayMedianUs, delayMaxUs, cpuWaitPercent };
+  const found = (evidence: string, advice: string): Finding => {
+    const sentence = `Member ${name} is short of CPU time: ${evidence}.`;
+    return finding({ severity: Severity.WARNING, kind: "cpu-saturated", sentence, advice, about: [memberId] }, facts);
+  };
+  if (!isShortOfCpu(member)) {
+    return found(
+      `its main thread runs up to ${delay} late, which inflates its round-trip and fsync times`,
+      "Give it more CPU, raise its CPU limit, or reduce the load on it and on its machine.",
+    );
+  }
+  const evidence = `it had work and did not run in ${cpuWaitPercent} % of the last ten seconds`;
+  if (cpuLimitMillicores === 0n) return found(`${evidence}, and has no CPU limit`, hostAdvice);
+  if (cpuThrottledPercent === 0n) return found(`${evidence}, without reaching its CPU limit`, hostAdvice);
+  return found(
+    `${evidence}. The evidence does not decide between its host and its CPU limit of ${cpuLimitMillicores}m`,
+    "Raise its CPU limit. If this persists, reduce the other load on its host.",
+  );
+}
+
+/** It has not responded in time, so only its last report to a peer is known. */
+function describeSilent(member: MemberCondition, members: readonly MemberCondition[]): Finding[] {
+  const reported = starvationOfSilent(member, members);
+  if (reported === undefined) return [];
+  const [kind, reason, advice] = reported.hasCpuLimit
+    ? (["cpu-throttled", "probably because of its CPU limit", "Raise or remove its CPU limit."] as const)
+    : (["cpu-saturated", "and has no CPU limit", hostAdvice] as const);
+  const sentence = `Member ${member.memberName} is too short of CPU time to respond, ${reason}.`;
+  return [
+    finding(
+      { severity: Severity.WARNING, kind, sentence, advice, about: [member.memberId] },
+      { member: member.memberName },
+    ),
+  ];
+}
+
+/** Names the members that lack CPU time, or whose late main thread would otherwise be reported as a slow link or disk. */
 export function findCpuShortage(members: readonly MemberCondition[], heartbeatMs: number): Finding[] {
   const delaysLink = (member: MemberCondition, other: MemberCondition): boolean => {
+    if (member.resources !== undefined) return false;
     const isSlow = ({ connected, roundTripUs }: PeerCondition): boolean =>
       connected && roundTripUs >= heartbeatMs * 1000 && isRoundTripCpuBound(roundTripUs, member, other);
     const ends = [
@@ -39,19 +81,17 @@ export function findCpuShortage(members: readonly MemberCondition[], heartbeatMs
       ...other.peers.filter(({ memberId }) => memberId === member.memberId),
     ];
     // The member with much the smaller delay only waits for the other one.
-    return !isThrottled(other) && 2n * member.delayMaxUs >= other.delayMaxUs && ends.some(isSlow);
+    return !isShortOfCpu(other) && 2n * member.delayMaxUs >= other.delayMaxUs && ends.some(isSlow);
   };
   const saturated = members
     .filter((member) => !isThrottled(member))
-    .filter((member) => isSyncCpuBound(member) || members.some((other) => delaysLink(member, other)))
-    .map(({ memberId, memberName: name, delayMedianUs, delayMaxUs }) => {
-      const delay = duration(Math.max(Number(delayMaxUs), Number(delayMedianUs)) / 1000);
-      const sentence = `Member ${name} is short of CPU time: its main thread runs up to ${delay} late, which inflates its round-trip and fsync times.`;
-      const advice = "Give it more CPU, raise its CPU limit, or reduce the load on it and on its machine.";
-      return finding(
-        { severity: Severity.WARNING, kind: "cpu-saturated", sentence, advice, about: [memberId] },
-        { member: name, delayMedianUs, delayMaxUs },
-      );
-    });
-  return [...members.filter(isThrottled).map(describeThrottling), ...saturated];
+    .filter(
+      (member) => isShortOfCpu(member) || isSyncCpuBound(member) || members.some((other) => delaysLink(member, other)),
+    )
+    .map(describeWaiting);
+  return [
+    ...members.filter(isThrottled).map(describeThrottling),
+    ...saturated,
+    ...members.flatMap((member) => describeSilent(member, members)),
+  ];
 }

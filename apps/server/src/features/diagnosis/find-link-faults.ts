@@ -4,7 +4,7 @@ import { isLinkFault, type LinkFault } from "../../core/contract/link-state.js";
 import { duration } from "./explain-request.js";
 import { nameOf } from "./find-absent.js";
 
-const remedies: Readonly<Record<LinkFault, string>> = {
+export const remedies: Readonly<Record<LinkFault, string>> = {
   cut: "Check the network, the firewalls and the MTU between their peer URLs.",
   "drops-large-packets": "Check the MTU of every hop between their peer URLs, and that ICMP is not filtered.",
   lossy: "Check the interfaces and switches between them for errors and congestion.",

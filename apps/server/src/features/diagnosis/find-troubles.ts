@@ -7,14 +7,13 @@ import {
   type PeerCondition,
   type TraceSummary,
 } from "@quorate/proto";
-import { findFasterDisk, isSyncCpuBound, slowSyncUs } from "../../core/condition/disk-speed.js";
+import { findFasterDisk, isShortOfCpu, isSyncCpuBound, slowSyncUs } from "../../core/condition/disk-speed.js";
 import { findExpiringCertificates } from "./expiring-certificates.js";
 import { duration } from "./explain-request.js";
 import { findLeaderless, findSilent } from "./find-absent.js";
 import { findBackupTroubles } from "./find-backup-troubles.js";
 import { findCorruption } from "./find-corruption.js";
-import { findCpuShortage, isThrottled } from "./find-cpu-shortage.js";
-import { explainImpact } from "./explain-impact.js";
+import { findCpuShortage } from "./find-cpu-shortage.js";
 import { findLinkFaults } from "./find-link-faults.js";
 import { mergeLinks } from "./merge-views.js";
 import { findSlowClients } from "./slow-clients.js";
@@ -50,7 +49,8 @@ export function findTroubles(evidence: Evidence): Finding[] {
     ...findCorruption(evidence.members, evidence.nowMs),
     ...findLeaderless(evidence.members, evidence.hasLeader),
     ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, evidence.members)),
-    ...explainImpact([...findSilent(evidence.members), ...findLinkFaults(links, members)], links, evidence.members),
+    ...findSilent(evidence.members),
+    ...findLinkFaults(links, members),
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
     ...findCpuShortage(members, evidence.heartbeatMs),
     ...findClocksApart(members),
@@ -96,19 +96,21 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   ): void => {
     found.push(finding({ severity, kind, sentence, advice, about: [memberId] }, { member: name, ...facts }));
   };
-  const { syncMedianUs, syncMaxUs, databaseBytes, quotaBytes } = member;
+  const { syncMaxUs, databaseBytes, quotaBytes, resources } = member;
+  // A disk that has just become slow completes few syncs, so the median of a minute hides it.
+  const syncMedianUs = resources?.syncMedianUs || member.syncMedianUs;
   const syncs = { syncMedianUs, syncMaxUs };
-  if (syncMedianUs >= slowSyncUs && !isSyncCpuBound(member)) {
+  if (syncMedianUs >= slowSyncUs && !isSyncCpuBound(member, syncMedianUs)) {
     const sentence = `The disk of member ${name} is slow: median fsync latency is ${shown(syncMedianUs)}, the maximum ${shown(syncMaxUs)}.`;
     const advice = "Move the WAL to a dedicated or faster disk (--wal-dir), or check for competing I/O.";
     tell(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
-  } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs && !isThrottled(member)) {
+  } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs && !isShortOfCpu(member)) {
     // A sync during which the whole process was stalled says nothing about the disk.
     const sentence = `The disk of member ${name} had a latency spike: one fsync took ${shown(syncMaxUs)}, while the median is ${shown(syncMedianUs)}.`;
     tell(Severity.NOTE, "slow-disk", [sentence, "Check for competing I/O on that disk."], syncs);
   }
   if (
-    member.diskWaitUs >= (isThrottled(member) ? throttledStuckUs : stuckSyncUs) &&
+    member.diskWaitUs >= (isShortOfCpu(member) ? throttledStuckUs : stuckSyncUs) &&
     member.integrity?.halted !== true
   ) {
     const { diskWaitUs } = member;
@@ -119,6 +121,16 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   if (member.diskFull) {
     const sentence = `The disk of member ${name} is full: it rejects writes that add data.`;
     tell(Severity.CRITICAL, "disk-full", [sentence, "Free some disk space; the member recovers by itself."], {});
+  }
+  if (resources !== undefined && resources.memoryPressure !== "") {
+    const { memoryPressure: pressure } = resources;
+    const [severity, effect] =
+      pressure === "critical"
+        ? [Severity.CRITICAL, "refuses writes that add data"]
+        : [Severity.WARNING, "has emptied its caches, and admits fewer watchers and leases"];
+    const sentence = `Member ${name} is short of memory: it ${effect}.`;
+    const advice = "Raise its memory limit. Other processes and tmpfs files in its container count against it.";
+    tell(severity, "memory-pressure", [sentence, advice], { pressure });
   }
   if (isNearQuota(member)) {
     const percent = Math.floor((100 * Number(databaseBytes)) / Number(quotaBytes));

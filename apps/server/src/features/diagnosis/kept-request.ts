@@ -1,5 +1,5 @@
 import type { LogIndex, MemberId } from "@quorate/common";
-import type { Interruption } from "../../core/tracing/interruptions.js";
+import type { Interruption, KnownLeader } from "../../core/tracing/interruptions.js";
 import type { QueueTime } from "../../core/tracing/stages.js";
 import type { MemberPart } from "./entry-part.js";
 
@@ -32,8 +32,10 @@ export type KeptRequest = {
   parts: readonly MemberPart[];
   /** Members that have not said what they did for it. */
   silent: readonly MemberId[];
-  /** The interruptions of each member while the request lasted. */
+  /** The interruptions of each member that has reported them, while the request lasted. */
   readonly interruptions: Map<MemberId, readonly Interruption[]>;
+  /** The leaders that this member knew until shortly after the request. */
+  leaders: readonly KnownLeader[];
 };
 
 /** What a request made the core do. */

@@ -25,8 +25,10 @@ export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[]
       const ids = { oneId: one.memberId, otherId: other.memberId };
       if (ends.length === 0) return ClusterLink.create({ ...ids, state: "unknown" });
       if (isAway(one, members) || isAway(other, members)) return ClusterLink.create({ ...ids, state: "down" });
-      const isDistant = ({ roundTripUs }: PeerCondition): boolean =>
-        Number(roundTripUs) >= heartbeatMs * 1000 && !isRoundTripCpuBound(roundTripUs, one, other);
+      // A link is graded against its own usual round trip, which may be too long for the heartbeats.
+      const isDistant = ({ roundTripUs, link }: PeerCondition): boolean =>
+        [roundTripUs, link?.roundTripUs || roundTripUs].every((us) => Number(us) >= heartbeatMs * 1000) &&
+        !isRoundTripCpuBound(roundTripUs, one, other);
       const states = ends.flatMap((end) => [end.link?.state, !end.connected ? "cut" : isDistant(end) && "slow"]);
       const state = precedence.find((known) => states.includes(known)) ?? "unknown";
       if (state === "cut" || state === "drops-large-packets")

@@ -21,7 +21,7 @@ import {
   receivedPart,
   receivedPiece,
 } from "./entry-part.js";
-import { explainRequest } from "./explain-request.js";
+import { type Explanation, explainRequest } from "./explain-request.js";
 import type { KeptRequest, Work } from "./kept-request.js";
 import { RequestShelves } from "./request-shelves.js";
 import { spansOf } from "./span-tree.js";
@@ -35,6 +35,11 @@ const gatheredMax = 64;
 const pendingMax = 256;
 /** Entries at the end of the log that are looked through for requests that were never applied. */
 const tailMax = 10_000;
+/** For a request that took this long, the others are asked about their interruptions also if it has no entry. */
+const interruptedMs = 100;
+/** So many of those that lack an answer are asked about again, while the others still remember that time. */
+const askedAgainMax = 16;
+const askedAgainMs = 30_000;
 /** Shortest time between two log lines about slow requests. */
 const complainEveryMs = 1000;
 
@@ -101,9 +106,15 @@ export class RequestTraces {
     take({ id: request.id, spans: spansOf(request, this.#parts.state.member, this.#parts.others.nameOf) });
   }
 
-  /** Asks at once about the requests that ended a moment ago. */
+  /** Asks at once about the requests that ended a moment ago, and again about the slowest that a member has not explained. */
   async settle(): Promise<void> {
-    const requests = this.#pending.slice(-gatheredMax);
+    const sinceMs = this.#clock.monotonicMs() - askedAgainMs;
+    const memberCount = this.#members.length;
+    const again = this.list()
+      .filter((request) => request.endMs >= sinceMs && isUnexplained(request, memberCount))
+      .sort((a, b) => b.tookMs - a.tookMs)
+      .slice(0, askedAgainMax);
+    const requests = [...new Set([...this.#pending.slice(askedAgainMax - gatheredMax), ...again])];
     this.#locate(requests);
     await this.#gather(requests);
   }
@@ -136,6 +147,7 @@ export class RequestTraces {
   summaryOf(request: KeptRequest): TraceSummary {
     const { member } = this.#parts.state;
     const { id, clientTrace, traceId, path, startWallMs, tookMs, code } = request;
+    const { sentence, wait } = this.#explain(request);
     return TraceSummary.create({
       id,
       clientTrace,
@@ -146,7 +158,8 @@ export class RequestTraces {
       startUs: microseconds(startWallMs),
       durationUs: microseconds(tookMs),
       code,
-      explanation: explainRequest(request, member, this.#parts.others.nameOf),
+      explanation: sentence,
+      wait: wait && { kind: wait.kind, memberIds: [...wait.culprits], durationUs: microseconds(wait.ms) },
     });
   }
 
@@ -161,6 +174,12 @@ export class RequestTraces {
 
   get #members(): readonly MemberId[] {
     return [this.#parts.state.member, ...this.#parts.others.ids];
+  }
+
+  #explain(request: KeptRequest): Explanation {
+    const { state, others } = this.#parts;
+    const voters = state.membership.list().flatMap(({ id, isLearner }) => (isLearner ? [] : [id]));
+    return explainRequest(request, { self: state.member, voters, nameOf: others.nameOf });
   }
 
   #requestOf(call: EndedCall): KeptRequest {
@@ -189,7 +208,7 @@ export class RequestTraces {
 
   #stagesOf(
     question: RequestMark | undefined,
-  ): Pick<KeptRequest, "work" | "queued" | "parts" | "silent" | "interruptions"> {
+  ): Pick<KeptRequest, "work" | "queued" | "parts" | "silent" | "interruptions" | "leaders"> {
     const work = this.#workOf(question);
     const own = work.kind === "write" && work.index !== undefined ? this.#ownPart(work.index) : undefined;
     return {
@@ -198,6 +217,7 @@ export class RequestTraces {
       parts: own === undefined ? [] : [own],
       silent: [],
       interruptions: new Map(),
+      leaders: [],
     };
   }
 
@@ -250,22 +270,26 @@ export class RequestTraces {
   async #gather(requests: readonly KeptRequest[]): Promise<void> {
     const members = this.#members;
     const wanted = new Map<LogIndex, KeptRequest>();
+    if (requests.length === 0) return;
+    const { state, stages } = this.#parts;
+    const ownInterruptions = stages.recentInterruptions();
     for (const request of requests) {
-      noteInterruptions(request, this.#parts.state.member, this.#parts.stages.interruptions.recent);
+      noteInterruptions(request, state.member, ownInterruptions);
+      if (request.leaders.length === 0) request.leaders = stages.interruptions.leaders;
       const { work } = request;
       if (work.kind !== "write" || work.index === undefined || isComplete(request, members)) continue;
       wanted.set(work.index, request);
       const own = this.#ownPart(work.index);
       if (own !== undefined) request.parts = withPart(request.parts, own);
     }
-    if (wanted.size === 0) return;
+    if (wanted.size === 0 && !requests.some((request) => isUnexplained(request, members.length))) return;
     const question = EntryPartsRequest.encode({ indexes: [...wanted.keys()].map((index) => BigInt(index)) });
     const answers = await this.#parts.others.ask(PeerQuestion.entryParts, question, EntryPartsResponse);
     for (const { member: from, answer, roundTripMs } of answers) {
       // The answer was made on half of its way.
       const answeredMs = this.#clock.monotonicMs() - roundTripMs / 2;
       const interruptions = receivedInterruptions(answer.interruptions, answeredMs);
-      for (const request of wanted.values()) noteInterruptions(request, from, interruptions);
+      for (const request of requests) noteInterruptions(request, from, interruptions);
       for (const part of answer.parts) {
         const request = wanted.get(Number(part.index) as LogIndex);
         if (request !== undefined) request.parts = withPart(request.parts, receivedPart(part, from, answeredMs));
@@ -284,9 +308,10 @@ export class RequestTraces {
       const part = this.#ownPart(index);
       return part === undefined ? [] : [encodablePart(part, index, nowMs)];
     });
-    const interruptions = this.#parts.stages.interruptions.recent.map(({ kind, startMs, endMs }) =>
-      encodablePiece({ name: kind, startMs, endMs }, nowMs),
-    );
+    const interruptions = this.#parts.stages.recentInterruptions().map(({ kind, peer = 0n, startMs, endMs }) => ({
+      ...encodablePiece({ name: kind, startMs, endMs }, nowMs),
+      memberId: peer,
+    }));
     return EntryPartsResponse.encode({ parts, interruptions });
   }
 
@@ -296,7 +321,7 @@ export class RequestTraces {
     const nowMs = this.#clock.monotonicMs();
     if (slow.length === 0 || nowMs - this.#complainedMs < complainEveryMs) return;
     const slowest = slow.reduce((one, other) => (one.tookMs >= other.tookMs ? one : other));
-    const explanation = explainRequest(slowest, this.#parts.state.member, this.#parts.others.nameOf);
+    const explanation = this.#explain(slowest).sentence;
     if (explanation === "") return;
     this.#complainedMs = nowMs;
     this.#logger.warn("a request was slow", {
@@ -315,6 +340,10 @@ function withStages(request: KeptRequest): KeptRequest[] {
   return (request.steps ?? [request]).filter(({ work }) => work.kind !== "none");
 }
 
+function isUnexplained({ work, tookMs, interruptions }: KeptRequest, memberCount: number): boolean {
+  return work.kind !== "none" && tookMs >= interruptedMs && interruptions.size < memberCount;
+}
+
 /** Every member has applied the entry and has said what it did; nothing of it goes on. */
 function isComplete({ parts }: KeptRequest, members: readonly MemberId[]): boolean {
   const isOver = (part: MemberPart): boolean =>
@@ -325,14 +354,15 @@ function isComplete({ parts }: KeptRequest, members: readonly MemberId[]): boole
 /** Keeps those that overlap the request, unless the member has forgotten some since it last reported them. */
 function noteInterruptions(request: KeptRequest, member: MemberId, recent: readonly Interruption[]): void {
   const during = recent.filter(({ startMs, endMs }) => startMs < request.endMs && endMs > request.startMs);
-  if (during.length >= (request.interruptions.get(member)?.length ?? 1)) request.interruptions.set(member, during);
+  if (during.length >= (request.interruptions.get(member)?.length ?? 0)) request.interruptions.set(member, during);
 }
 
 function receivedInterruptions(spans: readonly TraceSpan[], answeredMs: number): Interruption[] {
   return spans.flatMap((span) => {
     const { name, startMs, endMs = answeredMs } = receivedPiece(span, answeredMs);
     const kind = interruptionKinds.find((known) => known === name);
-    return kind === undefined ? [] : [{ kind, startMs, endMs }];
+    const peer = span.memberId === 0n ? undefined : (span.memberId as MemberId);
+    return kind === undefined ? [] : [{ kind, peer, startMs, endMs }];
   });
 }
 

@@ -79,9 +79,10 @@ export class TraceAnswers {
   }
 
   async #own({ method, failed, minDurationUs, order }: TracesRequest): Promise<TraceSummary[]> {
+    // Nothing would be known yet of the requests that end during the wait.
+    const kept = this.#traces.list();
     await this.#traces.settle();
-    return this.#traces
-      .list()
+    return kept
       .map((request) => this.#traces.summaryOf(request))
       .filter((trace) => method === "" || trace.method === method)
       .filter((trace) => !failed || trace.code !== 0)

@@ -23,7 +23,7 @@ function build() {
   auth.grantPermission("reader", { access: Permission.read, range: key("a") });
   auth.enable();
   const access = new Access({ auth } as never, () => expect.unreachable());
-  return { auth, access, watches: new WatchAccess(auth, access) };
+  return { auth, access, watches: new WatchAccess({ auth, authSpans: undefined }, access) };
 }
 
 describe("a caller", () => {

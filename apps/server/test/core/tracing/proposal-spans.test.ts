@@ -13,7 +13,7 @@ function buildSpans() {
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   const tracer = provider.getTracer("test");
-  const spans = new ProposalSpans(tracer, { proposer: here, verboseTracer: tracer });
+  const spans = new ProposalSpans(tracer, { proposer: here, clock: { wallMs: () => 0 }, verboseTracer: tracer });
   const ended = (): string[] => exporter.getFinishedSpans().map(({ name }) => name);
   return { spans, ended };
 }

@@ -13,7 +13,7 @@ it.each([
 ])("shows a wait for apply only if there is one: read index %d at applied index 5", (index, expected) => {
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
-  const spans = new ReadSpans({ tracer: provider.getTracer("test") });
+  const spans = new ReadSpans({ clock: { wallMs: () => 0 }, tracer: provider.getTracer("test") });
   const progress = { applied: { index: 5 as LogIndex, term: 1 as Term } };
   let context: Uint8Array = new Uint8Array();
   const inbox = {

@@ -103,6 +103,21 @@ describe("the diagnosis of a network fault", () => {
     expect((await diagnose(leader)).faults).toEqual([]);
   });
 
+  it.each(["an unknown member", "the leader itself"])(
+    "does not explain a change by a transfer to %s",
+    async (target) => {
+      const { harness, cluster, leader, followers, diagnose } = await started();
+      await harness.ask(leader, "Maintenance/MoveLeader", {
+        targetID: target === "the leader itself" ? `${leader}` : "99",
+      });
+      cluster.pause(leader);
+      await cluster.until(() => followers.some((id) => harness.member(id).front.state.leader === id));
+      cluster.wake(leader);
+      await cluster.advance(1000);
+      expect((await diagnose(followers[0])).reasons).toEqual(["timeout"]);
+    },
+  );
+
   it("lists the last eight leader changes", async () => {
     const { harness, cluster, leader, followers, diagnose } = await started();
     for (let round = 0; round < 10; round++) {

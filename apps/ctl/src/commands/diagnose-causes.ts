@@ -1,0 +1,63 @@
+import { type DiagnoseResponse, type Finding, Finding_Severity as Severity } from "@quorate/proto";
+import type { Page } from "../output/page.js";
+import { harmless } from "../output/terminal-text.js";
+
+type Cause = { finding: Finding; symptoms: Finding[]; reactions: string[] };
+
+/** A finding about an endpoint, and the member that advertises it. */
+export type EndpointFinding = Readonly<{ finding: Finding; member: bigint | undefined }>;
+
+const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [value as number, name]));
+
+/** Releases up to 0.5 do not group their findings. */
+export function causesOf({ analysis, findings }: DiagnoseResponse): Cause[] {
+  if (analysis === undefined) return findings.map(alone);
+  return analysis.causes.filter((cause): cause is Cause => cause.finding !== undefined);
+}
+
+/** Adds what only a client can see. An endpoint that does not respond is a symptom of its member's fault. */
+export function withFindings(
+  response: DiagnoseResponse,
+  first: readonly Finding[],
+  endpoints: readonly EndpointFinding[],
+): DiagnoseResponse {
+  const findings = [...first, ...response.findings, ...endpoints.map(({ finding }) => finding)];
+  findings.sort((a, b) => b.severity - a.severity);
+  const { analysis } = response;
+  if (analysis === undefined) return { ...response, findings };
+  const known = causesOf(response);
+  const causeOf = ({ member }: EndpointFinding): Cause | undefined =>
+    known.find(
+      ({ finding: { kind, memberIds } }) =>
+        /^(member-away|cut-link|slow-link|repairing|cpu-)/.test(kind) && memberIds.some((id) => id === member),
+    );
+  const explainedBy = (cause: Cause | undefined): Finding[] =>
+    endpoints.filter((one) => causeOf(one) === cause).map(({ finding }) => finding);
+  const causes = [
+    ...first.map(alone),
+    ...known.map((cause) => ({ ...cause, symptoms: [...cause.symptoms, ...explainedBy(cause)] })),
+    ...explainedBy(undefined).map(alone),
+  ];
+  causes.sort((a, b) => b.finding.severity - a.finding.severity);
+  return { ...response, findings, analysis: { ...analysis, causes } };
+}
+
+export function printCauses(page: Page, causes: readonly Cause[]): void {
+  const detail = (label: string, text: string): void =>
+    void page.line(`          ${label.padEnd(10)}${harmless(text)}`);
+  for (const { finding, symptoms, reactions } of causes) {
+    page.line(`${severityOf(finding)}  ${harmless(finding.sentence)}`);
+    for (const { kind, sentence, advice } of symptoms)
+      detail("Symptom:", kind === "slow-request" ? `${sentence} ${advice}` : sentence);
+    for (const reaction of reactions) detail("Response:", reaction);
+    if (finding.advice !== "") detail("Action:", finding.advice);
+  }
+}
+
+export function severityOf({ severity }: Finding): string {
+  return (severityNames.get(severity) ?? "").padEnd(8);
+}
+
+function alone(finding: Finding): Cause {
+  return { finding, symptoms: [], reactions: [] };
+}

@@ -1,0 +1,103 @@
+// Members collect each other's traces. One that is cut off has the failed requests, and only a client can still ask it.
+import { ClientError, rpcs, StatusCode } from "@quorate/client";
+import {
+  type TraceRequest,
+  type TraceResponse,
+  type TraceSummary,
+  TracesRequest,
+  TracesRequest_Order as Order,
+  type TracesResponse,
+} from "@quorate/proto";
+import { CommandFailure } from "../command-failure.js";
+import type { Session } from "../connection/session.js";
+import { ExitCode } from "../exit-codes.js";
+import { silentLines } from "../output/silent-members.js";
+
+/** What a member lists without a limit, and at most. */
+const limitDefault = 100;
+const limitMax = 1000;
+/** A member that is cut off waits a second or two for the others' spans. */
+const ownTracesMs = 3000;
+
+/** One request, from whichever endpoint finds it. @throws CommandFailure that names the members that may have it. */
+export async function findTrace(session: Session, request: TraceRequest, timeoutMs: number): Promise<TraceResponse> {
+  const found = await askAny(session, (options) => session.call(rpcs.trace, request, { ...options, timeoutMs }));
+  if (!(found instanceof ClientError)) return found;
+  if (found.status !== StatusCode.NotFound) throw found;
+  const { silentMembers } = await listTraces(session, { limit: 1n }, timeoutMs);
+  if (silentMembers.length === 0) throw found;
+  const silent = (await silentLines(session, silentMembers)).trimEnd();
+  throw new CommandFailure(ExitCode.Error, `no member that has responded remembers this request.\n${silent}`);
+}
+
+/** The requests of all members that any endpoint can tell of. */
+export async function listTraces(
+  session: Session,
+  given: Partial<TracesRequest>,
+  timeoutMs: number,
+): Promise<TracesResponse> {
+  const request = TracesRequest.create(given);
+  const list = async (asked: TracesRequest): Promise<TracesResponse | ClientError> =>
+    askAny(session, (options) => session.call(rpcs.traces, asked, { ...options, timeoutMs }));
+  const first = await list(request);
+  const mayLack = first instanceof ClientError ? first.status === StatusCode.NotFound : first.silentMembers.length > 0;
+  if (session.endpoints.length < 2 || !mayLack) return orThrow(first);
+  const whole = { ...request, after: "", limit: BigInt(limitMax) };
+  const options = { timeoutMs: Math.min(timeoutMs, ownTracesMs), isQuiet: true };
+  const [base, ...own] = await Promise.all([
+    request.after === "" ? first : list(whole),
+    ...session.endpoints.map((endpoint) =>
+      session.call(rpcs.traces, { ...whole, local: true }, { ...options, endpoint }).catch(asValue),
+    ),
+  ]);
+  const answers = own.filter((one): one is TracesResponse => !(one instanceof ClientError));
+  return mergeLists(orThrow(base), answers, request) ?? orThrow(first);
+}
+
+/** Adds the own lists of the members that `base` lacks. Undefined if the request to continue after is in none. */
+function mergeLists(
+  base: TracesResponse,
+  own: readonly TracesResponse[],
+  request: TracesRequest,
+): TracesResponse | undefined {
+  const listOf = (member: bigint): TracesResponse | undefined =>
+    own.find(({ header }) => header?.memberId === member && header.clusterId === base.header?.clusterId);
+  const lists = [base, ...base.silentMembers.flatMap((member) => listOf(member) ?? [])];
+  const keyOf = (one: TraceSummary): bigint => (request.order === Order.NEWEST ? one.startUs : one.durationUs);
+  const all = lists
+    .flatMap(({ traces }) => traces)
+    .sort((a, b) => Number(keyOf(b) - keyOf(a)) || (a.id < b.id ? -1 : 1));
+  const start = all.findIndex(({ id }) => id === request.after) + 1;
+  if (start === 0 && request.after !== "") return undefined;
+  const end = start + Math.min(Number(request.limit) || limitDefault, limitMax);
+  const count = lists.reduce((sum, one) => sum + one.count, 0n);
+  const silentMembers = base.silentMembers.filter((member) => listOf(member) === undefined);
+  return { ...base, traces: all.slice(start, end), more: end < count, count, silentMembers };
+}
+
+/** The first response of any endpoint, or else the most telling error. */
+async function askAny<Answer>(
+  { endpoints }: Session,
+  ask: (options: { endpoint?: string; signal?: AbortSignal; isQuiet?: boolean }) => Promise<Answer>,
+): Promise<Answer | ClientError> {
+  if (endpoints.length < 2) return ask({}).catch(asValue);
+  const over = new AbortController();
+  try {
+    return await Promise.any(endpoints.map((endpoint) => ask({ endpoint, signal: over.signal, isQuiet: true })));
+  } catch (error) {
+    const errors = (error as AggregateError).errors.map(asValue);
+    return errors.find(({ status }) => status === StatusCode.NotFound) ?? (errors[0] as ClientError);
+  } finally {
+    over.abort();
+  }
+}
+
+function asValue(error: unknown): ClientError {
+  if (error instanceof ClientError) return error;
+  throw error;
+}
+
+function orThrow<Answer>(result: Answer | ClientError): Answer {
+  if (result instanceof ClientError) throw result;
+  return result;
+}

@@ -1,0 +1,87 @@
+import { type Context, ROOT_CONTEXT, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
+import type { Clock, MemberId, Term } from "@quorate/common";
+import type { RaftNode, RaftSpans } from "@quorate/raft";
+import type { OtherMembers } from "../peers/other-members.js";
+import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import { ifSampled } from "./sampled.js";
+import type { Stages } from "./stages.js";
+
+/** A sampled request that needs a leader. `sinceMs` is on the wall clock. */
+export type WaitingRequest = Readonly<{ parent: Context; sinceMs: number }>;
+
+type Waiting = Readonly<{ waitingRequests: readonly WaitingRequest[] }>;
+type Parts = Readonly<{
+  raft: Pick<RaftNode, "id" | "leader" | "term">;
+  spans: Waiting & Readonly<{ raft: Pick<RaftSpans, "electionContext"> | undefined }>;
+  readSpans: Waiting;
+  stages: Pick<Stages, "interruptions">;
+  questions: PeerQuestions;
+  others: Pick<OtherMembers, "ask">;
+  leaders: { reasonForHandOver(to: MemberId): string | undefined };
+}>;
+
+/**
+ * Connects requests with the election that they have waited for. An election is a trace of its own
+ * at the member that has won it, so the others ask that member for its context, and only if they need it.
+ */
+export class LeaderWaits {
+  readonly #parts: Parts;
+  readonly #clock: Clock;
+  readonly #tracer: Tracer | undefined;
+  #leader: MemberId | undefined;
+
+  constructor(parts: Parts, ports: { clock: Clock; tracer?: Tracer | undefined }) {
+    this.#parts = parts;
+    this.#clock = ports.clock;
+    this.#tracer = ports.tracer;
+    parts.questions.register(PeerQuestion.electionSpan, async (body) =>
+      encodeContext(parts.spans.raft?.electionContext(Number(Buffer.from(body).toString()) as Term)),
+    );
+  }
+
+  /** This member has learned of a leader, and the waiting requests have not been sent there yet. */
+  leaderChanged(): void {
+    const { raft, spans, readSpans, leaders } = this.#parts;
+    const { leader, term } = raft;
+    const tracer = this.#tracer;
+    if (leader === undefined) return;
+    this.#parts.stages.interruptions.leaderKnown(this.#clock.monotonicMs(), leader);
+    if (tracer === undefined) return;
+    const old = this.#leader;
+    this.#leader = leader;
+    const waiting = [...spans.waitingRequests, ...readSpans.waitingRequests];
+    const reason = leaders.reasonForHandOver(leader);
+    if (waiting.length === 0 && reason === undefined) return;
+    const endMs = this.#clock.wallMs();
+    const attributes = { "raft.term": term, "raft.leader": leader.toString(16), "raft.leader.old": old?.toString(16) };
+    void this.#findElection(leader, term).then((context) => {
+      const links = context === undefined ? [] : [{ context }];
+      for (const { parent, sinceMs } of waiting)
+        tracer.startSpan("core.wait-leader", { attributes, links, startTime: sinceMs }, parent).end(endMs);
+      if (context === undefined || reason === undefined) return;
+      // Only the old leader knows why it has given up.
+      const options = { attributes: { ...attributes, reason }, startTime: endMs };
+      tracer.startSpan("core.hand-over", options, trace.setSpanContext(ROOT_CONTEXT, context)).end(endMs);
+    });
+  }
+
+  async #findElection(leader: MemberId, term: Term): Promise<SpanContext | undefined> {
+    const { raft, spans, others } = this.#parts;
+    if (leader === raft.id) return ifSampled(spans.raft?.electionContext(term));
+    const codec = { decode: decodeContext };
+    const [found] = await others.ask(PeerQuestion.electionSpan, Buffer.from(`${term}`), codec, { members: [leader] });
+    return found?.answer;
+  }
+}
+
+/** Empty unless the span is exported. */
+function encodeContext(given: SpanContext | undefined): Uint8Array {
+  const context = ifSampled(given);
+  return Buffer.from(context === undefined ? "" : context.traceId + context.spanId, "hex");
+}
+
+function decodeContext(bytes: Uint8Array): SpanContext | undefined {
+  const hex = Buffer.from(bytes).toString("hex");
+  if (hex.length !== 48) return undefined;
+  return { traceId: hex.slice(0, 32), spanId: hex.slice(32), traceFlags: 1, isRemote: true };
+}

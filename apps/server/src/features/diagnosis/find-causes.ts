@@ -1,0 +1,112 @@
+import type { Finding } from "@quorate/proto";
+import { type Cause, type FindingKind, factOf } from "../../core/condition/finding.js";
+import { findCommonMembers, findSharedShortages } from "./common-member.js";
+import { isQuorumLost } from "./find-absent.js";
+import { isRoundTripCpuBound } from "./find-cpu-shortage.js";
+import type { Evidence } from "./find-troubles.js";
+
+type Known = Pick<Evidence, "members" | "slowRequests">;
+
+const lag: FindingKind[] = ["member-behind", "slow-request", "no-leader"];
+const ofCpu: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watcher", ...lag];
+
+/**
+ * What each kind of finding can cause at the same member. Earlier rows claim a symptom first, and
+ * come first among causes of the same severity.
+ */
+const effects = new Map<string, readonly FindingKind[]>([
+  ["repairing", ["member-away", "cut-link", "different-data", ...lag]],
+  ["corrupt-database", ["different-data", "disk-stalled", ...lag]],
+  ["probable-bug", lag],
+  ["prefix-fills-quota", ["quota-reached", "near-quota"]],
+  ["quota-reached", ["near-quota", "measuring-prefixes"]],
+  ["certificate-expired", ["cut-link", ...lag]],
+  ["member-away", lag],
+  ["disk-full", ["disk-stalled", "slow-disk", ...lag]],
+  ["disk-stalled", ["slow-disk", "leader-should-move", "busy-member", ...lag]],
+  ["memory-pressure", ["busy-member", "slow-request"]],
+  ["cpu-throttled", ofCpu],
+  ["cpu-saturated", ofCpu],
+  ["cut-link", lag],
+  ["slow-link", lag],
+  ["slow-disk", ["leader-should-move", ...lag]],
+  ["dominant-client", ["busy-member", "slow-watcher", "member-behind", "slow-request"]],
+  ["near-quota", ["near-quota", "measuring-prefixes"]],
+  ["busy-member", ["slow-request"]],
+] satisfies [FindingKind, readonly FindingKind[]][]);
+const order = [...effects.keys()];
+
+/** All members store the same data. */
+const sharedKinds: readonly string[] = ["quota-reached", "near-quota", "measuring-prefixes"] satisfies FindingKind[];
+
+/** Groups findings into causes, the worst first. Each finding appears once, as a cause or as a symptom. */
+export function findCauses(findings: readonly Finding[], known: Known): Cause[] {
+  const isOfCertificate = (one: Finding): boolean =>
+    findings.some((cause) => cause.kind === "certificate-expired" && explains(cause, one, known));
+  const ungrouped = findings.filter((one) => !isOfCertificate(one));
+  const grouped = [findCommonMembers, findSharedShortages].flatMap((find) => find(ungrouped, known.members));
+  const single = findings.filter((one) => !grouped.some(({ symptoms }) => symptoms.includes(one)));
+  const candidates = [...grouped, ...single.map((finding): Cause => ({ finding, symptoms: [], reactions: [] }))];
+  const causes: Cause[] = [];
+  for (const candidate of candidates.sort((a, b) => rankOf(a) - rankOf(b))) {
+    const parts = candidate.symptoms.length > 0 ? candidate.symptoms : [candidate.finding];
+    const explainsAll = (one: Finding): boolean => parts.every((part) => explains(one, part, known));
+    const cause =
+      causes.find(({ finding }) => explainsAll(finding)) ?? causes.find(({ symptoms }) => symptoms.some(explainsAll));
+    if (cause === undefined) causes.push(candidate);
+    else cause.symptoms.push(...parts);
+  }
+  return causes.map(summarize).sort((a, b) => b.finding.severity - a.finding.severity);
+}
+
+function rankOf({ finding }: Cause): number {
+  return order.includes(finding.kind) ? order.indexOf(finding.kind) : order.length;
+}
+
+function explains(cause: Finding, symptom: Finding, { members, slowRequests }: Known): boolean {
+  if (effects.get(cause.kind)?.includes(symptom.kind as FindingKind) !== true) return false;
+  const shares = (ids: readonly bigint[]): boolean => ids.some((id) => cause.memberIds.includes(id));
+  if (sharedKinds.includes(symptom.kind)) return true;
+  if (cause.kind === "certificate-expired" && !hasDisconnected(cause, members)) return false;
+  switch (symptom.kind) {
+    case "no-leader":
+      // Without a quorum, its advice on recovery comes before everything else.
+      return !isQuorumLost(members) && (symptom.memberIds.length === 0 || shares(symptom.memberIds));
+    case "slow-request":
+      return shares(slowRequests.find(({ id }) => id === factOf(symptom, "id"))?.wait?.memberIds ?? []);
+    case "cut-link":
+      // A member that has told its condition is not too starved to use its links.
+      if (cause.kind.startsWith("cpu-") && members.some((one) => !one.silent && shares([one.memberId]))) return false;
+      return shares(symptom.memberIds);
+    case "slow-link": {
+      const [one, other] = members.filter(({ memberId }) => symptom.memberIds.includes(memberId));
+      const roundTripUs = BigInt(factOf(symptom, "roundTripUs") ?? 0);
+      return (
+        shares(symptom.memberIds) &&
+        one !== undefined &&
+        other !== undefined &&
+        isRoundTripCpuBound(roundTripUs, one, other)
+      );
+    }
+    case "leader-should-move":
+      return shares(symptom.memberIds.slice(0, 1));
+    default:
+      return shares(symptom.memberIds);
+  }
+}
+
+/** Open connections outlive a certificate, so it is to blame only once a member has none. */
+function hasDisconnected(expired: Finding, members: Known["members"]): boolean {
+  if (!/\bpeer-(client-)?cert-file/.test(factOf(expired, "source") ?? "")) return false;
+  return members.some(
+    ({ memberId, peers }) => expired.memberIds.includes(memberId) && !peers.some((peer) => peer.connected),
+  );
+}
+
+function summarize({ finding, symptoms }: Cause): Cause {
+  const severity = Math.max(finding.severity, ...symptoms.map((one) => one.severity));
+  // A transfer helps at once, and the advice for the disk follows when it is done.
+  const { advice } = symptoms.find(({ kind }) => kind === "leader-should-move") ?? finding;
+  const sorted = symptoms.toSorted((a, b) => b.severity - a.severity);
+  return { finding: { ...finding, severity, advice }, symptoms: sorted, reactions: [] };
+}

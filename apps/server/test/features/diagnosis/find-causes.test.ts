@@ -1,0 +1,203 @@
+import {
+  AlarmType,
+  ExpiringCertificate,
+  LeaderChange,
+  LinkCondition,
+  MemberCondition,
+  PeerCondition,
+  ResourceCondition,
+  TraceSummary,
+} from "@quorate/proto";
+import { describe, expect, it } from "vitest";
+import { judgeCluster } from "../../../src/features/diagnosis/diagnose.js";
+import type { Evidence } from "../../../src/features/diagnosis/find-troubles.js";
+
+type Scene = Readonly<{
+  /** By the member's ID. Member 1 leads. */
+  members?: Record<number, Partial<MemberCondition>>;
+  /** The state of a link, as "1-2", and its round trip. */
+  links?: Record<string, string>;
+  roundTripUs?: bigint;
+  more?: Partial<Evidence>;
+}>;
+
+function judge({ members = {}, links = {}, roundTripUs = 400_000n, more }: Scene) {
+  const ids = [1, 2, 3];
+  const viewOf = (id: number, peer: number): PeerCondition => {
+    const state = links[[id, peer].sort().join("-")] ?? "good";
+    const link = LinkCondition.create({
+      state,
+      roundTripUs: state === "good" ? 500n : roundTripUs,
+      refusing: state === "down",
+    });
+    return PeerCondition.create({
+      memberId: BigInt(peer),
+      connected: state !== "down" && state !== "cut",
+      roundTripUs: link.roundTripUs,
+      link,
+    });
+  };
+  const conditions = ids.map((id) => {
+    const peers = members[id]?.silent ? [] : ids.filter((peer) => peer !== id).map((peer) => viewOf(id, peer));
+    const good = { memberName: `m${id}`, leader: id === 1, syncs: 100n, syncMedianUs: 900n, quotaBytes: 1000n, peers };
+    return MemberCondition.create({ memberId: BigInt(id), ...good, ...members[id] });
+  });
+  return judgeCluster({
+    members: conditions,
+    hasLeader: true,
+    alarms: [],
+    heartbeatMs: 100,
+    slowRequests: [],
+    nowMs: 1000,
+    ...more,
+  });
+}
+
+/** Each cause as "kind members: symptoms". */
+const outline = (scene: Scene): string[] =>
+  (judge(scene).analysis?.causes ?? []).map(({ finding, symptoms }) =>
+    `${finding?.kind} ${finding?.memberIds}: ${symptoms.map(({ kind }) => kind).join(" ")}`.trim(),
+  );
+
+const resources = (given: Partial<ResourceCondition>) => ({ resources: ResourceCondition.create(given) });
+const starved = {
+  ...resources({ cpuWaitPercent: 60n, syncMedianUs: 300_000n }),
+  syncMedianUs: 300_000n,
+  busyMaxUs: 1_200_000n,
+};
+const slowRequestAt = (member: bigint) => ({
+  slowRequests: [
+    TraceSummary.create({ id: "a", explanation: "Slow", wait: { kind: "cpu", memberIds: [member], durationUs: 1n } }),
+  ],
+});
+const expired = (source: string) => ({ expiringCertificates: [ExpiringCertificate.create({ source, file: "a.crt" })] });
+const slightlyLate = { ...resources({}), delayMaxUs: 45_000n };
+const full = { databaseBytes: 1000n };
+
+describe("the causes of a diagnosis", () => {
+  it.each<[string, Scene, string[]]>([
+    ["nothing", {}, []],
+    ["one faulty link", { links: { "2-3": "lossy" } }, ["slow-link 2,3:"]],
+    ["all links of a member", { links: { "1-2": "cut", "2-3": "cut" } }, ["cut-link 2: cut-link cut-link"]],
+    ["a lossy link that looks cut", { links: { "1-2": "cut", "2-3": "lossy" } }, ["slow-link 2: cut-link slow-link"]],
+    [
+      "a member's links and one more",
+      { links: { "1-2": "cut", "2-3": "cut", "1-3": "slow" } },
+      ["cut-link 2: cut-link cut-link", "slow-link 1,3:"],
+    ],
+    [
+      "a starved leader, whose disk and links look slow",
+      { members: { 1: starved }, links: { "1-2": "slow", "1-3": "slow" }, more: slowRequestAt(1n) },
+      ["cpu-saturated 1: slow-link slow-link busy-member slow-request"],
+    ],
+    [
+      "a starved member with a disk that is far slower than that explains",
+      { members: { 2: { ...starved, ...resources({ cpuWaitPercent: 60n, syncMedianUs: 900_000n }) } } },
+      ["cpu-saturated 2: busy-member", "slow-disk 2:"],
+    ],
+    [
+      "a starved member, and the slow links of another",
+      { members: { 2: starved }, links: { "1-3": "slow", "2-3": "slow" } },
+      ["cpu-saturated 2: busy-member", "slow-link 3: slow-link slow-link"],
+    ],
+    [
+      "a host that all members share",
+      { members: { 1: starved, 2: starved, 3: starved } },
+      ["cpu-saturated 1,2,3: cpu-saturated cpu-saturated cpu-saturated busy-member busy-member busy-member"],
+    ],
+    [
+      "a slow request that another member has caused",
+      { members: { 2: starved }, more: slowRequestAt(3n) },
+      ["cpu-saturated 2: busy-member", "slow-request 0:"],
+    ],
+    [
+      "a disk that has recovered",
+      { members: { 2: { syncMedianUs: 90_000n, ...resources({ syncMedianUs: 900n }) } } },
+      [],
+    ],
+    [
+      "a lack of memory before a lesser fault",
+      { members: { 3: resources({ memoryPressure: "critical" }) }, links: { "1-2": "cut" } },
+      ["memory-pressure 3:", "cut-link 1,2:"],
+    ],
+    [
+      "an expired peer certificate",
+      { members: { 2: expired("peer-cert-file") }, links: { "1-2": "cut", "2-3": "cut" } },
+      ["certificate-expired 2: cut-link cut-link"],
+    ],
+    [
+      "an expired peer certificate, and the cut links of another member",
+      { members: { 2: expired("peer-cert-file") }, links: { "1-3": "cut", "2-3": "cut" } },
+      ["certificate-expired 2:", "cut-link 3: cut-link cut-link"],
+    ],
+    [
+      "a slow link between members whose timers are a little late",
+      { members: { 1: slightlyLate, 2: slightlyLate }, links: { "1-2": "slow" }, roundTripUs: 220_000n },
+      ["slow-link 1,2:"],
+    ],
+    [
+      "an expired certificate that peers do not see",
+      { members: { 2: expired("cert-file") }, links: { "1-2": "cut" } },
+      ["certificate-expired 2:", "cut-link 1,2:"],
+    ],
+    [
+      "the quota, once for all members",
+      { members: { 1: full, 2: full, 3: full }, more: { alarms: [{ memberID: 1n, alarm: AlarmType.NOSPACE }] } },
+      ["quota-reached 1: near-quota near-quota near-quota"],
+    ],
+    [
+      "a lost quorum before the members that it lacks",
+      { members: { 2: { silent: true }, 3: { silent: true } }, links: { "1-2": "down", "1-3": "down" } },
+      ["no-leader :", "member-away 2:", "member-away 3:"],
+    ],
+  ])("name %s", (_, scene, expected) => {
+    expect(outline(scene)).toEqual(expected);
+  });
+
+  it("say so when the evidence does not decide", () => {
+    const limited = { ...starved, cpuLimitMillicores: 500n, cpuThrottledPercent: 4n };
+    for (const scene of [{ links: { "1-2": "slow", "1-3": "slow", "2-3": "slow" } }, { members: { 2: limited } }])
+      expect(judge(scene).analysis?.causes.map(({ finding }) => finding?.sentence)).toEqual([
+        expect.stringContaining("does not decide"),
+      ]);
+  });
+
+  it.each([
+    [3, "cpu-throttled 2: cut-link cut-link"],
+    [60, "member-away 2:"],
+  ])("advise no restart for a silent member that reported a CPU shortage %i s ago", (seconds, cause) => {
+    const starved = { hasCpuLimit: true, ageUs: BigInt(seconds * 1e6) };
+    const peers = [PeerCondition.create({ memberId: 2n, link: LinkCondition.create({ state: "cut", starved }) })];
+    const scene = { members: { 1: { peers }, 2: { silent: true }, 3: { peers } } };
+    expect(outline(scene)).toEqual([cause]);
+    expect(judge(scene).analysis?.causes[0]?.finding?.advice).toMatch(/^(Raise or remove|Check) its CPU limit/);
+  });
+
+  it("are as severe as their worst symptom", () => {
+    const links = { "1-2": "cut", "1-3": "cut", "2-3": "cut" };
+    const { analysis } = judge({ members: { 1: { leader: false } }, links, more: { hasLeader: false } });
+    expect(analysis?.causes).toMatchObject([{ finding: { kind: "cut-link", severity: 2 } }]);
+    expect(analysis?.causes[0]?.symptoms[0]?.kind).toBe("no-leader");
+  });
+
+  it("advise the transfer first for a leader's slow disk", () => {
+    expect(judge({ members: { 1: { syncMedianUs: 90_000n } } }).analysis?.causes).toMatchObject([
+      { finding: { kind: "slow-disk", advice: expect.stringContaining("move-leader") } },
+    ]);
+  });
+
+  it("have the cluster's response to them, and not that to another cause", () => {
+    const leaderChanges = [LeaderChange.create({ term: 3n, leaderId: 1n, previousId: 2n, reason: "cpu-starved" })];
+    const members = {
+      2: { ...starved, service: { cause: "cpu-starved", leaderChanges } },
+      3: { diskFull: true, service: { cause: "disk-full", leaderChanges: [] } },
+    };
+    expect(judge({ members }).analysis?.causes.map(({ reactions }) => reactions)).toEqual([
+      ["Member m3 sends its clients to other members because its disk is full."],
+      [
+        expect.stringContaining("Member m1 became the leader because member m2 was short of CPU time"),
+        "Member m2 sends its clients to other members because it is short of CPU time.",
+      ],
+    ]);
+  });
+});

@@ -1,0 +1,7 @@
+export {
+  Cause,
+  CauseAnalysis,
+  ReportedShortage,
+  RequestWait,
+  ResourceCondition,
+} from "@quorate/proto";

@@ -187,20 +187,21 @@ describe("the span of an election", () => {
   it("counts a pre-vote with its vote as one campaign, and begins anew after each election", () => {
     const { note, ended, exporter } = build();
     note(leader(2), preVote, leader(), vote, vote, preVote, leader(0x1a), vote, leader(16));
-    const election = (reason: string, campaigns: number, outcome: string, winner: string) => [
+    const election = (reason: string, campaigns: number, outcome: string, winner: string, old: string) => [
       "raft.election",
       {
         "raft.member": "1a",
         "raft.term": 3,
         "raft.leader": winner,
+        "raft.leader.old": old,
         "raft.election.reason": reason,
         "raft.election.campaigns": campaigns,
         "raft.election.outcome": outcome,
       },
     ];
     expect(ended()).toEqual([
-      election("no-leader-contact", 3, "won", "1a"),
-      election("leadership-transfer", 1, "lost", "10"),
+      election("no-leader-contact", 3, "won", "1a", "2"),
+      election("leadership-transfer", 1, "lost", "10", "1a"),
     ]);
     expect(exporter.getFinishedSpans().map(({ events }) => events.length)).toEqual([5, 1]);
   });

@@ -177,6 +177,16 @@ describe("pre-vote (thesis, section 9.6)", () => {
     for (const number of [2, 3]) expect(cluster.member(number).node.status()).toMatchObject({ term: 1, vote: 1n });
   });
 
+  it.each([
+    [2, false],
+    [3, true],
+  ])("of term %i is granted by a member that has voted in term 2: %s", (asked, isGranted) => {
+    const member = buildMember(id(1), three, { hardState: { term: term(2), vote: id(2), commit: at(0) } });
+    const message = { kind: "pre-vote", term: term(asked), last: { index: at(0), term: term(0) } } as const;
+    member.node.step({ kind: "message", from: id(3), message });
+    expect(messagesOf(drain(member))).toEqual([{ kind: "pre-vote-response", term: asked, isGranted }]);
+  });
+
   it("does not let a member that was away disturb a leader", () => {
     const cluster = new SmallCluster(three, 3, () => ({ isPreVoteOn: true, isCheckQuorumOn: true }));
     cluster.step(1, { kind: "campaign" });

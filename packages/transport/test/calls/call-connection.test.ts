@@ -279,6 +279,14 @@ describe("a stream", () => {
     expect([statuses, await lines()]).toEqual([[{ code, message }], []]);
   });
 
+  it("lets go of its unsent messages when it is cancelled", () => {
+    const stream = build().channel.stream(request, { message() {}, ended() {} });
+    stream.write(Buffer.of(1));
+    expect(stream).toHaveProperty("unsent.length", 6);
+    stream.cancel();
+    expect(stream).toHaveProperty("unsent.length", 0);
+  });
+
   it("reports each message as taken when its last byte has left", async () => {
     const { channel, lines } = build();
     const taken: number[] = [];

@@ -1,11 +1,11 @@
-import { SpanKind, SpanStatusCode } from "@opentelemetry/api";
+import { ROOT_CONTEXT, SpanKind, SpanStatusCode } from "@opentelemetry/api";
 import {
   AlwaysOnSampler,
   BasicTracerProvider,
   InMemorySpanExporter,
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-base";
-import { silentLogger } from "@quorate/common";
+import { type SamplingTracer, silentLogger } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { GrpcApplication } from "../../src/grpc/grpc-application.js";
 import { CallTracing, parseTraceparent } from "../../src/grpc/tracing.js";
@@ -17,7 +17,7 @@ import { callHeaders, frame, grpcMessage, RawPeer, uint32, unaryRequest } from "
 const traceId = "0af7651916cd43dd8448eb211c80319c";
 const sampled = `00-${traceId}-b7ad6b7169203331-01`;
 
-function begin(tracesRoots: boolean): {
+function begin(tracesRoots: boolean, sampling: Pick<SamplingTracer, "sample"> = {}): {
   peer: RawPeer;
   exporter: InMemorySpanExporter;
   spansSeen: (string | undefined)[];
@@ -36,7 +36,7 @@ function begin(tracesRoots: boolean): {
   services.unary("/t.S/Refuse", (call) => call.fail({ code: Code.NotFound, message: "no" }));
   services.unary("/t.S/Break", (call) => call.fail({ code: Code.Internal, message: "no" }));
   services.bidi("/t.S/Stream", () => {});
-  const tracing = new CallTracing({ tracesRoots }, { tracer: provider.getTracer("transport") });
+  const tracing = new CallTracing({ tracesRoots }, { tracer: Object.assign(provider.getTracer("transport"), sampling) });
   const application = new GrpcApplication({
     services,
     http: undefined,
@@ -181,4 +181,10 @@ describe("MetricReport", () => {
       "transport.calls_handled bidi_stream t.S Stream Canceled": 1,
     });
   });
+});
+
+it("lets a tracer that samples by itself overrule the caller's decision", () => {
+  const { peer, exporter } = begin(true, { sample: (parent) => (parent === undefined ? ROOT_CONTEXT : undefined) });
+  peer.send(traced(1, "/t.S/Echo", sampled), traced(3, "/t.S/Refuse"));
+  expect(exporter.getFinishedSpans().map(({ name }) => name)).toEqual(["t.S/Refuse"]);
 });

@@ -323,3 +323,12 @@ it("closes the connection after an answer to a client that still waits to send i
   const seen = await exchange(port, "POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n");
   expect(seen).toMatch(/^HTTP\/1\.1 401 .*\r\nconnection: close\r\n.*no$/s);
 });
+
+it("survives a handler that writes after its answer", async () => {
+  const handle = (call: HttpCall): boolean => {
+    call.answer(200, [], "whole");
+    call.write("late");
+    return true;
+  };
+  expect(await exchange(await start({ handle }), `GET / HTTP/1.1\r\n${close}\r\n`)).toMatch(/\r\n\r\nwhole$/);
+});

@@ -100,3 +100,14 @@ it("sends a reset that happens between two reads without waiting for other outpu
   peer.connection.streams.get(1)?.reset(2);
   expect(peer.lines()).toEqual(["RST_STREAM 1 code=2"]);
 });
+
+it.each([
+  ["its end", 2],
+  ["a reset", 0],
+])("queues nothing that is written after %s", (cause, queuedBytes) => {
+  const { peer, call } = start();
+  call.answer(200, [], "123456");
+  if (cause === "a reset") peer.send(frame(FrameType.RST_STREAM, 0, 1, uint32(8)));
+  call.answer(200, [], "late");
+  expect(peer.connection.queuedBytes).toBe(queuedBytes);
+});

@@ -206,3 +206,11 @@ describe("HTTP/2 requests through a fetch-style handler", () => {
     expect(site.service.seen).toEqual([]);
   });
 });
+
+it("serves an empty body of declared length, and leaves out the headers that HTTP/2 forbids", async () => {
+  const names = ["connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade", "x-kept"];
+  const { peer } = begin(() => new Response(null, { headers: names.map((name): [string, string] => [name, "a"]) }));
+  peer.send(request(1, "POST", "/", { extra: [["content-length", "0"]] }));
+  await settle();
+  expect(peer.lines()).toEqual(["HEADERS 1 :status=200 x-kept=a content-length=0", "DATA 1 end 0"]);
+});

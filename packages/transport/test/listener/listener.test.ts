@@ -253,3 +253,13 @@ describe("stopping", () => {
     expect(seen().includes(frame(FrameType.GOAWAY, 0, 0).subarray(3, 4))).toBe(true);
   });
 });
+
+it("cancels the calls of a connection that is reset instead of closed", async () => {
+  const { listener, port, service } = await start();
+  const { socket } = open(port, Buffer.concat([clientPreface, settings(), unaryRequest(1, "/t.S/Careful", Buffer.of())]));
+  await once(socket, "data");
+  await expect.poll(() => service.held.length).toBe(1);
+  socket.resetAndDestroy();
+  await expect.poll(() => listener.stats().connections).toBe(0);
+  expect([service.seen, listener.stats().streams]).toEqual([["cancelled"], 0]);
+});

@@ -25,3 +25,11 @@ it.each([false, true])("writes everything in order, and reports each part once (
   expect([reported, writer.waitingBytes]).toEqual([[0, 1, 2, 3, 4], 0]);
   expect(writes.every(({ length }) => length <= 16_000)).toBe(!isEnded);
 });
+
+it("does not report a part as written after the socket has failed", async () => {
+  const socket = new Writable({ write: (_, __, done) => done(new Error("broken")) }).on("error", () => {});
+  const reported: number[] = [];
+  new RecordWriter(socket).write(parts[1] as Buffer, () => reported.push(1));
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(reported).toEqual([]);
+});

@@ -58,3 +58,7 @@ it("tells at most 32 clients at a time", async () => {
     await settle();
   }
 });
+
+it("names no origin of a limit that has none", () => {
+  expect(new ConnectionRoom({ max: 3 }).refusal).toBe("too many connections: no more than 3 may be open");
+});

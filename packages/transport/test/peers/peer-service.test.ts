@@ -301,6 +301,17 @@ describe("a snapshot", () => {
     expect((await send()).status).toBeUndefined();
   });
 
+  it("ignores what a replaced attempt still sends", async () => {
+    const writing = Promise.withResolvers<void>();
+    const { send } = buildReceiver({ write: () => writing.promise });
+    const first = await send(begin, chunk(0, "a"));
+    await send();
+    first.local.request(Buffer.from("malformed"));
+    writing.resolve();
+    await settle();
+    expect(first.status).toMatchObject({ code: Code.Canceled });
+  });
+
   it("is aborted when the member stops", async () => {
     const { send, told, network } = buildReceiver();
     await send(begin);

@@ -155,6 +155,15 @@ describe("a request to etcd", () => {
     expect(requests.length).toBe(1);
   });
 
+  it("ends with the member", async () => {
+    const { url, requests } = await startEtcd();
+    const { wire } = buildMember([url]);
+    const waiting = wire.request(peer, get);
+    await until(() => requests.length > 0);
+    wire.stop();
+    await expect(waiting).rejects.toMatchObject({ fault: { code: "peer/unreachable" } });
+  });
+
   it("is refused by a closed client at once", async () => {
     const client = new HttpClient("ftp://a", { tls: undefined, limits: defaultPeerLimits }, new RealClock());
     client.close();

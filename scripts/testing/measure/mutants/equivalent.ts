@@ -29,4 +29,30 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "34ea457f98": "It is the message of an assertion that cannot fail.",
   // raft/codec/message-codec.ts: "propose" -> ""
   e83c823462: "The next line encodes the same bytes, with one more copy.",
+  // raft/codec/message-codec.ts: message.kind === "snapshot" -> false
+  "2d8edb85b8": "It is the initial size of a buffer that grows.",
+  // raft/lead.ts: leader.progress.get(voter)?.isActive -> leader.progress.get(voter).isActive
+  d5e5519032: "A leader has a progress for every voter.",
+  // raft/outbox.ts: events.length > 0 -> events.length >= 0
+  "97c9216922": "An empty list is replaced by another empty list.",
+  // raft/read-index.ts: leader.reads.length === 0 -> false
+  "5db5e95fd7": "The loop that follows finds no waiting read.",
+  // transport/grpc/exchange.ts: size >= 0 -> size > 0
+  faf5d4f449: "An empty message takes the general path, which dispatches it too.",
+  // transport/http/web-socket-call.ts: typeof body === "string" -> false
+  "05b1fe815f": "The text is encoded and decoded once more before it is sent.",
+  // transport/peers/message-queue.ts: end > 1024 -> end >= 1024
+  "406b11eff7": "The slots of sent messages are dropped one message earlier.",
+  // transport/rafthttp/etcd-link.ts: "GET" -> ""
+  "323cea1c30": "Node sends GET if the method is empty.",
+  // transport/http/http1-server.ts: rawHeaders[i]?.toLowerCase -> rawHeaders[i].toLowerCase
+  "419e78331c": "The index is within the list.",
+  // transport/http/web-socket-call.ts: "error" -> ""
+  "7417338ad0": "`openWebSocket` has already added a listener for errors.",
+  // transport/http2/block-cache.ts: at < end -> at <= end
+  "0c9cc0787b": "The cache misses, and the block is decoded again.",
+  // transport/http2/block-cache.ts: i++ -> i--
+  "794d5700eb": "The cache misses, and the block is decoded again.",
+  // transport/peers/reverse-calls.ts: false -> true
+  e049266a2f: "No handler of a reverse call reads `isTls`.",
 };

@@ -17,7 +17,10 @@ import { callHeaders, frame, grpcMessage, RawPeer, uint32, unaryRequest } from "
 const traceId = "0af7651916cd43dd8448eb211c80319c";
 const sampled = `00-${traceId}-b7ad6b7169203331-01`;
 
-function begin(tracesRoots: boolean, sampling: Pick<SamplingTracer, "sample"> = {}): {
+function begin(
+  tracesRoots: boolean,
+  sampling: Pick<SamplingTracer, "sample"> = {},
+): {
   peer: RawPeer;
   exporter: InMemorySpanExporter;
   spansSeen: (string | undefined)[];
@@ -36,7 +39,10 @@ function begin(tracesRoots: boolean, sampling: Pick<SamplingTracer, "sample"> = 
   services.unary("/t.S/Refuse", (call) => call.fail({ code: Code.NotFound, message: "no" }));
   services.unary("/t.S/Break", (call) => call.fail({ code: Code.Internal, message: "no" }));
   services.bidi("/t.S/Stream", () => {});
-  const tracing = new CallTracing({ tracesRoots }, { tracer: Object.assign(provider.getTracer("transport"), sampling) });
+  const tracing = new CallTracing(
+    { tracesRoots },
+    { tracer: Object.assign(provider.getTracer("transport"), sampling) },
+  );
   const application = new GrpcApplication({
     services,
     http: undefined,

@@ -256,7 +256,10 @@ describe("stopping", () => {
 
 it("cancels the calls of a connection that is reset instead of closed", async () => {
   const { listener, port, service } = await start();
-  const { socket } = open(port, Buffer.concat([clientPreface, settings(), unaryRequest(1, "/t.S/Careful", Buffer.of())]));
+  const { socket } = open(
+    port,
+    Buffer.concat([clientPreface, settings(), unaryRequest(1, "/t.S/Careful", Buffer.of())]),
+  );
   await once(socket, "data");
   await expect.poll(() => service.held.length).toBe(1);
   socket.resetAndDestroy();

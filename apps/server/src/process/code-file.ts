@@ -22,8 +22,9 @@ export function scriptText(source: Uint8Array): string {
 }
 
 /** Frees the memory of large bytes that nothing else uses. A start reads megabytes of them, and may end without a full collection. */
-export function discard({ buffer }: Uint8Array): void {
-  if (buffer instanceof ArrayBuffer && buffer.byteLength > Buffer.poolSize) buffer.transfer(0);
+export function discard({ buffer, length }: Uint8Array): void {
+  // Short bytes may lie in Node's pool, which cannot be detached. In Node 26 it is larger than `poolSize`.
+  if (buffer instanceof ArrayBuffer && length > Buffer.poolSize) buffer.transfer(0);
 }
 
 export function packCode(code: Uint8Array, source: Uint8Array, crc32c: Checksum): Buffer {

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { Script } from "node:vm";
 import { crc32c } from "@node-rs/crc32";
 import { describe, expect, it } from "vitest";
-import { codeFolder, packCode, scriptText } from "../../src/process/code-file.js";
+import { codeFolder, discard, packCode, scriptText } from "../../src/process/code-file.js";
 import { KeptCode } from "../../src/process/kept-code.js";
 import { scratchDirectory } from "./scratch.js";
 
@@ -45,6 +45,15 @@ function keptIn(cache: string): Map<string, { bytes: Buffer; inode: number }> {
   });
   return new Map(readdirSync(directory).map((name) => [join(directory, name), read(name)]));
 }
+
+describe("discard", () => {
+  it("frees large bytes, and leaves a pool that is padded as in Node 26", () => {
+    const [large, pool] = [new Uint8Array(Buffer.poolSize + 64), new Uint8Array(Buffer.poolSize + 64)];
+    discard(large.subarray(8));
+    discard(pool.subarray(64, 1000));
+    expect([large.length, pool.length]).toEqual([0, Buffer.poolSize + 64]);
+  });
+});
 
 describe("KeptCode", () => {
   it("runs files that ask for each other and for Node's modules", async () => {

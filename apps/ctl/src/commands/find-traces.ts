@@ -12,6 +12,7 @@ import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
 import { silentLines } from "../output/silent-members.js";
+import { isOutage } from "./probe-endpoints.js";
 
 /** What a member lists without a limit, and at most. */
 const limitDefault = 100;
@@ -86,7 +87,8 @@ async function askAny<Answer>(
     return await Promise.any(endpoints.map((endpoint) => ask({ endpoint, signal: over.signal, isQuiet: true })));
   } catch (error) {
     const errors = (error as AggregateError).errors.map(asValue);
-    return errors.find(({ status }) => status === StatusCode.NotFound) ?? (errors[0] as ClientError);
+    const notFound = errors.find(({ status }) => status === StatusCode.NotFound);
+    return notFound ?? errors.find((one) => !isOutage(one)) ?? (errors[0] as ClientError);
   } finally {
     over.abort();
   }

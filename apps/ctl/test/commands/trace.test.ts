@@ -169,6 +169,17 @@ describe("trace", () => {
     });
   });
 
+  it("reports a refusal rather than the endpoint that is down", async () => {
+    const answers: FakeSettings["answers"] = {
+      "/quoratepb.Insight/Traces": (_, { port }) =>
+        port === 1
+          ? { status: 14, message: "connection refused", wasSent: false }
+          : { status: 7, message: "etcdserver: permission denied", wasSent: true },
+    };
+    const { stderr } = await runFake(["trace", "--endpoints=a:1,b:2", "--command-timeout=200ms"], { answers });
+    expect(stderr).toContain("Error: etcdserver: permission denied");
+  });
+
   it("refuses more than one id", async () => {
     expect((await runFake(["trace", id, id], member)).exitCode).toBe(128);
   });

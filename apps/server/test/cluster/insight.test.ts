@@ -233,6 +233,22 @@ describe("a trace that a member remembers", () => {
       harness.cluster.wake(leader);
     });
 
+    it("for each of more requests than the other members are asked about", async () => {
+      const harness = await mustStart({ options: { electionTicks: 30 } });
+      const leader = await harness.led();
+      await harness.level();
+      await harness.cluster.advance(1000);
+      const at = harness.founders.find((id) => id !== leader) as MemberId;
+      harness.cluster.pause(leader);
+      const calls = Array.from({ length: 300 }, () => harness.begin(at, "KV/Put", { key: "a", lease: 7n }));
+      await harness.cluster.until(() => calls.every(({ isOver }) => isOver));
+      harness.cluster.wake(leader);
+      await harness.cluster.advance(5000);
+      const { traces } = await tracesAt(harness, at, { failed: true, limit: 1000n });
+      expect(traces.length).toBe(300);
+      expect(traces.filter(({ wait }) => wait?.kind !== "election").map(({ explanation }) => explanation)).toEqual([]);
+    });
+
     it("for a put that waited for a quorum", async () => {
       const harness = await mustStart();
       const leader = await harness.led();

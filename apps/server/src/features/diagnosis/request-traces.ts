@@ -110,7 +110,10 @@ export class RequestTraces {
   async settle(): Promise<void> {
     const sinceMs = this.#clock.monotonicMs() - askedAgainMs;
     const memberCount = this.#members.length;
-    const again = this.list()
+    const kept = this.list();
+    // When many requests end at once, some are never gathered.
+    this.#noteOwnInterruptions(kept.flatMap(withStages).filter(({ interruptions }) => interruptions.size === 0));
+    const again = kept
       .filter((request) => request.endMs >= sinceMs && isUnexplained(request, memberCount))
       .sort((a, b) => b.tookMs - a.tookMs)
       .slice(0, askedAgainMax);
@@ -267,15 +270,22 @@ export class RequestTraces {
     }
   }
 
+  #noteOwnInterruptions(requests: readonly KeptRequest[]): void {
+    if (requests.length === 0) return;
+    const { state, stages } = this.#parts;
+    const interruptions = stages.recentInterruptions();
+    for (const request of requests) {
+      noteInterruptions(request, state.member, interruptions);
+      if (request.leaders.length === 0) request.leaders = stages.interruptions.leaders;
+    }
+  }
+
   async #gather(requests: readonly KeptRequest[]): Promise<void> {
     const members = this.#members;
     const wanted = new Map<LogIndex, KeptRequest>();
     if (requests.length === 0) return;
-    const { state, stages } = this.#parts;
-    const ownInterruptions = stages.recentInterruptions();
+    this.#noteOwnInterruptions(requests);
     for (const request of requests) {
-      noteInterruptions(request, state.member, ownInterruptions);
-      if (request.leaders.length === 0) request.leaders = stages.interruptions.leaders;
       const { work } = request;
       if (work.kind !== "write" || work.index === undefined || isComplete(request, members)) continue;
       wanted.set(work.index, request);

@@ -81,9 +81,11 @@ function describeLinks(suspects: Members, links: readonly Finding[], running: Me
   const fault = linkFaults.find((known) => links.some((link) => factOf(link, "fault") === known)) ?? "cut";
   const kind: FindingKind = fault === "slow" || fault === "lossy" ? "slow-link" : "cut-link";
   const isEverywhere = suspects.length === running.length;
+  const isPartlyCut = fault === "cut" && links.some((link) => factOf(link, "fault") === "slow");
+  const state = isPartlyCut ? "are cut or slow" : linkWords[fault];
   const sentence = isEverywhere
-    ? `All links between the members ${linkWords[fault]}. The evidence does not decide whether the network or several hosts are at fault.`
-    : `All links of ${listed(suspects)} to the other members ${linkWords[fault]}.`;
+    ? `All links between the members ${state}. The evidence does not decide whether the network or several hosts are at fault.`
+    : `All links of ${listed(suspects)} to the other members ${state}.`;
   const advice = isEverywhere ? remedies[fault] : `${remedies[fault]} Start at the host of ${listed(suspects)}.`;
   const about = suspects.map(({ memberId }) => memberId);
   const member = suspects.map(({ memberName }) => memberName).join();

@@ -9,7 +9,8 @@ type CauseAnalysis = { causes: Cause[]; risk: string };
 type Members = readonly MemberCondition[];
 /** Why the cluster has acted, and the kinds of findings that can be behind that. */
 type Trigger = readonly [words: string, kinds: readonly FindingKind[]];
-type Reaction = Readonly<{ sentence: string; member: bigint; kinds: readonly string[] }>;
+/** `mayBeVictim`: the member may react to the absence of others. */
+type Reaction = Readonly<{ sentence: string; member: bigint; kinds: readonly string[]; mayBeVictim?: boolean }>;
 
 const absence: FindingKind[] = ["member-away", "cut-link", "slow-link"];
 const cpu: FindingKind[] = ["cpu-throttled", "cpu-saturated"];
@@ -45,11 +46,14 @@ export function explainImpact(
   { members }: Pick<Evidence, "members">,
 ): CauseAnalysis {
   const reactions = [...describeLeaderChange(leaderChanges[0], members), ...describeRefusals(members)];
-  const behind = ({ member, kinds }: Reaction): Cause | undefined => {
-    const concerns = (one: Finding): boolean => kinds.includes(one.kind) && one.memberIds.includes(member);
-    return causes.find(({ finding }) => concerns(finding)) ?? causes.find(({ symptoms }) => symptoms.some(concerns));
+  const having = (matches: (one: Finding) => boolean): Cause | undefined =>
+    causes.find(({ finding }) => matches(finding)) ?? causes.find(({ symptoms }) => symptoms.some(matches));
+  const behind = ({ member, kinds, mayBeVictim }: Reaction): Cause | undefined => {
+    const own = having((one) => kinds.includes(one.kind) && one.memberIds.includes(member));
+    if (own !== undefined || mayBeVictim !== true) return own;
+    return having(({ kind }) => kind === "no-leader") ?? having(isAbsence);
   };
-  const hasAbsence = causes.some(({ finding, symptoms }) => [finding, ...symptoms].some(isAbsence));
+  const hasAbsence = having(isAbsence) !== undefined;
   return {
     causes: causes.map((cause) => ({
       ...cause,
@@ -84,7 +88,8 @@ function describeRefusals(members: Members): Reaction[] {
     const trigger = refusalTriggers.get(service?.cause ?? "");
     if (trigger === undefined) return [];
     const sentence = `Member ${memberName} sends its clients to other members because ${trigger[0]}.`;
-    return [{ sentence, member: memberId, kinds: trigger[1] }];
+    const mayBeVictim = service?.cause === "no-quorum" || service?.cause === "no-leader";
+    return [{ sentence, member: memberId, kinds: trigger[1], mayBeVictim }];
   });
 }
 

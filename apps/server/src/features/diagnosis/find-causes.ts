@@ -4,6 +4,7 @@ import { findCommonMembers, findSharedShortages } from "./common-member.js";
 import { isQuorumLost } from "./find-absent.js";
 import { isRoundTripCpuBound } from "./find-cpu-shortage.js";
 import type { Evidence } from "./find-troubles.js";
+import type { WaitKind } from "./wait-cause.js";
 
 type Known = Pick<Evidence, "members" | "slowRequests">;
 
@@ -19,7 +20,7 @@ const effects = new Map<string, readonly FindingKind[]>([
   ["corrupt-database", ["different-data", "disk-stalled", ...lag]],
   ["probable-bug", lag],
   ["prefix-fills-quota", ["quota-reached", "near-quota"]],
-  ["quota-reached", ["near-quota", "measuring-prefixes"]],
+  ["quota-reached", ["quota-reached", "near-quota", "measuring-prefixes"]],
   ["certificate-expired", ["cut-link", ...lag]],
   ["member-away", lag],
   ["disk-full", ["disk-stalled", "slow-disk", ...lag]],
@@ -35,6 +36,18 @@ const effects = new Map<string, readonly FindingKind[]>([
   ["busy-member", ["slow-request"]],
 ] satisfies [FindingKind, readonly FindingKind[]][]);
 const order = [...effects.keys()];
+
+const linkWaits: WaitKind[] = ["election", "unreachable", "link", "down"];
+const diskWaits: WaitKind[] = ["election", "disk", "work", "stalled"];
+/** The waits of requests that a fault of a link or a disk can cause. Other faults can cause any. */
+const waits = new Map<string, readonly string[]>([
+  ["certificate-expired", linkWaits],
+  ["cut-link", linkWaits],
+  ["slow-link", linkWaits],
+  ["disk-full", diskWaits],
+  ["disk-stalled", diskWaits],
+  ["slow-disk", diskWaits],
+] satisfies [FindingKind, WaitKind[]][]);
 
 /** All members store the same data. */
 const sharedKinds: readonly string[] = ["quota-reached", "near-quota", "measuring-prefixes"] satisfies FindingKind[];
@@ -71,9 +84,13 @@ function explains(cause: Finding, symptom: Finding, { members, slowRequests }: K
   switch (symptom.kind) {
     case "no-leader":
       // Without a quorum, its advice on recovery comes before everything else.
-      return !isQuorumLost(members) && (symptom.memberIds.length === 0 || shares(symptom.memberIds));
-    case "slow-request":
-      return shares(slowRequests.find(({ id }) => id === factOf(symptom, "id"))?.wait?.memberIds ?? []);
+      if (isQuorumLost(members)) return false;
+      if (symptom.memberIds.length > 0) return shares(symptom.memberIds);
+      return members.some(({ memberId, learner }) => !learner && shares([memberId]));
+    case "slow-request": {
+      const wait = slowRequests.find(({ id }) => id === factOf(symptom, "id"))?.wait;
+      return wait !== undefined && shares(wait.memberIds) && waits.get(cause.kind)?.includes(wait.kind) !== false;
+    }
     case "cut-link":
       // A member that has told its condition is not too starved to use its links.
       if (cause.kind.startsWith("cpu-") && members.some((one) => !one.silent && shares([one.memberId]))) return false;
@@ -105,8 +122,16 @@ function hasDisconnected(expired: Finding, members: Known["members"]): boolean {
 
 function summarize({ finding, symptoms }: Cause): Cause {
   const severity = Math.max(finding.severity, ...symptoms.map((one) => one.severity));
-  // A transfer helps at once, and the advice for the disk follows when it is done.
-  const { advice } = symptoms.find(({ kind }) => kind === "leader-should-move") ?? finding;
+  const advice = chooseAction(finding, symptoms);
   const sorted = symptoms.toSorted((a, b) => b.severity - a.severity);
   return { finding: { ...finding, severity, advice }, symptoms: sorted, reactions: [] };
+}
+
+/** The advice of the symptoms is not shown, so this must be enough by itself. */
+function chooseAction({ kind, advice }: Finding, symptoms: readonly Finding[]): string {
+  if (kind === "prefix-fills-quota" && symptoms.some((one) => one.kind === "quota-reached"))
+    return `${advice} Then run: alarm disarm.`;
+  if (kind !== "slow-disk" && kind !== "disk-stalled") return advice;
+  // A transfer helps at once, and the advice for the disk follows when it is done.
+  return symptoms.find((one) => one.kind === "leader-should-move")?.advice ?? advice;
 }

@@ -97,8 +97,7 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
     found.push(finding({ severity, kind, sentence, advice, about: [memberId] }, { member: name, ...facts }));
   };
   const { syncMaxUs, databaseBytes, quotaBytes, resources } = member;
-  // A disk that has just become slow completes few syncs, so the median of a minute hides it.
-  const syncMedianUs = resources?.syncMedianUs || member.syncMedianUs;
+  const syncMedianUs = latestSyncUs(member);
   const syncs = { syncMedianUs, syncMaxUs };
   if (syncMedianUs >= slowSyncUs && !isSyncCpuBound(member, syncMedianUs)) {
     const sentence = `The disk of member ${name} is slow: median fsync latency is ${shown(syncMedianUs)}, the maximum ${shown(syncMaxUs)}.`;
@@ -160,6 +159,11 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   return found;
 }
 
+/** A disk that has just become slow completes few syncs, so the median of a minute hides it. */
+function latestSyncUs({ resources, syncMedianUs }: MemberCondition): bigint {
+  return resources?.syncMedianUs || syncMedianUs;
+}
+
 /** Both members of a link tell of it; one finding of a kind is enough. */
 function findClocksApart(members: readonly MemberCondition[]): Finding[] {
   const found = new Map<string, Finding>();
@@ -193,6 +197,7 @@ function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
   const better = findFasterDisk(members);
   if (better === undefined) return [];
   const [leader, best] = better;
+  if (latestSyncUs(leader) < slowSyncUs) return [];
   const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${shown(leader.syncMedianUs)}, against ${shown(best.syncMedianUs)} on member ${best.memberName}.`;
   const advice = `Transfer leadership to member ${best.memberName}: move-leader ${best.memberId.toString(16)}`;
   const about = [leader.memberId, best.memberId];

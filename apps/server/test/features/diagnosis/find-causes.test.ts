@@ -1,6 +1,7 @@
 import {
   AlarmType,
   ExpiringCertificate,
+  type Finding,
   LeaderChange,
   LinkCondition,
   MemberCondition,
@@ -9,6 +10,7 @@ import {
   TraceSummary,
 } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
+import { finding } from "../../../src/core/condition/finding.js";
 import { judgeCluster } from "../../../src/features/diagnosis/diagnose.js";
 import type { Evidence } from "../../../src/features/diagnosis/find-troubles.js";
 
@@ -19,9 +21,11 @@ type Scene = Readonly<{
   links?: Record<string, string>;
   roundTripUs?: bigint;
   more?: Partial<Evidence>;
+  /** Of other features. */
+  findings?: Finding[];
 }>;
 
-function judge({ members = {}, links = {}, roundTripUs = 400_000n, more }: Scene) {
+function judge({ members = {}, links = {}, roundTripUs = 400_000n, more, findings }: Scene) {
   const ids = [1, 2, 3];
   const viewOf = (id: number, peer: number): PeerCondition => {
     const state = links[[id, peer].sort().join("-")] ?? "good";
@@ -42,15 +46,18 @@ function judge({ members = {}, links = {}, roundTripUs = 400_000n, more }: Scene
     const good = { memberName: `m${id}`, leader: id === 1, syncs: 100n, syncMedianUs: 900n, quotaBytes: 1000n, peers };
     return MemberCondition.create({ memberId: BigInt(id), ...good, ...members[id] });
   });
-  return judgeCluster({
-    members: conditions,
-    hasLeader: true,
-    alarms: [],
-    heartbeatMs: 100,
-    slowRequests: [],
-    nowMs: 1000,
-    ...more,
-  });
+  return judgeCluster(
+    {
+      members: conditions,
+      hasLeader: true,
+      alarms: [],
+      heartbeatMs: 100,
+      slowRequests: [],
+      nowMs: 1000,
+      ...more,
+    },
+    findings,
+  );
 }
 
 /** Each cause as "kind members: symptoms". */
@@ -65,9 +72,9 @@ const starved = {
   syncMedianUs: 300_000n,
   busyMaxUs: 1_200_000n,
 };
-const slowRequestAt = (member: bigint) => ({
+const slowRequestAt = (member: bigint, kind = "cpu") => ({
   slowRequests: [
-    TraceSummary.create({ id: "a", explanation: "Slow", wait: { kind: "cpu", memberIds: [member], durationUs: 1n } }),
+    TraceSummary.create({ id: "a", explanation: "Slow", wait: { kind, memberIds: [member], durationUs: 1n } }),
   ],
 });
 const expired = (source: string) => ({ expiringCertificates: [ExpiringCertificate.create({ source, file: "a.crt" })] });
@@ -109,6 +116,35 @@ describe("the causes of a diagnosis", () => {
       "a slow request that another member has caused",
       { members: { 2: starved }, more: slowRequestAt(3n) },
       ["cpu-saturated 2: busy-member", "slow-request 0:"],
+    ],
+    [
+      "a large read at the end of a cut link",
+      { links: { "1-2": "cut" }, more: slowRequestAt(2n, "work") },
+      ["cut-link 1,2:", "slow-request 0:"],
+    ],
+    [
+      "a request that has waited for the disk of a member with a slow link too",
+      { members: { 2: { syncMedianUs: 90_000n } }, links: { "2-3": "lossy" }, more: slowRequestAt(2n, "disk") },
+      ["slow-link 2,3:", "slow-disk 2: slow-request"],
+    ],
+    [
+      "a missing leader while a learner is away",
+      {
+        members: { 1: { leader: false }, 3: { silent: true, learner: true } },
+        links: { "1-3": "down", "2-3": "down" },
+        more: { hasLeader: false },
+      },
+      ["no-leader :", "member-away 3:"],
+    ],
+    [
+      "a leader's disk that has recovered",
+      { members: { 1: { syncMedianUs: 90_000n, ...resources({ syncMedianUs: 900n }) } } },
+      [],
+    ],
+    [
+      "the alarms of several members",
+      { more: { alarms: [1n, 2n, 3n].map((memberID) => ({ memberID, alarm: AlarmType.NOSPACE })) } },
+      ["quota-reached 1: quota-reached quota-reached"],
     ],
     [
       "a disk that has recovered",
@@ -184,6 +220,38 @@ describe("the causes of a diagnosis", () => {
     expect(judge({ members: { 1: { syncMedianUs: 90_000n } } }).analysis?.causes).toMatchObject([
       { finding: { kind: "slow-disk", advice: expect.stringContaining("move-leader") } },
     ]);
+  });
+
+  it("advise to free a leader's full disk, which a transfer does not do", () => {
+    expect(judge({ members: { 1: { syncMedianUs: 90_000n, diskFull: true } } }).analysis?.causes).toMatchObject([
+      { finding: { kind: "disk-full", advice: expect.stringContaining("Free some disk space") } },
+    ]);
+  });
+
+  it("advise to disarm the alarm after a prefix has filled the quota", () => {
+    const words = { severity: 1, kind: "prefix-fills-quota", sentence: "", advice: "Delete.", about: [1n] } as const;
+    const adviceWith = (alarms: Evidence["alarms"]) =>
+      judge({ findings: [finding(words)], more: { alarms } }).analysis?.causes.map((one) => one.finding?.advice);
+    expect(adviceWith([{ memberID: 1n, alarm: AlarmType.NOSPACE }])).toEqual(["Delete. Then run: alarm disarm."]);
+    expect(adviceWith([])).toEqual(["Delete."]);
+  });
+
+  it("do not call a slow link cut", () => {
+    expect(judge({ links: { "1-2": "cut", "2-3": "slow" } }).analysis?.causes[0]?.finding?.sentence).toBe(
+      "All links of member m2 to the other members are cut or slow.",
+    );
+  });
+
+  it("have the response of a member that has lost its quorum through no fault of its own", () => {
+    const members = {
+      1: { service: { cause: "no-quorum", leaderChanges: [] } },
+      2: { silent: true },
+      3: { silent: true },
+    };
+    const { analysis, findings } = judge({ members, links: { "1-2": "down", "1-3": "down" } });
+    const response = "Member m1 sends its clients to other members because it reaches no quorum.";
+    expect(analysis?.causes.map(({ reactions }) => reactions)).toEqual([[response], [], []]);
+    expect(findings.at(-1)?.advice).toContain(response);
   });
 
   it("have the cluster's response to them, and not that to another cause", () => {

@@ -22,6 +22,8 @@ export async function measure(binary: string, scenario: Scenario, seconds: numbe
   for (const failure of plane.api.failures.slice(0, 5)) console.error(`${binary}: ${failure}`);
   const refusals = await metricTotal(plane.probeUrls, refusalsMetric);
   const leaderChanges = (await leaderChangesSeen()) - changesBefore;
+  const logLines = leaderChanges > 0 ? plane.members.flatMap(({ log }) => log.split("\n")) : [];
+  for (const line of logLines.filter((one) => /leadership|campaign/.test(one))) console.error(`${binary}: ${line}`);
   return { startCpuSeconds, idle, churn, failures: plane.api.failures.length, refusals, leaderChanges };
 }
 

@@ -25,6 +25,7 @@ export default sharedConfig({
     // Much data, or long histories.
     "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
     "test/core/snapshot/overlaps.test.ts",
+    "test/core/witness/claims.test.ts",
     "test/features/diagnosis/link-faults.test.ts",
     "test/cluster/{migrating,catch-up,insight,change-times}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.

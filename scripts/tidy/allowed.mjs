@@ -134,6 +134,7 @@ export const floors = {
     "core/snapshot",
     "core/apply",
     "core/availability",
+    "core/witness",
     "core/condition",
     "core/members",
     "core/lease",

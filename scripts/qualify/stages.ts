@@ -26,6 +26,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   bench: `requests ${peer}`,
   connections: `connections ${peer}`,
   "connection-churn": "connection-churn",
+  diagnosis: "diagnosis",
   failover: `failover ${peer}`,
   latency: `latency ${peer}`,
   "gray-clients": `gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,

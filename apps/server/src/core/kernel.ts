@@ -35,7 +35,7 @@ import { Flows } from "./schedule/flows.js";
 import { QueueWaits } from "./schedule/queue-waits.js";
 import { Scheduler } from "./schedule/scheduler.js";
 import { layerTracer } from "./tracing/layer-tracer.js";
-import { LeaderWaits } from "./tracing/leader-waits.js";
+import { LeaderWaits } from "./peers/leader-waits.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
 import { ReadSpans } from "./tracing/read-spans.js";
 import { Stages } from "./tracing/stages.js";

@@ -19,7 +19,7 @@ import type { Proposals } from "./propose/proposals.js";
 import type { WriteQueue } from "./propose/write-queue.js";
 import type { CatchUp } from "./snapshot/catch-up.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
-import type { LeaderWaits } from "./tracing/leader-waits.js";
+import type { LeaderWaits } from "./peers/leader-waits.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
 
 type MilestoneParts = Readonly<{

@@ -5,7 +5,7 @@ import { decodeConfChange, type Entry, type RaftInput, type RaftMessage, RaftSpa
 import { viewEntry } from "@quorate/state-machine";
 import { readConfChange } from "../wire/conf-change-id.js";
 import { FollowerSpans } from "./follower-spans.js";
-import type { WaitingRequest } from "./leader-waits.js";
+import type { WaitingRequest } from "./waiting-request.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 

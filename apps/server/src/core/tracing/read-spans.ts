@@ -2,7 +2,7 @@ import { ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@
 import type { Clock, LogIndex } from "@quorate/common";
 import type { RaftSpans } from "@quorate/raft";
 import type { Fault } from "@quorate/state-machine";
-import type { WaitingRequest } from "./leader-waits.js";
+import type { WaitingRequest } from "./waiting-request.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 

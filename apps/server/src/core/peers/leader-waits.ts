@@ -1,13 +1,11 @@
-import { type Context, ROOT_CONTEXT, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
+import { ROOT_CONTEXT, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { Clock, MemberId, Term } from "@quorate/common";
 import type { RaftNode, RaftSpans } from "@quorate/raft";
-import type { OtherMembers } from "../peers/other-members.js";
-import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
-import { ifSampled } from "./sampled.js";
-import type { Stages } from "./stages.js";
-
-/** A sampled request that needs a leader. `sinceMs` is on the wall clock. */
-export type WaitingRequest = Readonly<{ parent: Context; sinceMs: number }>;
+import type { OtherMembers } from "./other-members.js";
+import { PeerQuestion, type PeerQuestions } from "./peer-questions.js";
+import { ifSampled } from "../tracing/sampled.js";
+import type { Stages } from "../tracing/stages.js";
+import type { WaitingRequest } from "../tracing/waiting-request.js";
 
 type Waiting = Readonly<{ waitingRequests: readonly WaitingRequest[] }>;
 type Parts = Readonly<{

@@ -1,5 +1,5 @@
 // Decides when one of two voters may act as a quorum alone. It is pure: the caller reads and creates the records.
-// Decision 0075 has the safety argument, and test/core/witness searches the states.
+// Decision 0078 has the safety argument, and test/core/witness searches the states.
 import type { MemberId } from "@quorate/common";
 
 export type Position = Readonly<{ term: number; index: number }>;
@@ -49,8 +49,8 @@ export type ClaimInput = Readonly<
   /** The peer has nearly caught up. A release has to wait for the rest. */
   | { kind: "rejoin" }
   | { kind: "vote-stored" }
-  /** After `failed`, the record may exist, or may still appear. */
-  | { kind: "created" | "failed" }
+  /** `record` is the action's own object. After `failed`, it may exist, or may still appear. */
+  | { kind: "created" | "failed"; record: WitnessRecord }
 >;
 
 export type ClaimStep = Readonly<{
@@ -63,8 +63,8 @@ export const together: ClaimState = { stage: "together" };
 
 /** Whether this member's own vote, disk and word are a quorum. */
 export function actsAlone(state: ClaimState, { self, role, term, voters, witness, pending }: ClaimFacts): boolean {
-  // Once the peer has applied this member's removal, it is a quorum by itself.
-  if (pending.removesSelf || !voters.includes(self)) return false;
+  // Once the peer has applied this member's removal or a second change, it may be a quorum without this member.
+  if (pending.count > 1 || pending.removesSelf || !voters.includes(self)) return false;
   return state.stage === "alone" && state.term === term && state.witness === witness && role !== "follower";
 }
 
@@ -83,12 +83,12 @@ export function stepClaims(state: ClaimState, input: ClaimInput, facts: ClaimFac
       return facts.role !== "follower" && facts.term === state.record.term ? create(state.record) : { state: together };
     }
     case "created": {
-      if (state.stage !== "creating") return { state };
+      if (state.stage !== "creating" || state.record !== input.record) return { state };
       const { members, term, witness } = state.record;
       return { state: members.length === 1 ? { stage: "alone", term, witness } : together };
     }
     case "failed":
-      return { state: state.stage === "creating" ? together : state };
+      return { state: state.stage === "creating" && state.record === input.record ? together : state };
     case "rejoin":
       return { state: state.stage === "alone" ? together : state };
   }
@@ -108,7 +108,8 @@ function begin(goal: "claim" | "release" | "detach", latest: WitnessRecord, fact
     if (role === "leader") return create(record);
     return { state: { stage: "campaigning", record: { ...record, term: term + 1 } }, action: { kind: "campaign" } };
   }
-  if (role !== "leader") return undefined;
+  // A record that names nobody is final.
+  if (role !== "leader" || latest.members.length === 0) return undefined;
   if (goal === "detach") return create({ ...next, position: stored, members: [] });
   // A new leader's commit index may be behind. All that earlier leaders have committed precedes its own entries.
   const hasPeerAll = shared.term === term && shared.index >= facts.commit;

@@ -11,7 +11,11 @@ const told = (wrong: (facts: ClaimFacts) => Partial<ClaimFacts>): Breach => ({
   facts: (facts) => ({ ...facts, ...wrong(facts) }),
 });
 
-/** One breach of each condition, and the bounds within which it does harm. */
+const aloneDespiteChanges: Breach = {
+  actsAlone: ({ claims }, facts) => actsAlone(claims, { ...facts, pending: noChanges }),
+};
+
+/** Breaches of the conditions, and the bounds within which each does harm. */
 export const breaches: Readonly<Record<string, readonly [Bounds, Breach]>> = {
   "a member claims although the record does not name it": [
     plain,
@@ -58,7 +62,7 @@ export const breaches: Readonly<Record<string, readonly [Bounds, Breach]>> = {
   "the store overwrites a record": [plain, { storeOverwrites: true }],
   "a follower claims with a pending change of the witness": [
     { terms: 2, writes: 0, changes: ["-V", "+W"], hasPromptWitness: true },
-    told(({ role }) => (role === "leader" ? {} : { pending: noChanges })),
+    { ...told(({ role }) => (role === "leader" ? {} : { pending: noChanges })), ...aloneDespiteChanges },
   ],
   "a follower claims with a pending change of the voters": [
     { terms: 2, writes: 1, changes: ["-B"], hasPromptWitness: true },
@@ -66,11 +70,11 @@ export const breaches: Readonly<Record<string, readonly [Bounds, Breach]>> = {
   ],
   "a leader acts alone while its own removal is pending": [
     { terms: 2, writes: 1, changes: ["-A"], hasPromptWitness: true },
-    { actsAlone: ({ claims }, facts) => actsAlone(claims, { ...facts, pending: noChanges }) },
+    aloneDespiteChanges,
   ],
   "a leader claims with several pending changes": [
     { terms: 3, writes: 0, changes: ["-V", "+W"], hasPromptWitness: true },
-    told(({ role, pending }) => (role === "leader" ? { pending: { ...pending, count: 0 } } : {})),
+    { ...told(({ role }) => (role === "leader" ? { pending: noChanges } : {})), ...aloneDespiteChanges },
   ],
   "a third voter joins beside the witness": [
     { terms: 2, writes: 1, changes: ["+C", "-C"], hasPromptWitness: true },

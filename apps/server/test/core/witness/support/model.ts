@@ -211,9 +211,12 @@ export function witnessModel(bounds: Bounds, breach: Breach = {}): Model<World> 
       const landed = land(world, claims.record);
       offered.push([
         `creates a record for ${claims.record.members.length}`,
-        landed && take(landed, { kind: "created" }),
+        landed && take(landed, { kind: "created", record: claims.record }),
       ]);
-      offered.push(["gives up its creation", take(withLate(world, claims.record), { kind: "failed" })]);
+      offered.push([
+        "gives up its creation",
+        take(withLate(world, claims.record), { kind: "failed", record: claims.record }),
+      ]);
     }
     for (const [step, next] of offered) if (next !== undefined) yield [step, next];
   }

@@ -240,6 +240,16 @@ export const simulatedRemedies: Remedies = {
     });
     await site.remedy(kind, "remove its CPU limit", () => Object.assign(group, { max: "max 100000" }));
   },
+  "memory-pressure": async (kind) => {
+    let isShort = false;
+    const pressure = () => (isShort ? ("critical" as const) : ("none" as const));
+    const memoryGauge = { pressure, unsentBytes: () => 0, allocated() {} };
+    const site = await start({ ports: ({ member }) => (member === m2 ? { memoryGauge } : {}) });
+    isShort = true;
+    await site.remedy(kind, "Raise its memory limit", () => {
+      isShort = false;
+    });
+  },
 
   "backup-failing": faultyTarget("fails"),
   "backup-lag": faultyTarget("hangs"),

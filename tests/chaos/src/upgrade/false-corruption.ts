@@ -57,14 +57,25 @@ async function waitForFormat2(members: readonly MemberProcess[]): Promise<void> 
 const repairsOf = (member: MemberProcess): number =>
   member.log.match(/was set aside|"repaired the database"|the database is sound/g)?.length ?? 0;
 
+const hasStopped = (member: MemberProcess): boolean =>
+  !member.isRunning && member.log.includes("recover/repeated-repairs");
+
+/** 0.2.0 sometimes reads the values by itself, and then reaches its limit a round sooner. @returns false in that case. */
+async function areServing(members: readonly MemberProcess[]): Promise<boolean> {
+  const read = (member: MemberProcess) => call(member, "kv/range", { key: base64("a") });
+  for (const member of members)
+    await waitFor<unknown>(member, "a response to kv/range", () => members.every(hasStopped) || read(member));
+  return !members.every(hasStopped);
+}
+
 /** All members read the values from their files at once, so that they reach the limit of repairs together. */
 async function stopByReading(members: readonly MemberProcess[]): Promise<void> {
   for (let repairs = 1; repairs <= 4; repairs++) {
-    for (const member of members) await mustCall(member, "kv/range", { key: base64("a") });
+    if (!(await areServing(members))) return;
     await waitForFormat2(members);
     await Promise.all(members.map((member) => member.stop()));
     for (const member of members) member.start();
-    for (const member of members) await mustCall(member, "kv/range", { key: base64("a") });
+    if (!(await areServing(members))) return;
     const read = (member: MemberProcess) => call(member, "kv/range", { ...services, serializable: true });
     await Promise.all(members.map((member) => assert.rejects(read(member))));
     if (repairs === 4) return;

@@ -149,8 +149,8 @@ export class Availability implements LinkObserver {
     this.#send = send;
   }
 
-  isBypassed(peer: MemberId): boolean {
-    return this.#machine.links.isBypassed(peer);
+  needsBypass(peer: MemberId): boolean {
+    return this.#machine.links.needsBypass(peer);
   }
 
   reported(peer: MemberId, bytes: Uint8Array, isForThisProcess: boolean): void {

@@ -97,7 +97,7 @@ export class Links {
   }
 
   /** A peer's own bypass reports are the condition, so a leader that receives nothing does not prolong its term. */
-  isBypassed(peer: MemberId): boolean {
+  needsBypass(peer: MemberId): boolean {
     return this.#links.get(peer)?.needsBypass === true;
   }
 

@@ -7,7 +7,7 @@ export type SendReport = (to: MemberId, report: Uint8Array, way: "behind-entries
 export interface LinkObserver {
   attach(send: SendReport): void;
   /** Whether urgent messages are to avoid the connection that carries entries to that peer. */
-  isBypassed(peer: MemberId): boolean;
+  needsBypass(peer: MemberId): boolean;
   /** A frame has come from another process of the peer than the one before. */
   restarted(peer: MemberId): void;
   /** @param isForThisProcess false if the peer has not heard from this process yet. */

@@ -298,7 +298,7 @@ export class PeerMail implements PeerReceiver {
     box.parts[urgency] = [];
     parts[0] = this.#nextHead(box);
     const { network, links } = this.#parts;
-    if (urgency === "urgent" && links?.isBypassed(box.to) === true && network.sendSeparately !== undefined)
+    if (urgency === "urgent" && links?.needsBypass(box.to) === true && network.sendSeparately !== undefined)
       return network.sendSeparately(box.to, parts);
     return network.send(box.to, parts, urgency);
   }
@@ -331,7 +331,7 @@ export class PeerMail implements PeerReceiver {
       this.#write(box, { kind: "propose", entries: bound }, undefined, { onlyInTerm: raft.term });
   }
 
-  /** A report waits behind entries, since it measures their way. It leaves with the other messages of this turn. */
+  /** An ordinary report waits behind entries, since it measures their way. A bypass report leaves at once, in its own frame. */
   #putReport(to: MemberId, report: Uint8Array, way: Parameters<SendReport>[2]): void {
     if (this.#isStopped || this.#direct?.carries(to) === true) return;
     if (way === "behind-entries") return this.#write(this.#box(to), wrapReport(report));

@@ -38,7 +38,7 @@ describe("a turn of a stream that is behind", () => {
     expect(stepsAfter(100, 200_000)).toBe(4);
   });
 
-  it("ends when the client has no room", () => {
+  it("ends when the client's buffer is full", () => {
     expect(laggingStream(2)(100, 200_000)).toBe(2);
   });
 });

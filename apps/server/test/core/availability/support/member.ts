@@ -179,7 +179,7 @@ export class Member {
     for (const peer of this.#peers) {
       if (bytes > 0) this.machine.links.entriesSent(peer.id, bytes);
       this.#send(peer, bytes, () => peer.#append(this, { term, last, commit, bytes }));
-      if (this.machine.links.isBypassed(peer.id)) this.#bypass(peer, () => peer.#hear(this, term, commit));
+      if (this.machine.links.needsBypass(peer.id)) this.#bypass(peer, () => peer.#hear(this, term, commit));
     }
   }
 

@@ -34,7 +34,7 @@ export const heavyTests = {
     "calls/call-channel",
     "peers/{conformance,one-way,hostile,tls,snapshot}",
   ],
-  "packages/wal": ["{threaded-wal,directory-lock}"],
+  "packages/wal": ["{threaded-wal,log-thread,directory-lock}"],
   "tests/certificates": ["{programs,roles}"],
   "tests/compat": ["process/{stored-data,start-and-stop}", "api/replay", "http/http-replay"],
   "tests/released": ["programs"],

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { getEventListeners } from "node:events";
 import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { type LogFields, silentLogger } from "@quorate/common";
@@ -144,5 +145,37 @@ describe("lockDirectory", () => {
       path: `${directory}/lock`,
     });
     chmodSync(directory, 0o700);
+  });
+});
+
+describe("lockDirectory with a signal", () => {
+  it.each(["lock", "failure"])("stops listening after a %s", async (outcome) => {
+    const { signal } = new AbortController();
+    const cause = new Error("no locks here");
+    const lockFile = () => {
+      if (outcome === "failure") throw cause;
+      return () => {};
+    };
+    const directory = temporaryDirectory();
+    const result = await lockDirectory(directory, { lockFile }, { signal }).catch((error: unknown) => error);
+    const path = `${directory}/lock`;
+    expect(result).toMatchObject(outcome === "lock" ? { path } : { cause, fault: { path, reason: cause.message } });
+    expect(getEventListeners(signal, "abort")).toEqual([]);
+  });
+
+  it("gives the signal's reason as the cause, and warns only through the logger that it has", async () => {
+    const [abort, clock, info] = [new AbortController(), new SimulatedClock(), vi.fn()];
+    const warn = vi.spyOn(process, "emitWarning");
+    const ports = { clock, logger: { ...silentLogger, info }, lockFile: () => undefined };
+    await clock.advance(7000);
+    const waiting = lockDirectory("/data", ports, { signal: abort.signal });
+    await clock.advance(10_000);
+    abort.abort("stopping");
+    await expect(waiting).rejects.toMatchObject({ cause: "stopping" });
+    expect([info.mock.calls, warn.mock.calls]).toEqual([
+      [[expect.any(String), { path: "/data/lock", took: "10s" }]],
+      [],
+    ]);
+    await expect(lockDirectory("/data", ports, { wait: false })).rejects.toThrow("the directory is already in use");
   });
 });

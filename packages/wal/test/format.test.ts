@@ -119,12 +119,20 @@ describe("segment header", () => {
     expect(decodeSegmentHeader(encoded)).toEqual({ kind: "header", header, chain });
   });
 
+  it("has the released layout", () => {
+    const fields =
+      "51554f522d57414c 01000000 40000000 0300000000000000 0900000000000000 7b90d00300000000 05000000 4d000000";
+    const front = Buffer.from(encodeSegmentHeader(header).bytes).toString("hex", 0, 60);
+    expect(front).toBe(fields.replaceAll(" ", "").padEnd(120, "0"));
+  });
+
   it("is recognised as foreign, newer or damaged", () => {
     const { bytes: encoded } = encodeSegmentHeader(header);
     const changed = (at: number, value: number): Uint8Array => encoded.with(at, value);
     expect(decodeSegmentHeader(bytes("SQLite format 3\0"))).toEqual({ kind: "foreign" });
     expect(decodeSegmentHeader(writtenWith(encoded, 0, 0))).toEqual({ kind: "foreign" });
     expect(decodeSegmentHeader(writtenWith(encoded, 8, 2))).toEqual({ kind: "newer", version: 2 });
+    expect(decodeSegmentHeader(writtenWith(encoded, 8, 0))).toEqual({ kind: "damaged" });
     expect(decodeSegmentHeader(changed(16, 4))).toEqual({ kind: "damaged" });
     expect(decodeSegmentHeader(changed(8, 0))).toEqual({ kind: "damaged" });
     expect(decodeSegmentHeader(encoded.subarray(0, 20))).toEqual({ kind: "damaged" });
@@ -137,6 +145,7 @@ describe("segment header", () => {
     expect(parseSegmentName("0000000000000001-000000000000e629.wal")).toEqual({ sequence: 1, firstIndex: 58_921 });
     for (const name of [
       "next.tmp",
+      "old-0000000000000001-000000000000e629.wal",
       "1-2.wal",
       "0000000000000001-000000000000E629.wal",
       "0000000000000001-000000000000e629.wal.broken",

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { describe, expect, it } from "vitest";
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { describe, expect, it, vi } from "vitest";
 import { type Log, openLog } from "../src/index.js";
 import { mustOpen, temporaryDirectory } from "./fixtures.js";
 
@@ -83,12 +84,48 @@ it("reports an entry that was damaged after it was written, instead of ending ea
   const bytes = readFileSync(path);
   bytes.write("D", bytes.indexOf("damaged"));
   writeFileSync(path, bytes);
+  const fault = { code: "wal/io", file: directory, operation: "read" };
   expect(() => shown(log)).toThrow("entry 2 is damaged");
+  expect(() => shown(log)).toThrow(expect.objectContaining({ fault: expect.objectContaining(fault) }));
+  rmSync(directory, { recursive: true });
+  expect(() => shown(log)).toThrow(`wal/io file=${directory} operation=read reason=ENOENT`);
 });
 
 it("refuses a log that openWal created, whose entries may have been replaced", async () => {
   const directory = temporaryDirectory();
   await (await mustOpen({ directory })).wal.close();
-  await expect(openLog(directory)).rejects.toThrow("open it with openWal");
+  await expect(openLog(directory)).rejects.toThrow(/^wal\/foreign .*open it with openWal/);
   await (await mustOpen({ directory })).wal.close();
+});
+
+it("stores the metadata by which every version recognises such a log", async () => {
+  const directory = temporaryDirectory();
+  await (await mustOpen({ directory, metadata: Buffer.from("append-only") })).wal.close();
+  await using log = await openLog(directory, { thread: false });
+  expect([log.lastIndex, log.snapshot]).toEqual([0, undefined]);
+});
+
+it("traces appends and snapshots", async () => {
+  const exporter = new InMemorySpanExporter();
+  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  await using log = await openLog(temporaryDirectory(), { thread: false }, { tracer });
+  await log.append(["a", "b"]);
+  await log.saveSnapshot(1);
+  const spans = exporter.getFinishedSpans().map(({ name, attributes }) => [name, attributes]);
+  expect(spans).toEqual([
+    ["wal.sync", expect.anything()],
+    ["wal.append", { "wal.index": 1, "wal.entries": 2 }],
+    ["wal.sync", expect.anything()],
+    ["wal.snapshot", {}],
+  ]);
+});
+
+it("reports a failure to `fatal`, refuses reads afterwards, and frees the directory", async () => {
+  const [directory, fatal] = [temporaryDirectory(), vi.fn()];
+  await using log = await openLog(directory, { thread: false }, { fatal });
+  rmSync(`${directory}/${segmentsOf(directory)[0]}`);
+  await expect(log.append("lost")).rejects.toThrow("wal/removed");
+  expect(fatal.mock.calls).toMatchObject([[{ code: "wal/removed" }]]);
+  expect(() => log.entries()).toThrow("wal/removed");
+  await (await openLog(directory, { thread: false })).close();
 });

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { batchBufferBytes } from "../src/batch-buffer.js";
+import { BatchBuffer, batchBufferBytes } from "../src/batch-buffer.js";
 import { batchRecordBytes, getUint32, getUint53, recordBytes, recordHeaderBytes } from "../src/format.js";
 import { SharedBatchesOwner, SharedBatchesTaker, type SlotMemory } from "../src/shared-batches.js";
 import { buildEntry } from "./fixtures.js";
@@ -99,5 +99,74 @@ describe("SharedBatches", () => {
     expect(taker.take(receive)).toMatchObject({ appends: 1, used: batchRecordBytes + recordBytes(large.data.length) });
     owner.add({ entries: [large], mustSync: true });
     expect(taker.take(receive)).toMatchObject({ appends: 1 });
+  });
+});
+
+it("wakes the thread once for all appends of one round of acknowledgements, also if one throws", () => {
+  const { owner, taker } = build();
+  owner.gather(() => {});
+  const round = (): void => {
+    owner.wake();
+    owner.wake();
+    throw new Error(`signal ${taker.signal}`);
+  };
+  expect(() => owner.gather(round)).toThrow("signal 0");
+  owner.gather(() => {});
+  expect(taker.signal).toBe(1);
+  owner.wake();
+  expect(taker.signal).toBe(2);
+});
+
+it("syncs a snapshot, and refuses a batch whose memory has not arrived", () => {
+  const { owner, taker, receive } = build();
+  owner.addSnapshot(buildEntry(1));
+  expect(taker.take(receive)).toMatchObject({ appends: 1, mustSync: true });
+  owner.add({ entries: [{ ...buildEntry(2), data: new Uint8Array(batchBufferBytes) }], mustSync: false });
+  const broken = { code: "invariant/broken", message: expect.stringContaining("the memory of a taken batch") };
+  expect(() => taker.take(() => {})).toThrow(expect.objectContaining(broken));
+});
+
+describe("BatchBuffer", () => {
+  const mib = batchBufferBytes;
+  function buildBuffer(pendingBytesMax: number) {
+    const lengths: number[] = [];
+    const buffer = new BatchBuffer(
+      { pendingBytesMax },
+      (length) => new Uint8Array(lengths[lengths.push(length) - 1] ?? 0),
+    );
+    /** Data that makes the batch end at this offset. */
+    const upTo = (end: number) => ({ ...buildEntry(1), data: new Uint8Array(end - buffer.used - recordBytes(0)) });
+    return { buffer, lengths, upTo };
+  }
+
+  it("doubles up to its limit, and counts every kind of record", () => {
+    const { buffer, lengths, upTo } = buildBuffer(5 * mib);
+    buffer.add({ entries: [upTo(mib)], mustSync: true });
+    expect(lengths).toEqual([mib]);
+    buffer.addSnapshot(upTo(mib + 24));
+    buffer.addMetadata(upTo(2 * mib + 8).data);
+    buffer.add({ entries: [], state: upTo(4 * mib + 8).data, mustSync: true });
+    const fault = { code: "wal/too-much-pending", pendingBytes: 5 * mib + 8, pendingBytesMax: 5 * mib };
+    const head = upTo(5 * mib + 8).data;
+    for (const batch of [{ reset: upTo(5 * mib + 8) }, { entries: [{ ...buildEntry(1, ""), head }] }]) {
+      expect(() => buffer.add({ entries: [], mustSync: true, ...batch })).toThrow(expect.objectContaining({ fault }));
+    }
+    expect([lengths, buffer.entries]).toEqual([[mib, 2 * mib, 4 * mib, 5 * mib], 1]);
+  });
+
+  it.each([
+    [8 * mib, 8 * mib],
+    [8 * mib + 8, mib],
+  ])("that has held %i bytes keeps %i", (end, kept) => {
+    const { buffer, upTo } = buildBuffer(end);
+    buffer.addSnapshot(upTo(end));
+    buffer.reset();
+    expect([buffer.bytes.length, buffer.isEmpty]).toEqual([kept, true]);
+  });
+
+  it("refuses a record of 2 GiB whatever its limit is", () => {
+    const { buffer } = buildBuffer(2 ** 40);
+    const fault = { code: "wal/too-much-pending", pendingBytes: 2 ** 31, pendingBytesMax: 2 ** 31 };
+    expect(() => buffer.addMetadata({ length: 2 ** 31 } as Uint8Array)).toThrow(expect.objectContaining({ fault }));
   });
 });

@@ -1,4 +1,6 @@
 import { globSync, statSync } from "node:fs";
+import type { Disk, DiskFile } from "@quorate/common";
+import { systemError } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { RealDisk } from "../src/index.js";
 import { nextSegmentFile, SpaceAhead } from "../src/space-ahead.js";
@@ -54,6 +56,114 @@ describe("SpaceAhead", () => {
     ahead.wrote(4096);
     expect(ahead.isShort(mib)).toBe(true);
     expect(prepareAll(ahead, mib)).toBe(16);
+  });
+});
+
+/** A disk that only notes the calls that it gets. */
+function buildRecorded(bytesMax = segmentBytesMax, fillAhead = true) {
+  const calls: string[] = [];
+  const failures: Record<string, string> = {};
+  const note = (kind: string, text: string): Error | undefined => {
+    calls.push(`${kind} ${text}`);
+    const error = failures[kind] === undefined ? undefined : systemError(failures[kind], text);
+    if (error !== undefined && kind !== "sync") throw error;
+    return error;
+  };
+  const open = (path: string, mode: string) => {
+    note(mode === "write" ? "open" : mode, path);
+    const file: Partial<DiskFile> = {
+      write: (position, [chunk]) => note("write", `${path} ${position}+${chunk?.length}`),
+      allocate: (length) => note("allocate", `${path} ${length}`),
+      sync: (done) => done(note("sync", path)),
+      close: () => note("close", path),
+    };
+    return file as DiskFile;
+  };
+  const disk: Partial<Disk> = { open, exists: () => "stale" in failures, remove: (path) => note("remove", path) };
+  const ahead = new SpaceAhead({ directory: "", segmentBytesMax: bytesMax, fillAhead }, disk as Disk);
+  const begin = (spaceUpTo: number) => ahead.begin({} as DiskFile, "a", spaceUpTo);
+  begin(0);
+  return { ahead, begin, failures, taken: () => calls.splice(0) };
+}
+
+describe("the calls of SpaceAhead", () => {
+  it("fill a short segment page by page behind the batches, and then the next one", () => {
+    const { ahead, taken } = buildRecorded(10_000);
+    expect(prepareAll(ahead, 5000)).toBe(1);
+    expect(taken()).toEqual(["open a", "write a 5000+4096", "write a 9096+904", "sync a"]);
+    expect([ahead.filledUpTo, ahead.isShort(5000), ahead.isShort(5001)]).toEqual([10_000, false, true]);
+    ahead.wrote(4097);
+    expect(prepareAll(ahead, 5001)).toBe(1);
+    expect(taken()).toEqual([
+      "create /next.tmp",
+      "allocate /next.tmp 10000",
+      "write /next.tmp 0+10000",
+      "sync /next.tmp",
+    ]);
+    expect([ahead.isShort(20_000), ahead.hasWork(20_000)]).toEqual([false, false]);
+    const { path, file } = ahead.takeNext();
+    ahead.begin(file, "b", 100);
+    expect([path, ahead.filledUpTo, taken()]).toEqual(["/next.tmp", 10_000, ["close a"]]);
+    expect(ahead.isShort(5001)).toBe(true);
+    ahead.close();
+    expect(taken()).toEqual([]);
+  });
+
+  it.each([
+    [4096, "write a 0+4096", 64],
+    [4097, "write a 0+16384", 16],
+  ])("after a batch of %i bytes begin with %s", (batchBytes, first, count) => {
+    const { ahead, taken } = buildRecorded();
+    ahead.wrote(batchBytes);
+    ahead.prepareSlice(0);
+    const writes = taken().filter((call) => call.startsWith("write"));
+    expect([writes[0], writes.length]).toEqual([first, count]);
+  });
+
+  it("keep 1 MiB ahead of a busy log and 4 MiB ahead of a quiet one", () => {
+    const { ahead, begin } = buildRecorded();
+    begin(4 * mib);
+    expect([ahead.hasWork(0), ahead.hasWork(1), ahead.isShort(3 * mib)]).toEqual([false, true, false]);
+    begin(segmentBytesMax);
+    expect([prepareAll(ahead, 8 * mib), prepareAll(ahead, 9 * mib)]).toEqual([0, 24]);
+    expect([ahead.isShort(11 * mib), ahead.isShort(11 * mib + 1)]).toEqual([false, true]);
+  });
+
+  it("stop while batches are long on average, and without `fillAhead`", () => {
+    const { ahead } = buildRecorded();
+    const after = (batchBytes: number): boolean => {
+      ahead.wrote(batchBytes);
+      return ahead.hasWork(0);
+    };
+    expect([mib / 4, mib / 4, 95, 96, 96].map(after)).toEqual([true, false, false, false, false]);
+    expect(Array.from({ length: 9 }, () => after(96)).indexOf(true)).toBe(8);
+    const never = buildRecorded(segmentBytesMax, false).ahead;
+    expect([never.isShort(0), never.hasWork(0)]).toEqual([false, false]);
+  });
+
+  it.each(["resume", "takeNext"] as const)("stop on a full disk until %s", (method) => {
+    const { ahead, failures } = buildRecorded();
+    failures.write = "ENOSPC";
+    expect([ahead.prepareSlice(0), ahead.hasWork(0), ahead.isShort(0)]).toEqual([false, false, false]);
+    ahead[method]();
+    expect(ahead.hasWork(0)).toBe(true);
+  });
+
+  it("pass on a failed sync, and close both files at the end", () => {
+    const { ahead, failures, taken } = buildRecorded();
+    failures.sync = "EIO";
+    expect(() => ahead.prepareSlice(0)).toThrow("EIO");
+    ahead.takeNext();
+    taken();
+    ahead.close();
+    expect([ahead.filledUpTo, taken()]).toEqual([0, ["close a", "close /next.tmp"]]);
+  });
+
+  it("replace a leftover next segment, and close one that cannot be allocated", () => {
+    const { ahead, failures, taken } = buildRecorded(100);
+    Object.assign(failures, { stale: "", allocate: "EIO" });
+    expect(() => ahead.takeNext()).toThrow("EIO");
+    expect(taken()).toEqual(["remove /next.tmp", "create /next.tmp", "allocate /next.tmp 100", "close /next.tmp"]);
   });
 });
 

@@ -307,7 +307,7 @@ class ServingMember implements RunningMember {
   #watchMemory(member: Member): void {
     const { config, metrics } = this.#context;
     if (this.#runtime !== undefined) {
-      this.#runtime.opened(member.state.mvcc, () => member.core.availability.isStarved);
+      this.#runtime.opened(member.state.mvcc, member.core.availability);
       process.on("worker", this.#runtime.guard.threadStarts);
       this.#batching = batchBackgroundThreads(this.#ports.clock);
     }

@@ -92,7 +92,7 @@ export class MemberCore implements CoreLink {
   }
 
   /** Whether this member takes requests. */
-  get availability(): Pick<Kernel["availability"], "service" | "isStarved"> {
+  get availability(): Pick<Kernel["availability"], "service" | "isStarved" | "wasPaused"> {
     return this.#kernel.availability;
   }
 

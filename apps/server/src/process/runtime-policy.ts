@@ -15,6 +15,8 @@ export type LoadSample = Readonly<{
   isThrottled: boolean;
   /** The process is often stopped, as by its host. The kernel does not count that as a wait. */
   isStarved?: boolean;
+  /** It has just been stopped for a quarter of a second or more. */
+  wasPaused?: boolean;
   usedBytes: number;
   /** Includes unused buffers that have not been collected yet. */
   bufferBytes: number;
@@ -32,6 +34,8 @@ export type RuntimeSettings = Readonly<{
   heapGrowthPercent: number;
   growsYoungGeneration: boolean;
   runsTurbofan: boolean;
+  /** Neither Maglev nor TurboFan starts on another function. */
+  defersCompilers: boolean;
   /** Whether the memory guard avoids pauses, which could outlast the election timeout. */
   collectsInSteps: boolean;
 }>;
@@ -50,6 +54,8 @@ type History = Readonly<{
   heavyUntilMs: number;
   /** Consecutive samples in which the main thread has waited for a CPU. */
   contendedSamples: number;
+  /** Consecutive samples after a long pause that no CPU limit explains. */
+  pausedSamples: number;
   collectAtMs: number;
   releaseAtMs: number;
   releaseUntilMs: number;
@@ -71,6 +77,11 @@ const heavyLastsMs = 15_000;
  * It would take half of saturated CPUs, so while the main thread waits for one, it runs only after every so many samples.
  */
 const turbofan = { bytes: 96 * mebibyte, waitShareMax: 0.2, contendedEvery: 8 };
+/**
+ * Between long pauses the compilers would take as much time as the requests, so they run only after every so many samples.
+ * Functions that are called often still get their turn.
+ */
+const pausedCompilesEvery = 15;
 /** A start leaves as much garbage as a heavy load. By then, clients have reconnected. */
 const collectAfterStartMs = 60_000;
 const garbageBytesMin = 64 * mebibyte;
@@ -95,6 +106,7 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
     heapGrowthPercent: heapGrowthOf(limits, phase, sample, isHeavy),
     growsYoungGeneration: hasSpace && (isHeavy || phase !== "running"),
     runsTurbofan: fitsTurbofan && (phase === "opening" || next.contendedSamples % turbofan.contendedEvery === 0),
+    defersCompilers: next.pausedSamples % pausedCompilesEvery !== 0,
     collectsInSteps: limits.millicores < 500,
   };
   const isDue = phase === "running" && !isHeavy && sample.atMs >= next.releaseAtMs;
@@ -107,6 +119,7 @@ function firstHistory(last: LoadSample): History {
     excess: { entries: 0, cpuMs: 0, activeMs: 0 },
     heavyUntilMs: last.atMs,
     contendedSamples: 0,
+    pausedSamples: 0,
     collectAtMs: last.atMs + collectAfterStartMs,
     releaseAtMs: last.atMs + release.everyMs,
     releaseUntilMs: last.atMs,
@@ -120,6 +133,9 @@ function withLoad(history: History, sample: LoadSample): History {
   const next = { ...history, last: sample, excess: { ...history.excess } };
   const isContended = sample.cpuWaitMs - last.cpuWaitMs > turbofan.waitShareMax * (sample.atMs - last.atMs);
   next.contendedSamples = isContended || sample.isStarved === true ? history.contendedSamples + 1 : 0;
+  next.pausedSamples = sample.wasPaused === true && !sample.isThrottled ? history.pausedSamples + 1 : 0;
+  // Frequent collections and emptied caches would take the little time that such a member has.
+  if (next.pausedSamples > 1) next.heavyUntilMs = next.collectAtMs = sample.atMs + heavyLastsMs;
   for (const name of ["entries", "cpuMs", "activeMs"] as const) {
     const { perMs, burst } = lightLoad[name];
     const added = sample[name] - last[name] - perMs * (sample.atMs - last.atMs);

@@ -1,7 +1,13 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
 import { type GuardedMemory, MemoryGuard } from "../ports/memory-guard.js";
-import { type Decision, decideRuntime, type RuntimeLimits, type RuntimeSettings } from "./runtime-policy.js";
+import {
+  type Decision,
+  decideRuntime,
+  type LoadSample,
+  type RuntimeLimits,
+  type RuntimeSettings,
+} from "./runtime-policy.js";
 
 /** The process of a member. */
 export type RuntimeHost = Omit<GuardedMemory, "evict"> &
@@ -16,6 +22,7 @@ export type RuntimeHost = Omit<GuardedMemory, "evict"> &
   }>;
 
 type Store = Pick<Mvcc, "applied" | "uncompressedBytes" | "keyCount" | "releasePages" | "evictCaches">;
+type Shortage = Pick<LoadSample, "isStarved" | "wasPaused">;
 
 const sampleEveryMs = 500;
 /** Counting keys reads the database, so it is repeated only when the store's size has changed by this much. */
@@ -27,7 +34,7 @@ export class Runtime {
   readonly #host: RuntimeHost;
   readonly #clock: Clock;
   #store: Store | undefined;
-  #isStarved = (): boolean => false;
+  #shortage: Shortage = {};
   #history: Decision["history"] | undefined;
   #timer: Timer | undefined;
   #isReceivingSnapshot = false;
@@ -40,8 +47,8 @@ export class Runtime {
     this.#decide();
   }
 
-  opened(store: Store, isStarved = (): boolean => false): void {
-    this.#isStarved = isStarved;
+  opened(store: Store, shortage: Shortage = {}): void {
+    this.#shortage = shortage;
     this.#store = store;
     this.#history = undefined; // The work of the start says nothing about the load.
     this.#decide();
@@ -77,7 +84,8 @@ export class Runtime {
       activeMs: host.activeMs(),
       cpuWaitMs: host.cpuWaitMs(),
       isThrottled: host.isThrottled(),
-      isStarved: this.#isStarved(),
+      isStarved: this.#shortage.isStarved === true,
+      wasPaused: this.#shortage.wasPaused === true,
       usedBytes: host.usedBytes(),
       bufferBytes: host.bufferBytes(),
       bytesPerKey: store === undefined ? 0 : this.#bytesPerKey(store),

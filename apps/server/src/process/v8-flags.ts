@@ -40,6 +40,8 @@ function variableFlags(settings: RuntimeSettings): string[] {
     ...needing("young-growth", `--semi-space-growth-factor=${settings.growsYoungGeneration ? 2 : 1}`),
     // Code that is compiled under --no-turbofan would never be optimized further.
     ...needing("compilers", settings.runsTurbofan ? "--no-battery-saver-mode" : "--battery-saver-mode"),
+    // V8's default is 2. A function that is turned down asks again after its next few hundred calls.
+    ...needing("compilers", `--minimum-invocations-before-optimization=${settings.defersCompilers ? 2 ** 31 - 1 : 2}`),
   ];
 }
 

@@ -48,7 +48,7 @@ function start(given = {}) {
     host,
     runtime,
     applied,
-    open: (isStarved?: () => boolean) => runtime.opened(store, isStarved),
+    open: (shortage = {}) => runtime.opened(store, shortage),
     changesOf: (name: keyof RuntimeSettings) =>
       applied.map((settings) => settings[name]).filter((value, at, all) => value !== all[at - 1]),
     /** @returns the actions meanwhile. */
@@ -117,10 +117,24 @@ describe("the settings", () => {
 
   it("give it as little while the member is starved, although the kernel reports no wait", async () => {
     const { applied, open, run } = start();
-    open(() => true);
+    open({ isStarved: true });
     applied.length = 0;
     await run(20);
     expect(applied.filter(({ runsTurbofan }) => runsTurbofan).length / applied.length).toBe(1 / 8);
+  });
+
+  it("defer both compilers and all collections between long pauses, but not for ever, nor under a CPU limit", async () => {
+    const observe = async (millicores: number, wasPaused: boolean) => {
+      const { applied, open, run } = start({ millicores });
+      open({ isStarved: true, wasPaused });
+      applied.length = 0;
+      const actions = await run(60);
+      const compiling = applied.filter(({ defersCompilers }) => !defersCompilers);
+      return [compiling.length, compiling.filter(({ runsTurbofan }) => runsTurbofan).length, actions.length > 0];
+    };
+    expect(await observe(2000, true)).toEqual([8, 1, false]);
+    expect(await observe(2000, false)).toEqual([120, 15, true]);
+    expect(await observe(100, true)).toEqual([120, 15, true]);
   });
 });
 

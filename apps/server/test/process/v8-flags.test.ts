@@ -7,6 +7,7 @@ const settings = {
   heapGrowthPercent: 35,
   growsYoungGeneration: true,
   runsTurbofan: true,
+  defersCompilers: false,
   collectsInSteps: false,
 };
 
@@ -14,7 +15,7 @@ it("knows this version of V8", () => {
   expect(v8Features, "check the flags and decision 0061 against the new version's source").toBeDefined();
 });
 
-it("changes only three flags after the start", () => {
+it("changes only four flags after the start", () => {
   const flags: string[] = [];
   const write = flagWriter((flag) => flags.push(flag));
   write(settings);
@@ -22,22 +23,28 @@ it("changes only three flags after the start", () => {
   write(settings);
   expect(flags).toEqual([]);
   const fixed = { maglevCalls: 1, turbofanCalls: 1, youngBufferBytes: 1 };
-  write({ fixed, heapGrowthPercent: 20, growsYoungGeneration: false, runsTurbofan: false, collectsInSteps: true });
-  expect(flags).toEqual(["--heap-growing-percent=20", "--semi-space-growth-factor=1", "--battery-saver-mode"]);
+  const paused = { runsTurbofan: false, defersCompilers: true };
+  write({ fixed, heapGrowthPercent: 20, growsYoungGeneration: false, ...paused, collectsInSteps: true });
+  expect(flags).toEqual([
+    "--heap-growing-percent=20",
+    "--semi-space-growth-factor=1",
+    "--battery-saver-mode",
+    "--minimum-invocations-before-optimization=2147483647",
+  ]);
 });
 
-it("sets flags that V8 accepts, and that pause and resume TurboFan", () => {
+it("sets flags that V8 accepts, and that pause and resume the compilers", () => {
   const script = `
     import { flagWriter } from "${new URL("../../dist/process/v8-flags.js", import.meta.url)}";
     const write = flagWriter();
     const hot = (x) => JSON.stringify(x).length;
     const callAll = Array.prototype.forEach.bind(Array(200_000).fill(1), hot);
-    console.log(JSON.stringify([false, true].map((runsTurbofan) => {
-      write({ ...${JSON.stringify(settings)}, runsTurbofan });
+    console.log(JSON.stringify([{ defersCompilers: true }, { runsTurbofan: false }, {}].map((changes) => {
+      write({ ...${JSON.stringify(settings)}, ...changes });
       callAll();
-      return %ActiveTierIsTurbofan(hot);
+      return %ActiveTierIsTurbofan(hot) ? "turbofan" : %ActiveTierIsMaglev(hot) ? "maglev" : "neither";
     })));`;
   const flags = ["--allow-natives-syntax", "--no-concurrent-recompilation", "--input-type=module"];
   const { stdout, stderr } = spawnSync(process.execPath, [...flags, "-e", script], { encoding: "utf8" });
-  expect([stdout, stderr]).toEqual(["[false,true]\n", ""]);
+  expect([stdout, stderr]).toEqual(['["neither","maglev","turbofan"]\n', ""]);
 });

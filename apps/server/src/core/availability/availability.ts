@@ -72,6 +72,10 @@ export class Availability implements LinkObserver {
     return this.#machine.isStarved;
   }
 
+  get wasPaused(): boolean {
+    return this.#machine.wasPaused;
+  }
+
   linkTo(peer: MemberId): LinkSummary | undefined {
     return this.#machine.peers.find(({ id }) => id === peer);
   }

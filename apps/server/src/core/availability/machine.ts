@@ -69,6 +69,10 @@ export class AvailabilityMachine {
     return this.#cpu.starvation !== "none";
   }
 
+  get wasPaused(): boolean {
+    return this.#cpu.wasPaused;
+  }
+
   /** The time before the last tick in which the main thread had work and did not run. */
   get lostCpuMs(): number {
     return this.#cpu.lastLostMs;

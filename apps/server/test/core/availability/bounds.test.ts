@@ -2,17 +2,18 @@ import type { MemberId } from "@quorate/common";
 import { expect, it } from "vitest";
 import { ApplyLag } from "../../../src/core/availability/apply-lag.js";
 import { LinkMeter } from "../../../src/core/availability/link-meter.js";
-import { decodeReport, encodeReport } from "../../../src/core/availability/link-report.js";
+import {
+  decodeBypassReport,
+  decodeReport,
+  encodeBypassReport,
+  encodeReport,
+} from "../../../src/core/availability/link-report.js";
 import { RefusedRequests } from "../../../src/front/failover/refused-requests.js";
 
+const timing = { heartbeatMs: 100, electionTicks: 10, electionMs: 1000, periodMs: 1000, requestTimeoutMs: 7000 };
+
 function link() {
-  const meter = new LinkMeter({
-    heartbeatMs: 100,
-    electionTicks: 10,
-    electionMs: 1000,
-    periodMs: 1000,
-    requestTimeoutMs: 7000,
-  });
+  const meter = new LinkMeter(timing);
   return (ticks: number, roundTripMs: number | undefined, isBusy = false) => {
     for (let tick = 0; tick < ticks; tick++) {
       meter.ticked({ isLeader: false });
@@ -54,7 +55,7 @@ it("accepts the requests that it could not recognize when they return", () => {
   expect(judge(-1, 2000)).toBe("refused");
 });
 
-it("decodes a report, and none that is cut short", () => {
+it("decodes both kinds of report, and none that is cut short", () => {
   const links = new Map([[(2n ** 64n - 1n) as MemberId, "slow" as const]]);
   const status = {
     isHealthy: true,
@@ -72,4 +73,15 @@ it("decodes a report, and none that is cut short", () => {
   const bytes = encodeReport(report);
   expect(decodeReport(bytes)).toEqual(report);
   for (let end = 0; end < bytes.length; end++) expect(decodeReport(bytes.subarray(0, end))).toBeUndefined();
+  expect(decodeBypassReport(encodeReport({ ...report, paddingBytes: 100 }))).toBeUndefined();
+
+  for (const isBlocked of [false, true]) {
+    const bypass = { status, after: 2 ** 40, entryBytes: 9000, isBlocked };
+    const encoded = encodeBypassReport(bypass);
+    expect(decodeBypassReport(encoded)).toEqual(bypass);
+    expect(decodeBypassReport(Buffer.concat([encoded, Buffer.from("later fields")]))).toEqual(bypass);
+    for (let end = 0; end < encoded.length; end++) expect(decodeBypassReport(encoded.subarray(0, end))).toBeUndefined();
+    // Release 0.5 reads it as a report that a later one has overtaken.
+    expect(new LinkMeter(timing).received(decodeReport(encoded).echo, 0, { isBusy: false })).toBe(false);
+  }
 });

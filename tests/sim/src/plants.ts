@@ -143,13 +143,13 @@ export const plants: Readonly<Record<string, Plant>> = {
   "refuse-unknown-client": {
     file: "/apps/server/dist/front/failover/client-failover.js",
     from: 'return habit === "moves";',
-    to: 'return habit === "moves" || this.#level === ServiceLevel.refusingAll;',
+    to: 'return habit === "moves" || this.#refusals.service.level === ServiceLevel.refusingAll;',
     why: "a member that could serve refuses a client that does not retry",
     firstSeed: 11,
     needsComparison: true,
   },
   "move-watch-without-revision": {
-    file: "/apps/server/dist/front/failover/client-failover.js",
+    file: "/apps/server/dist/front/failover/stream-failover.js",
     from: "if (endResumably !== undefined)",
     to: "if (false)",
     why: "a watch is moved although its client would resume before the last compaction",

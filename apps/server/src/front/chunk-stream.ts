@@ -26,7 +26,7 @@ function open(front: Front, call: StreamCall, ask: (serial: number) => void): vo
       if (!call.isOver) fail(call, fault);
     },
   });
-  front.failover.join(call, (fault) => {
+  front.failover.streams.join(call, (fault) => {
     front.forgetChunks(serial);
     fail(call, fault);
   });

@@ -263,7 +263,7 @@ export class Front {
 
   #setState(state: FrontState): void {
     const before = this.#state.service;
-    if (this.#state.leader !== undefined && state.leader === undefined) this.failover.leaderLost();
+    if (this.#state.leader !== undefined && state.leader === undefined) this.failover.streams.leaderLost();
     this.#state = state;
     this.onStateChanged?.();
     if (isSameService(before, state.service)) return;
@@ -298,7 +298,7 @@ export class Front {
 
   /** Refuses all that waits. Nothing is remembered after this. */
   stop(): void {
-    this.failover.stop();
+    this.failover.streams.stop();
     // A caller inside the process may react to its failure with another request.
     while (this.pending > 0) {
       for (const [serial, call] of this.#calls.entries()) {

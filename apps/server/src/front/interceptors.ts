@@ -30,7 +30,11 @@ export function registerInterceptors(
 function refusalOf(front: Front, call: CallInfo): Status | undefined {
   if (front.state.isLearner && !isForLearners(call.path)) return statusOf({ code: "server/learner" });
   if (!isText(call.metadata.get("client-api-version"))) return statusOf({ code: "server/client-version" });
-  if (front.state.leader === undefined && call.metadata.get("hasleader") === "true" && !front.failover.readmits(call))
+  if (
+    front.state.leader === undefined &&
+    call.metadata.get("hasleader") === "true" &&
+    !front.failover.streams.readmits(call)
+  )
     return statusOf({ code: "server/no-leader" });
   return undefined;
 }

@@ -89,7 +89,7 @@ class KeepAliveStream {
     this.#front = front;
     this.#call = call;
     front.joinStreams(this);
-    front.failover.join(call, (fault) => this.end(fault));
+    front.failover.streams.join(call, (fault) => this.end(fault));
     call.onMessage((message) => this.#take(message));
     call.onHalfClose(() => {
       this.#isHalfClosed = true;

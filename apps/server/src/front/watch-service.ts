@@ -41,7 +41,7 @@ class WatchStream {
       front.closeWatch(this.#stream);
       streamChunks.fail(call, fault);
     };
-    front.failover.join(call, end, (servesLogins) =>
+    front.failover.streams.join(call, end, (servesLogins) =>
       front.link.send({ kind: "watch-move", stream: this.#stream, servesLogins }),
     );
     call.onMessage((message) => this.#take(message));

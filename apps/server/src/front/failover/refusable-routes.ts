@@ -24,7 +24,7 @@ export function refusableRoutes(services: Routes, failover: ClientFailover, txnO
     serverStream: (path, handler) => services.serverStream(path, handler),
     bidi: (path, handler) =>
       services.bidi(path, (call) => {
-        if (!failover.refuseStream(call)) handler(call);
+        if (!failover.streams.refuse(call)) handler(call);
       }),
   };
 }

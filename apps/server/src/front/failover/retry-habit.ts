@@ -17,3 +17,16 @@ export function retryHabitOf({ metadata }: Pick<CallInfo, "metadata">): RetryHab
   const isGo = metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-go/");
   return isGo === true ? "retries" : "unknown";
 }
+
+export function requiresLeader({ metadata }: CallInfo): boolean {
+  return metadata.get("hasleader") === "true";
+}
+
+export function mayBeRefused(call: CallInfo): boolean {
+  const habit = retryHabitOf(call);
+  return habit === "moves" || habit === "retries";
+}
+
+export function hasToken({ metadata }: CallInfo): boolean {
+  return (metadata.get("token") ?? metadata.get("authorization")) !== undefined;
+}

@@ -1,0 +1,175 @@
+import type { Clock, Timer } from "@quorate/common";
+import type { Fault } from "@quorate/state-machine";
+import type { CallInfo } from "@quorate/transport";
+import { ServiceLevel } from "../../core/contract/service-level.js";
+import { thresholds } from "../../core/contract/thresholds.js";
+import { type RefusableCall, type Refusals, tryAnother } from "./refusals.js";
+import { RefusedConnection } from "./refused-connection.js";
+import { hasToken, mayBeRefused, requiresLeader, retryHabitOf } from "./retry-habit.js";
+
+const watchPath = "/etcdserverpb.Watch/Watch";
+/** The level from which streams of a method are moved. Others, such as snapshots, stay. */
+const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
+  ["/etcdserverpb.Lease/LeaseKeepAlive", ServiceLevel.movingKeepAlives],
+  [watchPath, ServiceLevel.movingWatches],
+]);
+const sweepMs = 1000;
+/** Keep-alive streams are sent away for `lastsMs`, which is two retries of the Go client, and at most once in `restMs`. */
+const keepAliveMove = { lastsMs: 1200, restMs: 30_000 };
+/** With more addresses to remember, the streams of further ones are accepted. */
+const addressesMax = 4096;
+
+type Stream = {
+  readonly call: RefusableCall;
+  /** It was opened during this outage and accepted, so its client has no better member. */
+  staysIn: number | undefined;
+  isMoving: boolean;
+  end(fault: Fault): void;
+  readonly endResumably: ((servesLogins: boolean) => void) | undefined;
+};
+
+/** Moves watch and keep-alive streams to other members, and ends streams that require a leader. */
+export class StreamFailover {
+  readonly #refusals: Refusals;
+  readonly #clock: Clock;
+  readonly #streams = new Set<Stream>();
+  readonly #addresses = new Map<string, RefusedConnection>();
+  #hasMovedLeaderStream = false;
+  #leaderLostAtMs = Number.NEGATIVE_INFINITY;
+  #keepAliveMove = { outage: -1, atMs: Number.NEGATIVE_INFINITY };
+  #outage = 0;
+  #timer: Timer | undefined;
+
+  constructor(refusals: Refusals, clock: Clock) {
+    this.#refusals = refusals;
+    this.#clock = clock;
+  }
+
+  /** Refuses a new stream, unless its client is better off here. @returns true if refused. */
+  refuse(call: RefusableCall): boolean {
+    if (!this.#movesStream(call) || !mayBeRefused(call)) return false;
+    const isRefused = retryHabitOf(call) === "moves" || this.#refusesNewStream(call);
+    if (isRefused) this.#noteMove(call);
+    return isRefused && this.#refusals.fail(call);
+  }
+
+  /**
+   * Whether a stream that requires a leader is accepted without one. It may be one that this member has ended, and on etcd
+   * that would have lasted until `endsLeaderStreams`. Or it comes from a leader that has just ended, which etcd would not have noticed yet.
+   */
+  readmits(call: CallInfo): boolean {
+    const isElecting = this.#refusals.nowMs - this.#leaderLostAtMs < thresholds.periodMsMin;
+    if (!(this.#hasMovedLeaderStream || isElecting) || this.#refusals.service.endsLeaderStreams) return false;
+    return streamLevels.has(call.path) && mayBeRefused(call);
+  }
+
+  /**
+   * A stream has begun.
+   * @param end ends it, and what belongs to it.
+   * @param endResumably ends a watch stream if its client can resume it, with a revision that has not been compacted and valid credentials.
+   */
+  join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: (servesLogins: boolean) => void): void {
+    if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
+    const staysIn = this.#movesStream(call) ? this.#outage : undefined;
+    this.#streams.add({ call, end, endResumably, staysIn, isMoving: false });
+    this.#sweepLater();
+  }
+
+  leaderLost(): void {
+    this.#leaderLostAtMs = this.#refusals.nowMs;
+  }
+
+  serviceChanged(): void {
+    if (this.#isServing) {
+      this.#outage++;
+      this.#addresses.clear();
+      this.#hasMovedLeaderStream = false;
+    }
+    this.#sweep();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#streams.clear();
+  }
+
+  get #isServing(): boolean {
+    return this.#refusals.service.level === ServiceLevel.serving;
+  }
+
+  /** Behind a proxy each stream may have a new connection, so the first one of a connection counts for its address. */
+  #refusesNewStream(call: RefusableCall): boolean {
+    const { peer } = call;
+    const nowMs = this.#refusals.nowMs;
+    // With a token, each refusal costs another member a login.
+    const weight = hasToken(call) ? 4 : 1;
+    if (!this.#refusals.isNewConnection(call)) return this.#refusals.connectionOf(call).refusesStream(nowMs, weight);
+    const address = this.#addresses.get(peer.remoteAddress) ?? new RefusedConnection();
+    if (this.#addresses.size >= addressesMax && !this.#addresses.has(peer.remoteAddress)) return false;
+    this.#addresses.set(peer.remoteAddress, address);
+    return address.refusesStream(nowMs) && this.#refusals.connectionOf(call).refusesStream(nowMs, weight);
+  }
+
+  #movesStream(call: RefusableCall): boolean {
+    // Renewals need neither this member's disk nor its log, only a way to the leader.
+    const { cause } = this.#refusals.service;
+    const isKeepAlive = call.path !== watchPath;
+    if (isKeepAlive && cause !== "no-quorum" && cause !== "no-leader") return false;
+    if (isKeepAlive && retryHabitOf(call) === "retries" && this.#keepsKeepAlive(call)) return false;
+    const level = streamLevels.get(call.path);
+    return level !== undefined && this.#refusals.service.level >= level;
+  }
+
+  /**
+   * A move drops the Go client's renewals in flight, and it waits up to a second before the next. On a flapping link that
+   * can happen in every cycle. With a token it also logs in first, which takes longer than a renewal at a slow member.
+   */
+  #keepsKeepAlive(call: RefusableCall): boolean {
+    const { outage, atMs } = this.#keepAliveMove;
+    const agoMs = this.#refusals.nowMs - atMs;
+    return hasToken(call) || (outage === this.#outage ? agoMs > keepAliveMove.lastsMs : agoMs < keepAliveMove.restMs);
+  }
+
+  #noteMove(call: RefusableCall): void {
+    if (call.path === watchPath || retryHabitOf(call) !== "retries" || this.#keepAliveMove.outage === this.#outage)
+      return;
+    this.#keepAliveMove = { outage: this.#outage, atMs: this.#refusals.nowMs };
+  }
+
+  #sweepLater(): void {
+    if (this.#timer !== undefined || this.#streams.size === 0) return;
+    const sweep = (): void => {
+      this.#timer = undefined;
+      this.#sweep();
+      this.#sweepLater();
+    };
+    this.#timer = this.#clock.after(sweepMs, sweep, "coarse");
+  }
+
+  #sweep(): void {
+    const { service } = this.#refusals;
+    for (const stream of this.#streams) {
+      const { call } = stream;
+      if (!call.isOver && service.endsLeaderStreams && requiresLeader(call)) stream.end({ code: "server/no-leader" });
+      else if (!call.isOver && this.#shouldMove(stream)) this.#move(stream);
+      if (call.isOver) this.#streams.delete(stream);
+    }
+  }
+
+  #shouldMove({ call, staysIn }: Stream): boolean {
+    return !this.#isServing && staysIn !== this.#outage && this.#movesStream(call) && this.#refusals.mayMove(call);
+  }
+
+  #move(stream: Stream): void {
+    const { call, endResumably } = stream;
+    if (!stream.isMoving) {
+      stream.isMoving = true;
+      this.#hasMovedLeaderStream ||= requiresLeader(call);
+      this.#noteMove(call);
+      this.#refusals.connectionOf(call).streamEnded(this.#refusals.nowMs);
+      this.#refusals.trace(call);
+    }
+    if (endResumably !== undefined) endResumably(this.#refusals.prospect !== "none");
+    else stream.end(tryAnother);
+  }
+}

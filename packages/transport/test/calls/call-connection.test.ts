@@ -1,9 +1,9 @@
 // The client's side of HTTP/2, frame by frame.
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type CallChannelOptions, createCallChannel } from "../../src/calls/call-channel.js";
 import type { CallRequest } from "../../src/calls/call-outcome.js";
 import { FrameCutter } from "../../src/calls/frame-cutter.js";
@@ -14,6 +14,7 @@ import { Code } from "../../src/index.js";
 import { ManualClock } from "../support/manual-clock.js";
 import { frame, grpcMessage, lineOf, type SeenFrame, settings, uint32 } from "../support/raw-peer.js";
 import { settle } from "../support/recorder.js";
+import { RunningStream } from "../../src/calls/running-stream.js";
 
 const request = { path: "/a.B/C", metadata: new Map(), message: Buffer.of(1), timeoutMs: undefined, signal: undefined };
 const headers = (flags: number, fields: Record<string, string>, id = 1) =>
@@ -320,4 +321,97 @@ it("sends every byte once when the system takes only a part of a write", async (
   const cutter = new FrameCutter((type, _, __, payload) => type === FrameType.DATA && received.push(payload));
   cutter.push(Buffer.concat((await accepted?.toArray()) ?? []).subarray(clientPreface.length));
   expect(Buffer.concat(received).equals(Buffer.concat(expected))).toBe(true);
+});
+
+describe("a channel", () => {
+  it.each([new Error("why"), "why"])(
+    "fails calls and streams with the reason of a failed attempt (%#)",
+    async (reason) => {
+      const { channel, call, clock } = build({ connect: () => Promise.reject(reason) });
+      const ended = vi.fn();
+      const stream = channel.stream(request, { message() {}, ended });
+      expect([await call(), clock.pending]).toEqual([failed(Code.Unavailable, "why", false), 0]);
+      await settle();
+      expect([ended.mock.lastCall?.[0], stream.wasSent]).toEqual([{ code: Code.Unavailable, message: "why" }, false]);
+    },
+  );
+
+  it("that is closed aborts its attempt, destroys a late socket, and dials no more", async () => {
+    const late = Promise.withResolvers<Duplex>();
+    const connect = vi.fn((_: AbortSignal) => late.promise);
+    const { channel, call, socket } = build({ connect });
+    const outcome = call();
+    channel.close();
+    late.resolve(socket);
+    await outcome;
+    const ended = vi.fn();
+    channel.stream(request, { message() {}, ended });
+    await settle();
+    expect([connect.mock.calls.map(([signal]) => signal.aborted), socket.destroyed]).toEqual([[true], true]);
+    expect(ended.mock.lastCall?.[0].message).toBe("the connection was closed by this client");
+  });
+
+  it("opens no stream that was cancelled meanwhile, and fails one for which the server has no room", async () => {
+    const [open, full, ended] = [build(), build(), vi.fn()];
+    open.channel.stream(request, { message() {}, ended }).cancel();
+    full.channel.stream(request, { message() {}, ended });
+    expect([await open.lines(settings()), await full.lines(settings([[3, 0]]))].map(({ length }) => length)).toEqual([
+      3, 3,
+    ]);
+    expect(ended.mock.calls.map(([status]) => status.message)).toEqual(["the server takes no calls"]);
+  });
+
+  it.each([
+    [false, undefined],
+    [true, undefined],
+    [true, new Error("reset")],
+  ])("describes a loss once, and says whether the server had begun: %s (%s)", async (hasBegun, error) => {
+    const describe = vi.fn(() => "own words");
+    const { call, exchange, socket } = build({ describe });
+    const { signal } = new AbortController();
+    const outcome = call({ signal });
+    await exchange(...(hasBegun ? [settings()] : []));
+    socket.destroy(error);
+    expect(await outcome).toEqual(hasBegun ? broken("own words") : failed(Code.Unavailable, "own words", false));
+    await settle();
+    const loss = error === undefined ? { kind: "closed", hasBegun } : { kind: "failed", error, hasBegun };
+    expect([describe.mock.calls, getEventListeners(signal, "abort")]).toEqual([[[loss]], []]);
+  });
+
+  it("ends an idle connection at a GOAWAY, and ignores frames of calls that are over", async () => {
+    const { call, lines, socket } = build();
+    void call();
+    await lines(settings());
+    expect([await lines(ok, head, data([1]), ok), socket.writableEnded]).toEqual([[], false]);
+    await lines(goaway(1, 0));
+    expect(socket.writableEnded).toBe(true);
+  });
+
+  it("returns the window of a paused stream when it resumes, and reports nothing as taken after its end", async () => {
+    const { channel, lines } = build({ answerWindow: 8 });
+    const [stream, taken] = [channel.stream(request, { message() {}, ended() {} }), vi.fn()];
+    await lines(settings());
+    stream.pause();
+    expect(await lines(head, data([0, 0, 0, 0, 0]))).toEqual([]);
+    stream.resume();
+    stream.resume();
+    expect(await lines()).toEqual(["WINDOW_UPDATE 1 5"]);
+    stream.write(Buffer.of(1), taken);
+    stream.end();
+    stream.cancel();
+    expect([await lines(), taken.mock.calls]).toEqual([["DATA 1 6", "DATA 1 end 0", "RST_STREAM 1 code=8"], []]);
+    expect(() => stream.write("text" as never)).toThrow("message must be a Uint8Array");
+  });
+});
+
+it.each([0, 6])("a stream cuts a long message from its pieces, with %i bytes of the next in the last", (more) => {
+  const [long, received] = [randomBytes(1 << 20), [] as Buffer[]];
+  const stream = new RunningStream(
+    { message: (bytes) => received.push(bytes), ended() {} },
+    { messageBytesMax: long.length },
+  );
+  const bytes = Buffer.concat([grpcMessage(long), grpcMessage(Buffer.of(1, 2))]);
+  const cuts = [0, 3, 9, 500_000, long.length + 5 + more, bytes.length];
+  for (const [at, end] of cuts.slice(1).entries()) stream.receive(bytes.subarray(cuts[at], end));
+  expect([received.length, received[0]?.equals(long), received[1]]).toEqual([2, true, Buffer.of(1, 2)]);
 });

@@ -1,10 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Metadata } from "../../src/grpc/metadata.js";
 import { encodeStatusMessage } from "../../src/grpc/status.js";
 import { parseTimeout } from "../../src/grpc/timeout.js";
 import { FrameType } from "../../src/http2/protocol.js";
 import { Code, GrpcServices, type Limits, type StreamCall, type UnaryCall } from "../../src/index.js";
-import { callHeaders, frame, grpcMessage, RawPeer, uint32 } from "../support/raw-peer.js";
+import { callHeaders, frame, grpcMessage, RawPeer, settings, uint32 } from "../support/raw-peer.js";
 
 const data = (payload: Uint8Array | number[], flags = 0) => frame(FrameType.DATA, flags, 1, payload);
 const reset = frame(FrameType.RST_STREAM, 0, 1, uint32(8));
@@ -148,4 +148,114 @@ it("gives the values of metadata by name, and binary ones as bytes", () => {
     Buffer.of(2),
     Buffer.of(3),
   ]);
+});
+
+describe("the requests of a call", () => {
+  const message = (length: number) => grpcMessage(Buffer.alloc(length));
+  const failure = (code: number, text: string) =>
+    expect.stringMatching(new RegExp(`grpc-status=${code} grpc-message=${text}`));
+
+  it("wait for a listener within the limit, and are released when the call fails", () => {
+    const { peer } = open("bidi", { heldBytesPerConnection: 10 });
+    expect(peer.send(data(message(5))).engine.counts.heldBytes).toBe(10);
+    expect(peer.send(data([0])).lines()[0]).toEqual(failure(8, "grpc: too many bytes of unread messages"));
+    expect(peer.engine.counts.heldBytes).toBe(0);
+  });
+
+  it.each([
+    [[message(11)], failure(8, "grpc: too many bytes of unfinished messages")],
+    [[message(11).subarray(0, 9)], failure(8, "grpc: too many bytes of unfinished messages")],
+    [[message(10), message(0)], failure(13, "cardinality violation: received multiple")],
+    [[message(10).subarray(0, 9), reset], undefined],
+  ])("of a unary call are held within the limit, and released at its end (%#)", (pieces, line) => {
+    const services = new GrpcServices();
+    services.unary("/t.S/M", () => expect.unreachable());
+    const peer = new RawPeer(services, { heldBytesPerConnection: 10 }).begin().send(callHeaders(1, "/t.S/M"));
+    peer.lines();
+    peer.send(...pieces.map((piece) => (piece === reset ? piece : data(piece))));
+    expect([peer.lines()[0], peer.engine.counts.heldBytes]).toEqual([line, 0]);
+  });
+
+  it("reach a listener in order across pauses, and the end comes last and once", () => {
+    const { peer, call, route } = open("bidi");
+    const heard: unknown[] = [];
+    peer.send(data(message(900)), data(Buffer.concat([message(901), message(902)])));
+    call.onHalfClose(() => heard.push("end"));
+    call.onMessage(({ length }) => {
+      heard.push(length);
+      call.pauseReading();
+      if (length === 901) call.resumeReading();
+    });
+    peer.send(data(message(4000), 1));
+    const resume = (): string => {
+      call.resumeReading();
+      return heard.splice(0).join();
+    };
+    expect([heard.splice(0).join(), ...[1, 2, 3, 4].map(resume)]).toEqual(["900", "901,902", "4000", "end", ""]);
+    expect([route, peer.engine.counts.heldBytes]).toMatchObject([
+      { received: 4, receivedBytes: 6703, requestsEnded: 1 },
+      0,
+    ]);
+  });
+
+  it("that stall end the call, with a warning, when another needs their memory", () => {
+    const { peer, call } = open("bidi", { initialWindowBytes: 9, heldBytesTotal: 200 });
+    call.onMessage(() => {});
+    peer.send(data(message(95).subarray(0, 5)));
+    const admit = vi.fn();
+    peer.engine.admission.request({ connection: { dataBytes: 0 }, admit, evict() {} }, 1);
+    peer.engine.clock.advance(5100);
+    const error = "grpc: the client stopped sending a message while others waited for memory";
+    expect([peer.engine.warnings, admit.mock.calls.length]).toMatchObject([[{ limit: "stalledRequestMs", error }], 1]);
+  });
+});
+
+describe("a cancelled call", () => {
+  it.each<[string, (opened: ReturnType<typeof open>) => void]>([
+    ["reply", ({ call }) => call.reply(Buffer.of())],
+    ["end", ({ call }) => call.end()],
+    ["failure", ({ call }) => call.fail({ code: 1, message: "" })],
+    ["time limit", ({ peer }) => peer.engine.clock.advance(100)],
+  ])("counts as work until its %s", (_, finish) => {
+    const opened = open("bidi", { cancelledWorkMs: 100 }, [["grpc-timeout", "9S"]]);
+    const { connection, engine } = opened.peer.send(reset);
+    expect([connection.cancelledWork, engine.counts.cancelledWork]).toEqual([1, 1]);
+    finish(opened);
+    expect([connection.cancelledWork, engine.counts.cancelledWork, engine.deadlines.entries]).toEqual([0, 0, 0]);
+    opened.call.end();
+    expect([connection.cancelledWork, opened.peer.lines()]).toEqual([0, []]);
+  });
+
+  it.each([
+    [99, "1001m", 1],
+    [100, "1001m", 0],
+    [0, "1S", 0],
+  ])("after %i ms of %s counts as %i suspicious resets", (ms, timeout, count) => {
+    const { peer } = open("bidi", { resetBurst: 0 }, [["grpc-timeout", timeout]]);
+    peer.engine.clock.advance(ms);
+    expect(peer.send(reset).engine.counts.goawaysForAbuse).toBe(count);
+  });
+});
+
+it.each<[Partial<Limits>, [number, number][], number, string[]]>([
+  [{}, [[4, 10]], 5, ["DATA 1 10"]],
+  [{}, [[4, 10]], 6, ["DATA 1 10"]],
+  [{}, [], 16_380, ["DATA 1 16384", "DATA 1 1"]],
+  [
+    {},
+    [
+      [4, 1 << 20],
+      [5, 65_000],
+    ],
+    65_531,
+    ["DATA 1 65000", "DATA 1 535"],
+  ],
+  [{ socketHighWaterBytes: 1 }, [], 1, []],
+])("a message keeps to the limits %j and the settings %j with %i bytes", (limits, pairs, length, expected) => {
+  const { peer, call } = open("bidi", limits);
+  peer.send(settings(pairs)).lines();
+  peer.wire.isStuck = true;
+  call.send(Buffer.alloc(length));
+  expect(peer.lines().slice(1)).toEqual(expected);
+  expect(call.queuedBytes).toBe(length + 5 - expected.reduce((sum, line) => sum + Number(line.slice(7)), 0));
 });

@@ -1,5 +1,5 @@
 import type { ClusterId, MemberId } from "@quorate/common";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Code } from "../../src/index.js";
 import type { IncomingStream, IncomingUnary } from "../../src/peers/peer-calls.js";
 import { defaultPeerLimits, type PeerLimits } from "../../src/peers/peer-limits.js";
@@ -9,6 +9,8 @@ import { probeAnswer } from "../../src/peers/prober.js";
 import { decodeReverseFrame, encodeReverseFrame, type ReverseFrame } from "../../src/peers/reverse-frames.js";
 import { FakeChannel, type FakeStream } from "../support/fake-channel.js";
 import { buildRecorder, settle } from "../support/recorder.js";
+import { PathCheck } from "../../src/peers/path-check.js";
+import { often, serveTcp } from "../support/loopback.js";
 
 const identity = { self: 1n as MemberId, cluster: 1n as ClusterId, version: { server: "3.7.1", minCluster: "3.0.0" } };
 const ids = { "local-member-id": "1", "remote-peer-id": "2" };
@@ -314,4 +316,95 @@ describe("the reverse stream of a link", () => {
     cause(built);
     expect([built.link.isUp, built.lines[2]?.[1]?.error]).toEqual([reason === undefined, reason]);
   });
+});
+
+describe("a link whose path is in doubt", () => {
+  it.each([
+    ["answers", 2],
+    ["fails", 4],
+    ["is silent", 4],
+    ["is closed", 2],
+  ])("and that %s has opened %i connections after the path returns", async (outcome, count) => {
+    const { address } = await serveTcp();
+    const { link, up, clock, channel, opened, lines } = build({}, [`http://${address}`]);
+    up();
+    link.suspect();
+    clock.advance(900);
+    link.suspect();
+    const { calls } = channel("ordered");
+    await expect.poll(() => calls[0]?.request.timeoutMs, often).toBe(150);
+    if (outcome === "answers") calls[0]?.resolve({ kind: "answer", message: Buffer.of() });
+    if (outcome === "fails") calls[0]?.resolve({ kind: "failed", failure: { status: 14, message: "", wasSent: true } });
+    if (outcome === "is closed") link.close();
+    await settle();
+    clock.advance(outcome === "fails" ? 0 : 150);
+    await settle();
+    const reason = count === 4 ? "it is silent, and a new connection is not" : undefined;
+    expect([opened.length, lines[2]?.[1]?.error]).toEqual([count, reason]);
+  });
+
+  it("is not checked while the peer refuses it, and no longer once it is up or closed", () => {
+    const [run, cancel] = [
+      vi.spyOn(PathCheck.prototype, "run").mockResolvedValue(),
+      vi.spyOn(PathCheck.prototype, "cancel"),
+    ];
+    const { link, up, end, pauseMs } = build();
+    link.suspect();
+    for (const cause of [{ isRejected: true }, { code: Code.FailedPrecondition, message: "removed member" }]) {
+      end(cause);
+      link.suspect();
+      pauseMs();
+    }
+    up();
+    link.close();
+    expect([run.mock.calls.length, cancel.mock.calls.length]).toEqual([1, 2]);
+  });
+
+  it.each([
+    [1499, false],
+    [1500, true],
+  ])("and whose attempt failed after %i ms passes small packets: %s", async (ms, passes) => {
+    const { address } = await serveTcp((socket) => socket.write("hello"));
+    const { link, end, clock, pauseMs, up } = build({}, [`http://${address}`]);
+    clock.advance(ms);
+    end();
+    const { pending } = clock;
+    expect([await link.passesSmallPackets(10), clock.pending]).toEqual([passes, pending]);
+    pauseMs();
+    up();
+    expect(await link.passesSmallPackets(10)).toBe(true);
+  });
+
+  it("gives a greeting up at its timeout, at the next one, and when it is closed", async () => {
+    const { link, clock } = build({}, [`http://${(await serveTcp()).address}`]);
+    for (const interrupt of [() => clock.advance(10), () => void link.passesSmallPackets(10), () => link.close()]) {
+      const passes = link.passesSmallPackets(10);
+      interrupt();
+      expect(await passes).toBe(false);
+    }
+  });
+});
+
+it("starts at the first of its new URLs, with the shortest pause and no earlier rejection", () => {
+  const { link, end, pauseMs, opened } = build({}, ["a", "b"]);
+  for (const _ of [1, 2, 3]) {
+    end({ isRejected: true });
+    pauseMs();
+  }
+  link.setUrls(["c", "d"]);
+  expect([opened.at(-1)?.url, link.isRefusing]).toEqual(["c", false]);
+  end({ isRejected: true });
+  expect([link.isRefusing, pauseMs()]).toEqual([false, 100]);
+});
+
+it("forgets its queued messages and its last probe when it breaks", async () => {
+  const { link, up, end, channel, clock } = build();
+  up();
+  channel("urgent").calls[0]?.resolve({ kind: "answer", message: probeAnswer(clock) });
+  await settle();
+  link.send([Buffer.of(1)], 1, "ordered");
+  end();
+  clock.advance(4000);
+  await settle();
+  expect([link.queuedBytes, link.status().roundTripMs]).toEqual([0, undefined]);
 });

@@ -24,7 +24,8 @@ export const heavyTests = {
   "packages/mvcc": [
     "**/{defragment-online,defragment-size,compaction-rewrite,rewrite-turns,live-backup,install,mount-point}",
     "**/{usage,piece-scan,lost-writes,large-write,block-file,search,thread-body,locks,page-walk,write-back}",
-    "{compaction,corruption,model}",
+    "{compaction,corruption,model,bounds}",
+    "body/executor",
   ],
   "packages/replica": ["{operations,snapshots,network,adoption,requests,divergence,simulation,membership,mistakes}"],
   "packages/transport": [

@@ -1,11 +1,12 @@
 import { writeFileSync } from "node:fs";
 import type { Revision } from "@quorate/common";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { Mirror, type Mvcc, type RangeQuery } from "../src/index.js";
 import { FileGuard } from "../src/body/file/file-guard.js";
 import { readNews } from "../src/mirror/news.js";
 import { buildPorts, mustOpen, removeScratch, scratchDirectory, text } from "./support/open.js";
 import { compactFully, everything, oneKey, put, remove } from "./support/write.js";
+import { MirroredFile } from "../src/mirror/mirrored-file.js";
 
 afterEach(removeScratch);
 
@@ -197,4 +198,42 @@ describe("a mirror", () => {
     expect(keysIn(mirror)).toEqual([]);
     mirror.close();
   });
+});
+
+it("a mirror closes its file before it opens it anew, and cannot be read without one", async () => {
+  const [mvcc, close] = [mustOpen(), vi.spyOn(MirroredFile.prototype, "close")];
+  const mirror = mirrorOf(mvcc);
+  expect(() => keysIn(mirror)).toThrow("a mirror is read after it has taken news");
+  const opening = newsFor(mvcc, mirror);
+  for (const _ of [1, 2]) mirror.take(opening);
+  expect(close).toHaveBeenCalledOnce();
+  for (const _ of [1, 2]) mirror.close();
+  mirror.rest();
+  expect([close.mock.calls.length, mirror.state]).toEqual([2, { file: -1, flushedSeq: 0, lastSeq: 0 }]);
+  await mvcc.close();
+});
+
+it("a mirror estimates whether a range is larger than some bytes", async () => {
+  const mvcc = mustOpen();
+  for (const key of "abc") put(mvcc, key, "1");
+  await mvcc.flush();
+  const mirror = mirrorOf(mvcc);
+  follow(mvcc, mirror);
+  const recordBytes = mvcc.uncompressedBytes() / 3;
+  const isLarger = (fields: Partial<RangeQuery>, records: number) =>
+    mirror.isLarger({ range: everything, ...fields }, records * recordBytes);
+  expect([
+    isLarger({}, 2.9),
+    isLarger({ limit: 2 }, 2),
+    isLarger({ limit: 1, sort: { order: "descend", target: "key" } }, 2),
+  ]).toEqual([true, true, true]);
+  const small = [
+    isLarger({}, 3.1),
+    isLarger({ limit: 1, sort: { order: "ascend", target: "key" } }, 2),
+    isLarger({ countOnly: true }, 0),
+    isLarger({ range: oneKey("a") }, 0),
+  ];
+  expect(small).toEqual([false, false, false, false]);
+  mirror.close();
+  await mvcc.close();
 });

@@ -55,4 +55,14 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "794d5700eb": "The cache misses, and the block is decoded again.",
   // transport/peers/reverse-calls.ts: false -> true
   e049266a2f: "No handler of a reverse call reads `isTls`.",
+  // mvcc/head/head.ts: layer.walk(span).current !== undefined -> true
+  "14f74383d9": "The general walk gives the same records.",
+  // mvcc/mirror/mirrored-file.ts: ends.has(this.#lastSeq) -> true
+  e91a2afc16: "The same changes lie in more layers.",
+  // mvcc/read/range-source.ts: isFirst && sink && pool && isLong(limit) -> isFirst && sink && pool || isLong(limit)
+  "79990f79c1": "The same records are read in smaller batches.",
+  // mvcc/read/read-view.ts: revision >= body.revision -> revision > body.revision
+  "1883add9a2": "The general walk gives the same records.",
+  // mvcc/read/read-view.ts: rows >= bounds.rows || bytes >= bounds… -> true
+  "61476e55c5": "One more batch is read, which is empty.",
 };

@@ -1,0 +1,109 @@
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import type { LogFields, Logger, Meter, MetricDefinition, Pacing } from "@quorate/common";
+import { vi } from "vitest";
+import { failureFault } from "../../src/body/failures.js";
+import { FileGuard } from "../../src/body/file/file-guard.js";
+import type { Body, BodyJob, BodyResult, BodySize } from "../../src/body/jobs.js";
+import { HashLock } from "../../src/jobs/hash-lock.js";
+import { Scheduler, type Work } from "../../src/jobs/scheduler.js";
+import { SizeSurveys } from "../../src/jobs/size-surveys.js";
+import { MvccTelemetry } from "../../src/jobs/telemetry.js";
+import { MvccError } from "../../src/mvcc-error.js";
+import { FileOwner } from "../../src/owner/file-owner.js";
+import { ManualClock } from "../support/open.js";
+
+export const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+export const errorWith = (code: string): Error => Object.assign(new Error(code), { code });
+export const parent = { traceId: "1".repeat(32), spanId: "2".repeat(16), traceFlags: 1 };
+
+/** What a promise has come to so far: "pending", its value, or its error. */
+export function follow(promise: Promise<unknown>): () => Promise<unknown> {
+  let outcome: unknown = "pending";
+  const note = (value: unknown): void => {
+    outcome = value;
+  };
+  promise.then(note, note);
+  return () => settle().then(() => outcome);
+}
+
+/** Ports that keep what they are told. */
+export function buildRecorder() {
+  const lines: [string, LogFields | undefined][] = [];
+  const at = (level: string) => (message: string, fields?: LogFields) =>
+    void lines.push([`${level}: ${message}`, fields]);
+  const logger: Logger = { debug() {}, info: at("info"), warn: at("warn"), error: at("error"), fatal: at("fatal") };
+  const definitions: MetricDefinition[] = [];
+  const values: Record<string, number[]> = {};
+  const define = (definition: MetricDefinition) => {
+    definitions.push(definition);
+    const record = (value: number, labels = {}): void => {
+      const name = [definition.name.replace("mvcc.", ""), ...Object.values(labels)].join(" ");
+      values[name] = [...(values[name] ?? []), value];
+    };
+    return { add: record, set: record, record };
+  };
+  const meter: Meter = { counter: define, gauge: define, histogram: define };
+  const exporter = new InMemorySpanExporter();
+  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const clock = new ManualClock();
+  clock.advance(5000);
+  return {
+    ports: { clock, logger, meter, tracer },
+    clock,
+    lines,
+    definitions,
+    values,
+    spans: () => exporter.getFinishedSpans(),
+  };
+}
+
+/** A real scheduler and owner above a database whose jobs end when and how the test says. */
+export function buildJobs(initial: Partial<BodySize> = {}, pacing?: Pick<Pacing, "restMs">) {
+  const recorder = buildRecorder();
+  const { ports } = recorder;
+  const size = {
+    ...{ pageBytes: 1000, pages: 100, freePages: 0, slackPages: 0, walBytes: 0, lastSeq: 0, historyRows: 0 },
+    ...{ savedBytes: 0, extremeBytes: 0, format: 2, isConverted: true, ...initial },
+  } as { -readonly [Name in keyof BodySize]: BodySize[Name] };
+  const running: Parameters<Body["run"]>[] = [];
+  const body = { run: (...call: Parameters<Body["run"]>) => void running.push(call) } as Body;
+  const [urgent, fatal] = [vi.fn<() => Work | undefined>(), vi.fn<(error: Error) => void>()];
+  const failed = (_: unknown, __: unknown, cause: Error) => new MvccError(failureFault("/db", cause));
+  const scheduler = new Scheduler(body, { ...ports, pacing: pacing as Pacing }, urgent, {
+    changed() {},
+    failed,
+    fatal,
+  });
+  const owner = new FileOwner({ path: "/db" }, { ...ports, measureFreeBytes: async () => undefined });
+  owner.attach({ usedBytes: () => 0, fileBytes: () => 0, wake: () => scheduler.pump(), isAwaited: () => false });
+  const parts = {
+    ...{
+      ...ports,
+      ports,
+      scheduler,
+      owner,
+      path: "/db",
+      guard: new FileGuard(),
+      lock: new HashLock(),
+      size: () => size,
+    },
+    telemetry: new MvccTelemetry(ports.tracer, ports.meter),
+    surveys: new SizeSurveys(scheduler, () => size),
+  };
+  const job = (): BodyJob | undefined => running[0]?.[0];
+  return {
+    ...{ ...recorder, parts, scheduler, owner, size, urgent, fatal, job },
+    /** Ends the running job. @returns the kind of the next one. */
+    finish(result: Partial<BodyResult> | Error = {}): string | undefined {
+      const [, done, fail] = running.shift() as Parameters<Body["run"]>;
+      if (result instanceof Error) fail(result);
+      else done({ size: { ...size }, workMs: 0, ...result });
+      return job()?.kind;
+    },
+    /** @returns the kind of the job that runs after this time. */
+    after(ms: number): string | undefined {
+      recorder.clock.advance(ms);
+      return job()?.kind;
+    },
+  };
+}

@@ -1,3 +1,5 @@
+// Silence does not show whether a member is lost, paused or cut off. No advice in this file may
+// therefore remove a member or discard data: only the operator can know that this is needed.
 import {
   type Finding,
   Finding_Severity as Severity,
@@ -35,9 +37,7 @@ export function findLeaderless(members: Members, hasLeader: boolean): Finding[] 
 /** The members that do not respond could have a quorum among themselves. */
 function mayBeCutOff(members: Members): boolean {
   const voters = members.filter(({ learner }) => !learner);
-  const isStopped = (member: MemberCondition): boolean =>
-    members.some((other) => viewOf(other, member)?.link?.refusing === true);
-  return 2 * voters.filter((member) => isAway(member, members) && !isStopped(member)).length > voters.length;
+  return 2 * voters.filter((member) => isAway(member, members) && !isRefusing(member, members)).length > voters.length;
 }
 
 function describeMinority(members: Members): Finding {
@@ -52,28 +52,13 @@ function describeMinority(members: Members): Finding {
 function recoveryAdvice(members: Members): string {
   const voters = members.filter(({ learner }) => !learner);
   const away = voters.filter((member) => isAway(member, members));
-  const survivors = voters.filter(({ silent }) => !silent);
-  const [best] = survivors.sort((a, b) => Number(b.committedIndex - a.committedIndex));
   const start = `Start ${listed(away)} again: a majority of the ${voters.length} voting members is required.`;
-  if (2 * away.length > voters.length)
-    return `${start} A firewall that rejects connections looks the same, so repeat this with the endpoints of all members. If a majority is permanently lost, follow docs/recovery.md.`;
-  const recovery =
-    best === undefined
-      ? "save a snapshot of this member and restore a new cluster from it"
-      : `save a snapshot of member ${best.memberName}, stop all members, start ${best.memberName} once with --force-new-cluster, and add new members with empty data directories`;
-  return (
-    `${start} If that is impossible, make sure that no missing member is still running behind a network partition. Then ${recovery}. ` +
-    "The most recent writes may be lost."
-  );
+  return `${start} A firewall that rejects connections looks the same, so repeat this with the endpoints of all members. If a majority is permanently lost, follow docs/recovery.md.`;
 }
 
 /** Reports members that do not respond. A member that only the asked one cannot reach has a cut link instead. */
 export function findSilent(members: Members): Finding[] {
   if (mayBeCutOff(members)) return [];
-  // Removing a member is a write, so it takes a quorum.
-  const ifLost = isQuorumLost(members)
-    ? "It cannot be removed until the cluster has a quorum again."
-    : "If it is permanently lost, remove it and add a new one.";
   return members
     .filter((member) => isAway(member, members))
     .map((member) => {
@@ -81,9 +66,9 @@ export function findSilent(members: Members): Finding[] {
       const sentence = isOpen
         ? `Member ${member.memberName} does not respond, although its connections are open: it may be suspended or overloaded, or have just lost its network.`
         : `Member ${member.memberName} is unreachable from all other members.`;
-      const advice = isOpen
-        ? "Check its process, and the load and the network of its host."
-        : `Restart it, or check its host and network. ${ifLost}`;
+      const advice = isRefusing(member, members)
+        ? "Restart it, or check its host and network. If it does not start, its log names the next step."
+        : "Check its process, its CPU limit, and the load and the network of its host.";
       const starved = reportedStarvation(member, members) && {
         sentence: `Member ${member.memberName} does not respond, and was short of CPU time when it last did. The evidence does not decide whether it still runs.`,
         advice: "Check its CPU limit and the load of its host.",
@@ -119,6 +104,11 @@ function reportedStarvation(member: MemberCondition, members: Members): Reported
 export function starvationOfSilent(member: MemberCondition, members: Members): ReportedShortage | undefined {
   const report = member.silent ? reportedStarvation(member, members) : undefined;
   return report !== undefined && report.ageUs < starvedSilenceUs ? report : undefined;
+}
+
+/** Its process has probably ended. */
+function isRefusing(member: MemberCondition, members: Members): boolean {
+  return members.some((other) => viewOf(other, member)?.link?.refusing === true);
 }
 
 function isConnected(from: MemberCondition | undefined, to: MemberCondition): boolean {

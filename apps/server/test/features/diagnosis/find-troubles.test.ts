@@ -111,19 +111,32 @@ describe("a diagnosis", () => {
   const alone = { peers: [] };
 
   it.each([true, false])("advises recovery, not removal, without a quorum (leader still known: %s)", (hasLeader) => {
-    const [first, ...others] = findTroubles(
-      buildEvidence({ one: { peers: refusing }, two: away, three: away }, { hasLeader }),
-    );
+    const [first] = findTroubles(buildEvidence({ one: { peers: refusing }, two: away, three: away }, { hasLeader }));
     expect(first?.kind).toBe("no-leader");
     // The others may be a quorum behind a firewall that rejects connections.
     expect(first?.advice).toMatch(/firewall.*docs\/recovery.md/);
-    expect(first?.advice).not.toContain("force");
-    expect(others.map(({ advice }) => advice.includes("cannot be removed"))).toEqual([true, true]);
   });
 
-  it("advises a new cluster only if the missing members cannot be a quorum", () => {
-    const [first] = findTroubles(buildEvidence({ one: alone, two: away, three: { ...alone, learner: true } }));
-    expect(first?.advice).toMatch(/network partition.*start one once with --force-new-cluster/);
+  it("advises nothing destructive for silent members, whatever their links show", () => {
+    const views = ["cut", "down", "unsteady", "good", "unknown"].flatMap((state) =>
+      [true, false].map((connected) => ({
+        connected,
+        link: LinkCondition.create({ state, refusing: state === "down" }),
+      })),
+    );
+    const scenes = views.flatMap((view) => {
+      const heard = { peers: [2n, 3n].map((memberId) => PeerCondition.create({ memberId, ...view })) };
+      return [heard, away, { ...heard, learner: true }].map((three) => ({ one: heard, two: away, three }));
+    });
+    const findings = scenes.flatMap((scene) => findTroubles(buildEvidence(scene)));
+    expect(findings.map(({ kind }) => kind)).toEqual(expect.arrayContaining(["member-away", "no-leader"]));
+    expect(findings.filter(({ advice }) => /remove|replace|force|restore|delete/i.test(advice))).toEqual([]);
+  });
+
+  it("advises no restart for a member that may still be running", () => {
+    expect(findTroubles(buildEvidence({ one: alone, two: alone, three: away }))).toMatchObject([
+      { kind: "member-away", advice: expect.stringMatching(/^Check its process, its CPU limit/) },
+    ]);
   });
 
   it("blames no link for a frozen member to which one silent connection is still open", () => {

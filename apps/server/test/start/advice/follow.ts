@@ -1,8 +1,6 @@
 // An operator who reads advice and does what it says.
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect } from "vitest";
-import { scratchDirectory } from "../../process/scratch.js";
 import { type Host, startAll, stopAll } from "../site.js";
 
 /** The phrases of advice, with what an operator does for each. `host` needs the help, and `other` has its data. */
@@ -11,10 +9,7 @@ function actionsOf(host: Host, other: Host, flags: readonly string[]): [RegExp, 
   const flagOf = ([, name = "", value]: string[]) => `--${name.toLowerCase().replaceAll("_", "-")}=${value}`;
   const startAsPrinted = () => host.start(...flags, ...[...printed.matchAll(/^ETCD_(\w+)="(.*)"$/gm)].map(flagOf));
   return [
-    [
-      /run "quoratectl member remove" with its ID|remove it and/,
-      async () => other.ctl("member", "remove", await other.idOf(host)),
-    ],
+    [/run "quoratectl member remove" with its ID/, async () => other.ctl("member", "remove", await other.idOf(host))],
     [new RegExp(`move the contents of ${host.data} away`), () => host.remove()],
     [
       /run "quoratectl (member add [^"]+)"/,
@@ -27,14 +22,6 @@ function actionsOf(host: Host, other: Host, flags: readonly string[]): [RegExp, 
       /Start the member with --join|Set --join to the client URLs of other|remove --force-new-cluster/,
       () => host.start(host.joinFlag),
     ],
-    [
-      /add a new one|add new members with empty data directories/,
-      () => {
-        host.remove();
-        return host.start(host.joinFlag);
-      },
-    ],
-    [/save a snapshot of member m1/, () => other.ctl("snapshot", "save", join(scratchDirectory(), "snapshot"))],
     [/stop them|stop all members/, () => stopAll(host.all)],
     [/once with --force-new-cluster|force a new cluster/, () => startAll([other], "--force-new-cluster")],
     [/start the member again|Restart it|Start member m\d again|restart one member/, () => startAll([host])],

@@ -31,12 +31,10 @@ async function remedy(
   await expectHealthy(host.all);
 }
 
-const afterStop = (size: number, sentences: readonly string[]) => async (kind: FindingKind) => {
+const afterStop = (size: number, words: string) => async (kind: FindingKind) => {
   const [, host] = await launchHosts(size);
-  for (const words of sentences) {
-    await host.stop();
-    await remedy(host, kind, words);
-  }
+  await host.stop();
+  await remedy(host, kind, words);
 };
 
 const withCertificate = (daysLeft: number) => async (kind: FindingKind) => {
@@ -63,8 +61,8 @@ const withCertificate = (daysLeft: number) => async (kind: FindingKind) => {
 };
 
 export const realRemedies: Remedies = {
-  "member-away": afterStop(3, ["Restart it", "permanently lost"]),
-  "no-leader": afterStop(2, ["Start member", "Then save"]),
+  "member-away": afterStop(3, "Restart it"),
+  "no-leader": afterStop(2, "Start member"),
   "certificate-expiring": withCertificate(3),
   "certificate-expired": withCertificate(-1),
 

@@ -1,11 +1,8 @@
-import type { Clock, MemberId, PeerNetwork } from "@quorate/common";
+import type { PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto";
 import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { buildVersion } from "../../ports/build-version.js";
-import type { CpuLimit } from "../../ports/cpu-limit.js";
-import type { MemoryGauge } from "../contract/core-options.js";
-import type { LinkSummary } from "../contract/link-state.js";
 import type { Progress } from "../contract/progress.js";
 import type { Stall } from "../contract/stall.js";
 import type { Leadership } from "../lead/leadership.js";
@@ -13,33 +10,14 @@ import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
 import { microseconds } from "../tracing/microseconds.js";
 import type { Stages } from "../tracing/stages.js";
-import { cpuWaitPercentMin } from "./disk-speed.js";
 import { LeaderHistory } from "./leader-history.js";
-import { TickDelays } from "./tick-delays.js";
+import { hasReportedShortage, interruptionOf, type PeerView } from "./peer-view.js";
+import { type CpuMeasurement, type ShortagePorts, Shortages, shortageMs } from "./shortages.js";
 
-/** The longest delay is kept for each of these pieces of the last minute. */
-const pieceMs = 10_000;
-const pieces = 6;
-/** The probe that measured the reported round-trip time began at most this long ago. */
-const probeAgeMaxMs = 10_000;
-/** A shortage of CPU time or memory counts for this long. */
-const shortageMs = 10_000;
-/** A tick that is late by less than this, or has lost less time, is scheduling noise. */
-const stalledMsMin = 50;
 /** A peer's last report of a shortage is passed on for this long. */
 const reportedMs = 600_000;
 /** A peer that is short of CPU time gets this long to tell its condition. */
 const starvedAnswerMs = 2500;
-
-/** What fault masking has measured. `status` is the peer's last report, which has arrived `ageMs` ago. */
-type PeerView = LinkSummary &
-  Readonly<{ id: MemberId; grade: string; isPrompt: boolean; ageMs: number }> &
-  Readonly<{ status: Readonly<{ isThrottled: boolean; isUnlimited: boolean }> | undefined }>;
-type Measurements = Readonly<{
-  peers: readonly PeerView[];
-  lostCpuMs: number;
-  isStarved: boolean;
-}>;
 
 type ConditionParts = Readonly<{
   state: MemberState;
@@ -50,15 +28,10 @@ type ConditionParts = Readonly<{
   questions: PeerQuestions;
   others: OtherMembers;
   hub: { stats(): WatchStats };
-  availability: Measurements;
+  availability: CpuMeasurement & Readonly<{ peers: readonly PeerView[] }>;
 }>;
-type ConditionPorts = Readonly<{
-  clock: Clock;
-  network?: PeerNetwork | undefined;
-  cpuLimit?: CpuLimit | undefined;
-  memoryGauge?: MemoryGauge | undefined;
-  hasRoom?: (() => boolean) | undefined;
-}>;
+type ConditionPorts = ShortagePorts &
+  Readonly<{ network?: PeerNetwork | undefined; hasRoom?: (() => boolean) | undefined }>;
 
 /** Knows how this member is, and asks the others how they are. */
 export class MemberConditions {
@@ -66,16 +39,14 @@ export class MemberConditions {
   readonly #parts: ConditionParts;
   readonly #ports: ConditionPorts;
   readonly #quotaBytes: number;
-  readonly #busy = Array.from({ length: pieces }, () => ({ piece: -1, ms: 0 }));
-  readonly #delays = new TickDelays();
+  readonly #shortages: Shortages;
   readonly #included: (() => Partial<MemberCondition>)[] = [];
-  readonly #pressureAtMs = { high: Number.NEGATIVE_INFINITY, critical: Number.NEGATIVE_INFINITY };
-  #tickDueMs: number | undefined;
 
   constructor(parts: ConditionParts, options: { store: { quotaBytes: number | undefined } }, ports: ConditionPorts) {
     this.#parts = parts;
     this.#ports = ports;
     this.leaders = new LeaderHistory(parts.state.member, ports);
+    this.#shortages = new Shortages(ports);
     this.#quotaBytes = options.store.quotaBytes ?? 0;
     parts.questions.register(PeerQuestion.condition, async () => MemberCondition.encode(this.own()));
   }
@@ -87,29 +58,22 @@ export class MemberConditions {
 
   /** The clock of the core ticks. When that is late, the thread was busy with something else. */
   ticked(nextInMs: number): void {
-    const nowMs = this.#ports.clock.monotonicMs();
-    const lateMs = nowMs - (this.#tickDueMs ?? nowMs);
-    this.#tickDueMs = nowMs + nextInMs;
-    const { lostCpuMs } = this.#parts.availability;
-    const lostMs = lostCpuMs < stalledMsMin ? 0 : lostCpuMs;
-    this.#delays.add(nowMs, lateMs, lostMs);
-    this.#noteInterruptions(nowMs, { lateMs, lostMs });
-    const pressure = this.#ports.memoryGauge?.pressure() ?? "none";
-    if (pressure !== "none") this.#pressureAtMs[pressure] = nowMs;
-    const piece = Math.floor(nowMs / pieceMs);
-    const slot = this.#busy[piece % pieces] as { piece: number; ms: number };
-    if (slot.piece !== piece) slot.ms = 0;
-    slot.piece = piece;
-    slot.ms = Math.max(slot.ms, lateMs);
+    const { stages, leadership, availability } = this.#parts;
+    const { interruptions } = stages;
+    const pause = this.#shortages.ticked(nextInMs, availability);
+    interruptions.ticked(this.#ports.clock.monotonicMs(), leadership.leader);
+    if (pause !== undefined) interruptions.add(pause);
+    for (const peer of availability.peers) {
+      const kind = interruptionOf(peer);
+      if (kind !== undefined) interruptions.add(kind, peer.id);
+    }
   }
 
   own(): MemberCondition {
     const { state, progress, leadership, stall, stages, hub, others } = this.#parts;
     const syncs = stages.syncs();
     const watches = hub.stats();
-    const nowMs = this.#ports.clock.monotonicMs();
-    const oldest = Math.floor(nowMs / pieceMs) - pieces;
-    const busy = this.#busy.filter(({ piece }) => piece > oldest).map(({ ms }) => ms);
+    const shortages = this.#shortages;
     return MemberCondition.create({
       memberId: state.member,
       memberName: others.nameOf(state.member),
@@ -129,16 +93,15 @@ export class MemberConditions {
       diskFull: this.#ports.hasRoom?.() === false,
       diskWaitUs: microseconds(stall.waitMs),
       diskWaitMaxUs: microseconds(stall.longestWaitMs),
-      busyMaxUs: microseconds(Math.max(0, ...busy)),
-      delayMedianUs: microseconds(this.#delays.since(nowMs - pieces * pieceMs).medianMs),
-      delayMaxUs: microseconds(this.#delays.since(nowMs - probeAgeMaxMs).maxMs),
+      busyMaxUs: microseconds(shortages.busyMaxMs),
+      delayMedianUs: microseconds(shortages.delayMedianMs),
+      delayMaxUs: microseconds(shortages.delayMaxMs),
       cpuLimitMillicores: BigInt(this.#ports.cpuLimit?.millicores ?? 0),
       cpuThrottledPercent: BigInt(Math.round(100 * (this.#ports.cpuLimit?.throttledShare() ?? 0))),
       resources: {
-        cpuWaitPercent: BigInt(this.#cpuWaitPercent(nowMs)),
+        cpuWaitPercent: BigInt(shortages.cpuWaitPercent),
         syncMedianUs: microseconds(syncs.latestMedianMs),
-        memoryPressure:
-          (["critical", "high"] as const).find((one) => nowMs - this.#pressureAtMs[one] < shortageMs) ?? "",
+        memoryPressure: shortages.memoryPressure ?? "",
       },
       ...Object.assign({}, ...this.#included.map((fields) => fields())),
       peers: others.ids.map((id) => {
@@ -154,7 +117,7 @@ export class MemberConditions {
             roundTripUs: microseconds(link.roundTripMs ?? 0),
             receiving: link.isReceiving,
             refusing: link.isRefusing,
-            ...(isStarved(link, reportedMs) && {
+            ...(hasReportedShortage(link, reportedMs) && {
               starved: { hasCpuLimit: link.status?.isUnlimited !== true, ageUs: microseconds(link.ageMs) },
             }),
           },
@@ -166,8 +129,8 @@ export class MemberConditions {
   /** How all members are, this one first. @param options `isPatient`: waits longer if one is short of CPU time. */
   async all({ isPatient = false } = {}): Promise<readonly MemberCondition[]> {
     const { others, state, availability } = this.#parts;
-    const options =
-      isPatient && availability.peers.some((peer) => isStarved(peer, shortageMs)) ? { timeoutMs: starvedAnswerMs } : {};
+    const waits = isPatient && availability.peers.some((peer) => hasReportedShortage(peer, shortageMs));
+    const options = waits ? { timeoutMs: starvedAnswerMs } : {};
     const answers = await others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition, options);
     return [
       this.own(),
@@ -179,26 +142,4 @@ export class MemberConditions {
       }),
     ];
   }
-
-  #noteInterruptions(nowMs: number, { lateMs, lostMs }: { lateMs: number; lostMs: number }): void {
-    const { stages, leadership, availability } = this.#parts;
-    const { interruptions } = stages;
-    interruptions.ticked(nowMs, leadership.leader);
-    const isShort = lostMs > 0 && (availability.isStarved || this.#cpuWaitPercent(nowMs) >= cpuWaitPercentMin);
-    if (isShort || this.#ports.cpuLimit?.isThrottled === true) interruptions.add("starved");
-    else if (lateMs >= stalledMsMin) interruptions.add("stalled");
-    for (const { id, grade, isPrompt, isRefusing } of availability.peers) {
-      if (isRefusing) interruptions.add("peer-stopped", id);
-      else if (grade === "cut") interruptions.add("link-cut", id);
-      else if (grade === "slow" || !isPrompt) interruptions.add("link-late", id);
-    }
-  }
-
-  #cpuWaitPercent(nowMs: number): number {
-    return Math.round((100 * this.#delays.lostSince(nowMs - shortageMs)) / shortageMs);
-  }
-}
-
-function isStarved({ status, ageMs, isRefusing }: PeerView, withinMs: number): boolean {
-  return status?.isThrottled === true && !isRefusing && ageMs < withinMs;
 }

@@ -1,0 +1,19 @@
+import type { MemberId } from "@quorate/common";
+import type { LinkSummary } from "../contract/link-state.js";
+import type { InterruptionKind } from "../tracing/interruptions.js";
+
+/** What fault masking has measured. `status` is the peer's last report, which has arrived `ageMs` ago. */
+export type PeerView = LinkSummary &
+  Readonly<{ id: MemberId; grade: string; isPrompt: boolean; ageMs: number }> &
+  Readonly<{ status: Readonly<{ isThrottled: boolean; isUnlimited: boolean }> | undefined }>;
+
+export function hasReportedShortage({ status, ageMs, isRefusing }: PeerView, withinMs: number): boolean {
+  return status?.isThrottled === true && !isRefusing && ageMs < withinMs;
+}
+
+/** How a peer or its link holds up requests, if it does. */
+export function interruptionOf({ grade, isPrompt, isRefusing }: PeerView): InterruptionKind | undefined {
+  if (isRefusing) return "peer-stopped";
+  if (grade === "cut") return "link-cut";
+  return grade === "slow" || !isPrompt ? "link-late" : undefined;
+}

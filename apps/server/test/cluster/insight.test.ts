@@ -7,6 +7,7 @@ import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import type { CallOptions } from "../support/fake-call.js";
+import { faulty } from "../support/faulty-cluster.js";
 import { type Ask, guard, logIn } from "../support/guarded.js";
 import type { PlainMessage } from "../support/plain.js";
 
@@ -231,6 +232,72 @@ describe("a trace that a member remembers", () => {
       const expected = { explanation: expect.stringMatching(story), wait: { kind: "election", memberIds: [leader] } };
       expect(traces).toMatchObject([expected, expected]);
       harness.cluster.wake(leader);
+    });
+
+    it("for a put that waited for a requested transfer, while another member is cut off", async () => {
+      const { harness, cluster, leader, followers, around } = await faulty(await mustStart());
+      const [next, away] = followers;
+      around(away, { isCut: true });
+      await cluster.advance(3000);
+      cluster.machine(next).syncMs = { min: 40, max: 40 };
+      harness.begin(leader, "Maintenance/MoveLeader", { targetID: `${next}` });
+      await cluster.until(() => harness.member(leader).front.state.leader !== leader);
+      cluster.pause(next);
+      const put = harness.begin(leader, "KV/Put", { key: "a" });
+      await cluster.advance(200);
+      cluster.wake(next);
+      await cluster.until(() => put.isOver);
+      const { trace } = await traceAt(harness, leader, await onlyPut(harness, leader));
+      expect(trace?.explanation).toContain(`because leader m${leader} was asked to transfer the leadership`);
+    });
+
+    it("for a put at a member whose links are too slow for the others to be asked", async () => {
+      const { harness, cluster, leader, followers, around } = await faulty(await mustStart());
+      const [at] = followers;
+      around(at, { delayMs: 600 });
+      await cluster.advance(5000);
+      const put = harness.begin(at, "KV/Put", { key: "a" });
+      await cluster.until(() => put.isOver);
+      const { traces } = await tracesAt(harness, at, { method: "etcdserverpb.KV/Put", local: true });
+      expect(traces).toMatchObject([{ wait: { kind: "link", memberIds: [at, leader] } }]);
+    });
+
+    it("for a put that waited for a member that is too short of CPU time to be asked", async () => {
+      const { harness, cluster, leader, followers } = await faulty(await mustStart());
+      const [slow, away] = followers;
+      cluster.crash(away, "process");
+      for (let round = 0; round < 4; round++) {
+        cluster.pause(slow);
+        await cluster.advance(400);
+        cluster.wake(slow);
+        await cluster.advance(200);
+      }
+      cluster.pause(slow);
+      const put = harness.begin(leader, "KV/Put", { key: "a" });
+      await cluster.advance(700);
+      cluster.wake(slow);
+      await cluster.until(() => put.isOver);
+      cluster.pause(slow);
+      const { traces } = await tracesAt(harness, leader, { method: "etcdserverpb.KV/Put", local: true });
+      cluster.wake(slow);
+      expect(traces[0]?.explanation).toContain(`member m${slow}, which had reported a shortage of CPU time`);
+    });
+
+    it("for a put before the restart of a member that had held it up", async () => {
+      const { harness, cluster, leader, followers } = await faulty(await mustStart());
+      const [slow, away] = followers;
+      cluster.crash(away, "process");
+      cluster.pause(slow);
+      const put = harness.begin(leader, "KV/Put", { key: "a" });
+      await cluster.advance(700);
+      cluster.wake(slow);
+      await cluster.until(() => put.isOver);
+      await cluster.advance(2000);
+      cluster.crash(slow, "process");
+      await cluster.finished(cluster.start(slow));
+      await cluster.advance(1000);
+      const { trace } = await traceAt(harness, leader, await onlyPut(harness, leader));
+      expect(trace?.explanation).toContain(`waiting for member m${slow}, which was stalled`);
     });
 
     it("for each of more requests than the other members are asked about", async () => {

@@ -12,8 +12,11 @@ export function hasReportedShortage({ status, ageMs, isRefusing }: PeerView, wit
 }
 
 /** How a peer or its link holds up requests, if it does. */
-export function interruptionOf({ grade, isPrompt, isRefusing }: PeerView): InterruptionKind | undefined {
+export function interruptionOf({ grade, isPrompt, isRefusing, status }: PeerView): InterruptionKind | undefined {
   if (isRefusing) return "peer-stopped";
   if (grade === "cut") return "link-cut";
-  return grade === "slow" || !isPrompt ? "link-late" : undefined;
+  if (grade !== "slow" && isPrompt) return undefined;
+  if (status?.isThrottled === true) return "peer-starved";
+  // The grade leaves out the delays during which either end was busy.
+  return grade === "slow" ? "link-slow" : "link-late";
 }

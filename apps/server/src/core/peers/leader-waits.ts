@@ -43,12 +43,12 @@ export class LeaderWaits {
     const { leader, term } = raft;
     const tracer = this.#tracer;
     if (leader === undefined) return;
-    this.#parts.stages.interruptions.leaderKnown(this.#clock.monotonicMs(), leader);
+    const reason = leaders.reasonForHandOver(leader);
+    this.#parts.stages.interruptions.leaderKnown({ leader, sinceMs: this.#clock.monotonicMs(), reason });
     if (tracer === undefined) return;
     const old = this.#leader;
     this.#leader = leader;
     const waiting = [...spans.waitingRequests, ...readSpans.waitingRequests];
-    const reason = leaders.reasonForHandOver(leader);
     if (waiting.length === 0 && reason === undefined) return;
     const endMs = this.#clock.wallMs();
     const attributes = { "raft.term": term, "raft.leader": leader.toString(16), "raft.leader.old": old?.toString(16) };

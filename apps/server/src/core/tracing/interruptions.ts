@@ -10,12 +10,13 @@ export type Interruption = Readonly<{
 }>;
 
 /**
- * - `down`: the process was not running.
+ * - `down`: this process had not started, so it has no record. An earlier one may have run.
  * - `stalled`: its main thread was blocked, or the process was suspended.
  * - `starved`: it was short of CPU time.
  * - `leaderless`: it knew no leader.
  * - `disk`: a write to its log was slow.
- * - `link-late`, `link-cut`, `peer-stopped`: a peer responded late, did not respond, or refused connections.
+ * - `link-cut`, `peer-stopped`: a peer did not respond, or refused connections.
+ * - `peer-starved`, `link-slow`, `link-late`: a peer responded late. Its reports blame its CPU time, the link, or neither.
  */
 export type InterruptionKind = (typeof interruptionKinds)[number];
 export const interruptionKinds = [
@@ -25,14 +26,16 @@ export const interruptionKinds = [
   "leaderless",
   "disk",
   "link-late",
+  "link-slow",
   "link-cut",
   "peer-stopped",
+  "peer-starved",
 ] as const;
 
-/** A leader, and when this member learned of it. */
-export type KnownLeader = Readonly<{ leader: MemberId; sinceMs: number }>;
+/** A leader, and when this member learned of it. Only its predecessor knows the `reason` of a hand-over. */
+export type KnownLeader = Readonly<{ leader: MemberId; sinceMs: number; reason?: string | undefined }>;
 
-/** A member cannot know since when it was down. No request lasts this long. */
+/** Stands for all time before the start. No member keeps a request this long. */
 const downMs = 86_400_000;
 const keptMax = 96;
 const leadersMax = 8;
@@ -61,9 +64,8 @@ export class Interruptions {
   }
 
   /** This does not wait for a tick, because the requests that an election has held up end at once. */
-  leaderKnown(sinceMs: number, leader: MemberId): void {
-    if (leader !== this.leaders.at(-1)?.leader)
-      this.leaders = [...this.leaders.slice(1 - leadersMax), { leader, sinceMs }];
+  leaderKnown(known: KnownLeader): void {
+    if (known.leader !== this.leaders.at(-1)?.leader) this.leaders = [...this.leaders.slice(1 - leadersMax), known];
   }
 
   /** The time between the last two ticks was interrupted. */

@@ -4,6 +4,7 @@ import { isLinkFault } from "../../core/contract/link-state.js";
 import type { ServiceCause } from "../../core/contract/service-level.js";
 import { isAway, nameOf } from "./find-absent.js";
 import type { Evidence } from "./find-troubles.js";
+import { leaderChangeReasons } from "./leader-change-reasons.js";
 
 type CauseAnalysis = { causes: Cause[]; risk: string };
 type Members = readonly MemberCondition[];
@@ -28,15 +29,15 @@ const refusalTriggers = new Map<string, Trigger>([
 ] satisfies [ServiceCause, Trigger][]);
 
 /** The reasons of leader changes that a fault can explain. */
-const changeTriggers = new Map<string, Trigger>([
-  ["cut-link", ["had a cut link", delays]],
-  ["slow-link", ["had slow or lossy links", delays]],
-  ["cpu-starved", ["was short of CPU time", cpu]],
-  ["disk-stalled", ["had a stalled or full disk", disk]],
-  ["slow-disk", ["had a slow disk", disk]],
-  ["no-quorum", ["reached no quorum", delays]],
-  ["timeout", ["did not respond", delays]],
-  ["stopped", ["stopped", ["member-away"]]],
+const changeTriggers = new Map<string, readonly FindingKind[]>([
+  ["cut-link", delays],
+  ["slow-link", delays],
+  ["cpu-starved", cpu],
+  ["disk-stalled", disk],
+  ["slow-disk", disk],
+  ["no-quorum", delays],
+  ["timeout", delays],
+  ["stopped", ["member-away"]],
 ]);
 
 /** Adds to each cause what the cluster has done about it, and says what one more failure would cost. */
@@ -75,12 +76,12 @@ function isAbsence({ kind }: Finding): boolean {
 }
 
 function describeLeaderChange(change: LeaderChange | undefined, members: Members): Reaction[] {
-  const trigger = changeTriggers.get(change?.reason ?? "");
-  if (change === undefined || change.previousId === change.leaderId || trigger === undefined) return [];
+  const kinds = changeTriggers.get(change?.reason ?? "");
+  if (change === undefined || change.previousId === change.leaderId || kinds === undefined) return [];
   const time = new Date(Number(change.timeUs / 1000n)).toUTCString();
   const [from, to] = [nameOf(change.previousId, members), nameOf(change.leaderId, members)];
-  const sentence = `Member ${to} became the leader because member ${from} ${trigger[0]} (${time}).`;
-  return [{ sentence, member: change.previousId, kinds: trigger[1] }];
+  const sentence = `Member ${to} became the leader because member ${from} ${leaderChangeReasons.get(change.reason)} (${time}).`;
+  return [{ sentence, member: change.previousId, kinds }];
 }
 
 function describeRefusals(members: Members): Reaction[] {

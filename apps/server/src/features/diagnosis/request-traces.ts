@@ -364,7 +364,9 @@ function isComplete({ parts }: KeptRequest, members: readonly MemberId[]): boole
 /** Keeps those that overlap the request, unless the member has forgotten some since it last reported them. */
 function noteInterruptions(request: KeptRequest, member: MemberId, recent: readonly Interruption[]): void {
   const during = recent.filter(({ startMs, endMs }) => startMs < request.endMs && endMs > request.startMs);
-  if (during.length >= (request.interruptions.get(member)?.length ?? 0)) request.interruptions.set(member, during);
+  const known = request.interruptions.get(member);
+  const hasRestarted = during.some(({ kind }) => kind === "down") && known?.every(({ kind }) => kind !== "down");
+  if (hasRestarted !== true && during.length >= (known?.length ?? 0)) request.interruptions.set(member, during);
 }
 
 function receivedInterruptions(spans: readonly TraceSpan[], answeredMs: number): Interruption[] {

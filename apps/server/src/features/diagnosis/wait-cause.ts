@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { Interruption, InterruptionKind, KnownLeader } from "../../core/tracing/interruptions.js";
+import { leaderChangeReasons } from "./leader-change-reasons.js";
 import type { NameOf } from "./span-tree.js";
 
 /** The values of `RequestWait.kind`. */
@@ -45,6 +46,7 @@ const stalledMs = 500;
 /** A member that is starved for this share of a request is blamed for the delays of its links and its disk too. */
 const starvedShare = 1 / 3;
 const silentKinds: readonly InterruptionKind[] = ["link-cut", "peer-stopped"];
+const lateKinds: readonly InterruptionKind[] = ["peer-starved", "link-slow", "link-late"];
 
 /**
  * Why a stage was still waiting at a moment. A stage only measures elapsed time, so whatever has held
@@ -108,7 +110,9 @@ class Moment {
   pauseOf(members: readonly MemberId[]): WaitCause | undefined {
     for (const member of members) {
       const [name, culprits] = [this.#given.nameOf(member), [member]];
-      if (this.has(member, "down")) return { kind: "down", what: `waiting for member ${name} to start`, culprits };
+      // A member does not know what it did before its start, so this one must have seen it down.
+      if (this.has(member, "down") && this.#peers(this.#given.self, ["peer-stopped"]).includes(member))
+        return { kind: "down", what: `waiting for member ${name} to start`, culprits };
       const isStalled = this.has(member, "stalled");
       if (this.has(member, "starved") || (isStalled && this.had(member, "starved"))) return this.starved(member);
       if (isStalled) return { kind: "stalled", what: `waiting for member ${name}, which was stalled`, culprits };
@@ -118,7 +122,7 @@ class Moment {
 
   /** This member is cut off, or its leader is about to be replaced. */
   missingLeader(): WaitCause | undefined {
-    const { self, leaders, nameOf } = this.#given;
+    const { self, leaders, endMs, nameOf } = this.#given;
     if (this.#isPausedFor(self, stalledMs)) return undefined;
     const cutOff = this.#cutOff(self);
     if (cutOff !== undefined) return cutOff;
@@ -126,13 +130,15 @@ class Moment {
     const next = leaders.find(({ sinceMs }) => sinceMs > this.#atMs);
     const isLeaderless = this.has(self, "leaderless");
     if (old !== undefined && next !== undefined) {
-      // It takes a while to notice that a leader has fallen silent.
+      // It takes a while to notice that a leader has fallen silent. The limit is longer for one that
+      // is often paused, so it can be replaced while it only counts as late.
+      const isGone = !this.#hasRecord(old) && next.sinceMs <= endMs;
+      const kinds = isGone ? [...silentKinds, ...lateKinds] : silentKinds;
       const fallsSilent = this.#all(self).some(
-        ({ kind, peer, startMs, endMs }) =>
-          silentKinds.includes(kind) && peer === old && endMs > this.#atMs && startMs < next.sinceMs,
+        (one) => kinds.includes(one.kind) && one.peer === old && one.endMs > this.#atMs && one.startMs < next.sinceMs,
       );
       if (isLeaderless || fallsSilent) {
-        const what = `waiting for the election of member ${nameOf(next.leader)}, because leader ${nameOf(old)} ${this.#failureOf(old)}`;
+        const what = `waiting for the election of member ${nameOf(next.leader)}, because leader ${nameOf(old)} ${leaderChangeReasons.get(next.reason ?? "") ?? this.#failureOf(old)}`;
         return { kind: "election", what, culprits: [old] };
       }
     }
@@ -163,12 +169,13 @@ class Moment {
     if (this.had(self, "link-cut", peer)) return old === self ? "had a cut link" : "did not respond";
     if (this.#all(old).some((one) => one.kind === "disk" && one.endMs - one.startMs >= stalledMs))
       return "had a stalled disk";
-    return this.had(self, "link-late", peer) ? "had slow links" : "gave up the leadership";
+    if (!lateKinds.some((kind) => this.had(self, kind, peer))) return "gave up the leadership";
+    return this.#blamesLink(self, old) ? "had slow links" : "did not respond";
   }
 
   #linkToLeader(leader: MemberId): WaitCause | undefined {
     const { self, nameOf } = this.#given;
-    if (this.#peers(self, ["link-late"]).includes(leader)) return this.#late(self, [leader]);
+    if (this.#peers(self, lateKinds).includes(leader)) return this.#late(self, [leader]);
     if (!this.#peers(self, silentKinds).includes(leader)) return undefined;
     const what = `waiting for leader ${nameOf(leader)}, which member ${nameOf(self)} could not reach`;
     return { kind: "unreachable", what, culprits: [self, leader] };
@@ -177,28 +184,47 @@ class Moment {
   #cutOff(member: MemberId): WaitCause | undefined {
     const silent = this.#peers(member, silentKinds);
     if (this.#leavesQuorum(silent)) return undefined;
+    // If the link itself was cut, the other end has noticed that too.
+    const pause = this.pauseOf(silent.filter((peer) => !this.had(peer, "link-cut", member)));
+    if (pause !== undefined) return pause;
     const what = `waiting for a quorum, because member ${this.#given.nameOf(member)} could not reach ${this.#listed(silent)}`;
     return { kind: "unreachable", what, culprits: [member, ...silent] };
   }
 
   #lateQuorum(member: MemberId): WaitCause | undefined {
-    if (this.#leavesQuorum(this.#peers(member, ["link-late", ...silentKinds]))) return undefined;
-    return this.#late(member, this.#peers(member, ["link-late"]));
+    if (this.#leavesQuorum(this.#peers(member, [...lateKinds, ...silentKinds]))) return undefined;
+    return this.#late(member, this.#peers(member, lateKinds));
   }
 
   #late(member: MemberId, peers: readonly MemberId[]): WaitCause {
-    const { interruptions, nameOf } = this.#given;
+    const { nameOf } = this.#given;
     const pause = this.pauseOf(peers);
     if (pause !== undefined) return pause;
+    const starved = this.#peers(member, ["peer-starved"]).find(
+      (peer) => peers.includes(peer) && !this.#hasRecord(peer),
+    );
+    if (starved !== undefined) {
+      const what = `waiting for member ${nameOf(starved)}, which had reported a shortage of CPU time`;
+      return { kind: "cpu", what, culprits: [starved] };
+    }
     const culprits = [member, ...peers];
-    // Only a peer's own record can rule out that it was paused.
-    if (peers.some((peer) => !interruptions.has(peer))) {
+    if (!peers.every((peer) => this.#blamesLink(member, peer))) {
       const what = `waiting for ${this.#listed(peers)}, which responded late to member ${nameOf(member)}`;
       return { kind: "unreachable", what, culprits };
     }
     const links = peers.length === 1 ? "link" : "links";
     const what = `waiting for the slow or lossy ${links} between member ${nameOf(member)} and ${this.#listed(peers)}`;
     return { kind: "link", what, culprits };
+  }
+
+  /** The peer's own record, or else its reports on that link, rule out that it was late because of a pause. */
+  #blamesLink(member: MemberId, peer: MemberId): boolean {
+    return this.#hasRecord(peer) || this.had(member, "link-slow", peer);
+  }
+
+  /** The member has told what it recorded at this moment. One that is slow or hard to reach often has not. */
+  #hasRecord(member: MemberId): boolean {
+    return this.#given.interruptions.has(member) && !this.has(member, "down");
   }
 
   #leavesQuorum(missing: readonly MemberId[]): boolean {

@@ -48,7 +48,11 @@ function explain({ by, next }: Scene): string {
 }
 
 const election = "900 waiting for the election of member m3, because leader m1";
+const slowLink = "1000 waiting for the slow or lossy link between member m2 and member m1 [link 2,1]";
 const late: Recorded = ["link-late", 0, 1000, 1];
+const reported: Recorded = ["peer-starved", 0, 1000, 1];
+const restarted: Recorded = ["down", -9000, 5000];
+const cutOff = [1, 3].map((peer): Recorded => ["link-cut", 0, 1000, peer]);
 
 describe("attributeWaits", () => {
   it.each<[string, Scene]>([
@@ -79,15 +83,49 @@ describe("attributeWaits", () => {
         },
       },
     ],
-    [
-      "1000 waiting for the slow or lossy link between member m2 and member m1 [link 2,1]",
-      { by: { 1: [], 2: [late] } },
-    ],
+    [slowLink, { by: { 1: [], 2: [late] } }],
     ["1000 waiting for member m1, which responded late to member m2 [unreachable 2,1]", { by: { 2: [late] } }],
     [
       "1000 waiting for member m1, which was short of CPU time [cpu 1]",
       { by: { 1: [["starved", 0, 400]], 2: [late] } },
     ],
+    // Member 1 is too slow to tell its own record.
+    ["1000 waiting for member m1, which had reported a shortage of CPU time [cpu 1]", { by: { 2: [reported] } }],
+    [
+      slowLink,
+      {
+        by: {
+          2: [
+            ["link-late", 0, 600, 1],
+            ["link-slow", 600, 1000, 1],
+          ],
+        },
+      },
+    ],
+    [`${election} did not respond [election 1]`, { by: { 2: [reported] }, next: [3, 900] }],
+    [`${election} had slow links [election 1]`, { by: { 2: [["link-slow", 0, 1000, 1]] }, next: [3, 900] }],
+    // Its own record outweighs its reports.
+    [slowLink, { by: { 1: [], 2: [reported] } }],
+    ["1000 waiting for member m1, which was stalled [stalled 1]", { by: { 1: [["stalled", 0, 1000]], 2: cutOff } }],
+    [
+      "1000 waiting for a quorum, because member m2 could not reach members m1 and m3 [unreachable 2,1,3]",
+      {
+        by: {
+          1: [
+            ["starved", 0, 300],
+            ["link-cut", 0, 1000, 2],
+          ],
+          2: cutOff,
+        },
+      },
+    ],
+    // Member 1 has restarted since.
+    ["1000 as usual [other ]", { by: { 1: [restarted], 2: [] } }],
+    [
+      "1000 waiting for member m1, which responded late to member m2 [unreachable 2,1]",
+      { by: { 1: [restarted], 2: [late] } },
+    ],
+    ["600 waiting for member m1 to start [down 1]", { by: { 1: [restarted], 2: [["peer-stopped", 400, 1000, 1]] } }],
     ["700 waiting for fdatasync on member m2 [disk 2]", { by: { 2: [["disk", 0, 700]] } }],
     [
       "700 waiting for member m2, which was short of CPU time [cpu 2]",

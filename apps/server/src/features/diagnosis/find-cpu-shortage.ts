@@ -6,14 +6,23 @@ import { finding } from "../../core/condition/finding.js";
 
 const hostAdvice = "Reduce the other load on its host, or move it to a host with free CPUs.";
 
+/** A probe waits for each main thread more than once, and ticks sample only some of the delays. */
+const delaysPerProbe = 3n;
+
 /** Whether the main threads at the ends of a link account for its round-trip time. */
 export function isRoundTripCpuBound(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
   if ([one, other].some((end) => starvationOfSilent(end, [one, other]) !== undefined)) return true;
   if ((isShortOfCpu(one) || isShortOfCpu(other)) && roundTripUs < throttledDelayUs) return true;
-  // A probe waits for each thread more than once, and ticks sample only some of the delays.
-  // Members that measure their shortage directly need no such allowance.
-  const factor = one.resources === undefined || other.resources === undefined ? 3n : 1n;
+  // Members that measure their shortage directly need no allowance for the delays that ticks miss.
+  const factor = one.resources === undefined || other.resources === undefined ? delaysPerProbe : 1n;
   return factor * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
+}
+
+/** Whether the members' own work can account for it. That is no fault of theirs or of the link. */
+export function mayBeDueToLoad(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
+  // The longest delay of a member that is short of CPU time is a pause, and not an iteration of its event loop.
+  if (isShortOfCpu(one) || isShortOfCpu(other)) return false;
+  return delaysPerProbe * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
 }
 
 function describeThrottling({

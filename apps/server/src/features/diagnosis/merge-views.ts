@@ -1,7 +1,7 @@
 import { ClusterLink, type LeaderChange, type MemberCondition, type PeerCondition } from "@quorate/proto";
 import { type LinkState, linkFaults } from "../../core/contract/link-state.js";
 import { isAway, viewOf } from "./find-absent.js";
-import { isRoundTripCpuBound } from "./find-cpu-shortage.js";
+import { isRoundTripCpuBound, mayBeDueToLoad } from "./find-cpu-shortage.js";
 
 type Members = readonly MemberCondition[];
 
@@ -27,8 +27,9 @@ export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[]
       if (isAway(one, members) || isAway(other, members)) return ClusterLink.create({ ...ids, state: "down" });
       // A link is graded against its own usual round trip, which may be too long for the heartbeats.
       const isDistant = ({ roundTripUs, link }: PeerCondition): boolean =>
-        [roundTripUs, link?.roundTripUs || roundTripUs].every((us) => Number(us) >= heartbeatMs * 1000) &&
-        !isRoundTripCpuBound(roundTripUs, one, other);
+        [roundTripUs, link?.roundTripUs || roundTripUs].every(
+          (us) => Number(us) >= heartbeatMs * 1000 && !mayBeDueToLoad(us, one, other),
+        ) && !isRoundTripCpuBound(roundTripUs, one, other);
       const states = ends.flatMap((end) => [end.link?.state, !end.connected ? "cut" : isDistant(end) && "slow"]);
       const state = precedence.find((known) => states.includes(known)) ?? "unknown";
       if (state === "cut" || state === "drops-large-packets")

@@ -172,6 +172,25 @@ describe("the causes of a diagnosis", () => {
       ["slow-link 1,2:"],
     ],
     [
+      "no link for the round trips between saturated members",
+      { members: { 1: slightlyLate, 2: slightlyLate }, links: { "1-2": "unsteady" }, roundTripUs: 220_000n },
+      [],
+    ],
+    [
+      "a link with such round trips between idle members",
+      { members: { 1: resources({}), 2: resources({}) }, links: { "1-2": "unsteady" }, roundTripUs: 220_000n },
+      ["slow-link 1,2:"],
+    ],
+    [
+      "a link with longer round trips than the pauses of a starved member",
+      {
+        members: { 1: slightlyLate, 2: { ...starved, delayMaxUs: 900_000n } },
+        links: { "1-2": "unsteady" },
+        roundTripUs: 1_500_000n,
+      },
+      ["cpu-saturated 2: busy-member", "slow-link 1,2:"],
+    ],
+    [
       "an expired certificate that peers do not see",
       { members: { 2: expired("cert-file") }, links: { "1-2": "cut" } },
       ["certificate-expired 2:", "cut-link 1,2:"],

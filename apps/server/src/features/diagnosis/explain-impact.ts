@@ -13,6 +13,9 @@ type Trigger = readonly [words: string, kinds: readonly FindingKind[]];
 /** `mayBeVictim`: the member may react to the absence of others. */
 type Reaction = Readonly<{ sentence: string; member: bigint; kinds: readonly string[]; mayBeVictim?: boolean }>;
 
+/** An older leader change may have had another cause than the fault that is found now. */
+const reactionMs = 600_000;
+
 const absence: FindingKind[] = ["member-away", "cut-link", "slow-link"];
 const cpu: FindingKind[] = ["cpu-throttled", "cpu-saturated"];
 const disk: FindingKind[] = ["disk-stalled", "disk-full", "slow-disk"];
@@ -44,9 +47,10 @@ const changeTriggers = new Map<string, readonly FindingKind[]>([
 export function explainImpact(
   causes: readonly Cause[],
   { links, leaderChanges }: ClusterNetwork,
-  { members }: Pick<Evidence, "members">,
+  { members, nowMs }: Pick<Evidence, "members" | "nowMs">,
 ): CauseAnalysis {
-  const reactions = [...describeLeaderChange(leaderChanges[0], members), ...describeRefusals(members)];
+  const change = leaderChanges.find(({ timeUs }) => nowMs - Number(timeUs) / 1000 < reactionMs);
+  const reactions = [...describeLeaderChange(change, members), ...describeRefusals(members)];
   const having = (matches: (one: Finding) => boolean): Cause | undefined =>
     causes.find(({ finding }) => matches(finding)) ?? causes.find(({ symptoms }) => symptoms.some(matches));
   const behind = ({ member, kinds, mayBeVictim }: Reaction): Cause | undefined => {

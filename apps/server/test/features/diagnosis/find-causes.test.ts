@@ -273,6 +273,15 @@ describe("the causes of a diagnosis", () => {
     expect(findings.at(-1)?.advice).toContain(response);
   });
 
+  it.each([
+    [9, 1],
+    [11, 0],
+  ])("have a leader change of %i minutes ago among their responses %i times", (minutes, count) => {
+    const leaderChanges = [LeaderChange.create({ term: 3n, leaderId: 1n, previousId: 2n, reason: "timeout" })];
+    const members = { 2: { syncMedianUs: 90_000n, service: { cause: "none", leaderChanges } } };
+    expect(judge({ members, more: { nowMs: minutes * 60_000 } }).analysis?.causes[0]?.reactions).toHaveLength(count);
+  });
+
   it("have the cluster's response to them, and not that to another cause", () => {
     const leaderChanges = [LeaderChange.create({ term: 3n, leaderId: 1n, previousId: 2n, reason: "cpu-starved" })];
     const members = {

@@ -166,8 +166,7 @@ function metricsConfig(settings: Settings): Config["metrics"] {
         : {
             address,
             intervalMs: settings["metrics-export-interval"],
-            serviceName: settings["distributed-tracing-service-name"],
-            instanceId: settings["distributed-tracing-instance-id"] || settings.name,
+            ...serviceNames(settings),
           },
   };
 }
@@ -175,15 +174,22 @@ function metricsConfig(settings: Settings): Config["metrics"] {
 function tracingConfig(settings: Settings): Config["tracing"] {
   if (!settings["enable-distributed-tracing"]) return undefined;
   const address = settings["distributed-tracing-address"];
-  const serviceName = settings["distributed-tracing-service-name"];
   // A setting that has its default leaves the choice to the OTEL_* variables.
   return {
     address: address === "localhost:4317" ? undefined : address,
-    serviceName: serviceName === "etcd" ? undefined : serviceName,
-    instanceId: settings["distributed-tracing-instance-id"],
-    defaultInstanceId: settings.name,
+    ...serviceNames(settings),
     samplingPerMillion: settings["distributed-tracing-sampling-rate"],
     isVerbose: settings["distributed-tracing-verbose"],
+  };
+}
+
+/** Metrics and traces name their source alike. An empty name leaves the choice to the OTEL_* variables. */
+function serviceNames(settings: Settings): { serviceName: string; instanceId: string; defaultInstanceId: string } {
+  const serviceName = settings["distributed-tracing-service-name"];
+  return {
+    serviceName: serviceName === "etcd" ? "" : serviceName,
+    instanceId: settings["distributed-tracing-instance-id"],
+    defaultInstanceId: settings.name,
   };
 }
 

@@ -6,7 +6,7 @@ import type {
   ReconfigOptions,
   StoreOptions,
 } from "../core/contract/core-options.js";
-import type { TracingOptions } from "@quorate/telemetry";
+import type { MetricsExportOptions, TracingOptions } from "@quorate/telemetry";
 import type { MemberUrl } from "@quorate/datadir";
 import type { OwnCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
@@ -162,7 +162,7 @@ export type Config = Readonly<{
     /** Prefixes of keys with metrics of their own. */
     prefixes: readonly string[];
     /** Where metrics are sent to; undefined: they are only read. */
-    export: Readonly<{ address: string; intervalMs: number; serviceName: string; instanceId: string }> | undefined;
+    export: Omit<MetricsExportOptions, "metrics" | "wallMs"> | undefined;
   }>;
   tracing: (TracingOptions & Readonly<{ isVerbose: boolean }>) | undefined;
   maintenance: MaintenanceOptions;

@@ -125,14 +125,7 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
   writeLines(logger, directory.lines);
   const tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing, { logger });
   const metrics = createDaemonMetrics(config, world.runtime.version);
-  // A setting that has its default leaves the choice to the OTEL_* variables, as for traces.
-  const named = config.metrics.export;
-  const sent = named && {
-    ...named,
-    serviceName: named.serviceName === "etcd" ? "" : named.serviceName,
-    instanceId: named.instanceId === config.name ? "" : named.instanceId,
-    defaultInstanceId: config.name,
-  };
+  const sent = config.metrics.export;
   const context: StartContext = {
     config,
     logger,

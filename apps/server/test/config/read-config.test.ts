@@ -476,3 +476,13 @@ max-snapshots: 0
     });
   });
 });
+
+describe("the instance ID of metrics and traces", () => {
+  const exporting = ["--name=one", "--enable-distributed-tracing", "--metrics-export-address=127.0.0.1:1"];
+
+  it.each(["one", ""])("is left to the environment only if it is not given (%j)", (instanceId) => {
+    const { metrics, tracing } = configOf([...exporting, `--distributed-tracing-instance-id=${instanceId}`]);
+    const expected = { instanceId, defaultInstanceId: "one" };
+    expect([metrics.export, tracing]).toMatchObject([expected, expected]);
+  });
+});

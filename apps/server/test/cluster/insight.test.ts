@@ -51,6 +51,23 @@ async function onlyPut(harness: ClusterHarness, at: MemberId): Promise<string> {
   return traces[0]?.id as string;
 }
 
+describe("the diagnosis of a single member", () => {
+  it.each([
+    [0, []],
+    [0.7, ["cpu-saturated"]],
+  ])("that waits for a CPU for %d of the time finds %j", async (share, kinds) => {
+    const usage = { cpuMs: 0, activeMs: 0, queuedMs: 0, blocksRead: 0 };
+    const harness = await mustStart({ members: 1, ports: () => ({ threadUsage: () => ({ ...usage }) }) });
+    const only = await harness.led();
+    for (let ms = 0; ms < 6000; ms += 100) {
+      usage.queuedMs += 100 * share;
+      await harness.cluster.advance(100);
+    }
+    expect((await troublesAt(harness, only)).map(({ kind }) => kind)).toEqual(kinds);
+    expect(harness.member(only).front.state.service.cause).toBe("none");
+  });
+});
+
 describe("a trace that a member remembers", () => {
   it.each([
     ["follower", true, 13],

@@ -95,8 +95,7 @@ export class Availability implements LinkObserver {
     const { raft, inbox, conditions } = this.#parts;
     // A leader whose message has just arrived is not silent.
     if (!raft.isLeader && this.#machine.peers.length > 0) inbox.stepNow();
-    const { voters, learners } = raft.confState;
-    if (voters.length + learners.length > 1) this.#usage = this.#ports.threadUsage?.() ?? this.#usage;
+    this.#usage = this.#ports.threadUsage?.() ?? this.#usage;
     const isCounted = this.#machine.ticked(this.#facts());
     conditions.leaders.ticked(raft, (id) => this.linkTo(id)?.isRefusing === true);
     this.#carryOut();

@@ -27,7 +27,7 @@ export class CpuShortage {
   readonly #timing: Timing;
   /** The time that was lost before each tick of the window, oldest first. */
   readonly #lostMs: number[] = [];
-  #last: Readonly<{ atMs: number; usage: ThreadUsage }> | undefined;
+  #last: Readonly<{ dueMs: number; usage: ThreadUsage }> | undefined;
 
   constructor(timing: Timing) {
     this.#timing = timing;
@@ -43,8 +43,8 @@ export class CpuShortage {
     const windowMs = time.window * periodMs;
     const lost = this.#lostMs;
     if (lost.push(this.#lostSinceLastTick(nowMs, usage)) > windowMs / heartbeatMs) lost.shift();
-    // A member without peers ticks less often.
-    this.#last = peers.length > 0 ? { atMs: nowMs, usage } : undefined;
+    // A member without peers ticks less often, so only its usage shows what it has lost.
+    this.#last = { dueMs: peers.length > 0 ? nowMs + heartbeatMs : Number.POSITIVE_INFINITY, usage };
     const isPause = (ms: number): boolean => ms > time.jitter * periodMs;
     const pauses = lost.filter(isPause);
     const repeatedMs = sum(pauses) - Math.max(0, ...pauses);
@@ -63,7 +63,7 @@ export class CpuShortage {
     const last = this.#last;
     if (last === undefined || usage.blocksRead > last.usage.blocksRead) return 0;
     const since = (name: keyof ThreadUsage): number => usage[name] - last.usage[name];
-    const lateMs = nowMs - last.atMs - this.#timing.heartbeatMs;
+    const lateMs = nowMs - last.dueMs;
     const wantedMs = Math.max(lateMs, since("activeMs"), since("cpuMs") + since("queuedMs"));
     return Math.max(0, wantedMs - limits.workFactor * since("cpuMs"));
   }

@@ -1,7 +1,8 @@
-// pnpm bench diagnosis [--seeds 1-50] [--fault 10] [--parallel 1] [--logs FOLDER] [--json FILE]
+// pnpm bench diagnosis [--seeds 51-100] [--fault 10] [--parallel 1] [--logs FOLDER] [--json FILE]
 //
 // Injects faults with known causes into real clusters, and scores what `quoratectl diagnose` and `trace` say after --fault seconds.
 // --parallel runs that many light seeds at once. --logs keeps each seed's answers and logs; a seed that is there already is only scored again.
+// Seeds 1 to 50 and those above 1000 are for tuning. Do not tune on the default ones.
 // Exits with 1 if a run of at least ten seeds misses a goal.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -21,7 +22,7 @@ const judgedMin = 10;
 const text = { type: "string" } as const;
 const { values } = parseArgs({
   options: {
-    seeds: { ...text, default: "1-50" },
+    seeds: { ...text, default: "51-100" },
     fault: { ...text, default: "10" },
     parallel: { ...text, default: "1" },
     logs: text,

@@ -6,6 +6,8 @@ import { finding } from "../../core/condition/finding.js";
 
 const hostAdvice = "Reduce the other load on its host, or move it to a host with free CPUs.";
 
+/** A member that waits for a CPU for this share of the time is saturated, although it is not yet short of CPU time. */
+const saturatedPercent = 10;
 /** A probe waits for each main thread more than once, and ticks sample only some of the delays. */
 const delaysPerProbe = 3n;
 
@@ -23,6 +25,14 @@ export function mayBeDueToLoad(roundTripUs: bigint, one: MemberCondition, other:
   // The longest delay of a member that is short of CPU time is a pause, and not an iteration of its event loop.
   if (isShortOfCpu(one) || isShortOfCpu(other)) return false;
   return delaysPerProbe * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
+}
+
+/** Between two saturated members, the load alone can make round trips late often enough to be graded as a fault. */
+export function mayBeGradedByLoad(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
+  return (
+    [one, other].every(({ resources }) => (resources?.cpuWaitPercent ?? 0n) >= saturatedPercent) &&
+    mayBeDueToLoad(roundTripUs, one, other)
+  );
 }
 
 function describeThrottling({

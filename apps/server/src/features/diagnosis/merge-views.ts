@@ -1,7 +1,7 @@
 import { ClusterLink, type LeaderChange, type MemberCondition, type PeerCondition } from "@quorate/proto";
 import { type LinkState, linkFaults } from "../../core/contract/link-state.js";
 import { isAway, viewOf } from "./find-absent.js";
-import { isRoundTripCpuBound, mayBeDueToLoad } from "./find-cpu-shortage.js";
+import { isRoundTripCpuBound, mayBeDueToLoad, mayBeGradedByLoad } from "./find-cpu-shortage.js";
 
 type Members = readonly MemberCondition[];
 
@@ -30,7 +30,11 @@ export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[]
         [roundTripUs, link?.roundTripUs || roundTripUs].every(
           (us) => Number(us) >= heartbeatMs * 1000 && !mayBeDueToLoad(us, one, other),
         ) && !isRoundTripCpuBound(roundTripUs, one, other);
-      const states = ends.flatMap((end) => [end.link?.state, !end.connected ? "cut" : isDistant(end) && "slow"]);
+      const stateOf = ({ link }: PeerCondition): string | undefined =>
+        (link?.state === "slow" || link?.state === "lossy") && mayBeGradedByLoad(link.roundTripUs, one, other)
+          ? "unsteady"
+          : link?.state;
+      const states = ends.flatMap((end) => [stateOf(end), !end.connected ? "cut" : isDistant(end) && "slow"]);
       const state = precedence.find((known) => states.includes(known)) ?? "unknown";
       if (state === "cut" || state === "drops-large-packets")
         return ClusterLink.create({ ...ids, state, fromId: findBlockedSender(ends) });

@@ -79,6 +79,7 @@ const slowRequestAt = (member: bigint, kind = "cpu") => ({
 });
 const expired = (source: string) => ({ expiringCertificates: [ExpiringCertificate.create({ source, file: "a.crt" })] });
 const slightlyLate = { ...resources({}), delayMaxUs: 45_000n };
+const saturated = { ...resources({ cpuWaitPercent: 13n }), delayMaxUs: 150_000n };
 const full = { databaseBytes: 1000n };
 
 describe("the causes of a diagnosis", () => {
@@ -189,6 +190,21 @@ describe("the causes of a diagnosis", () => {
         roundTripUs: 1_500_000n,
       },
       ["cpu-saturated 2: busy-member", "slow-link 1,2:"],
+    ],
+    [
+      "no link for the stalls between saturated members",
+      { members: { 2: saturated, 3: saturated }, links: { "2-3": "lossy" } },
+      [],
+    ],
+    [
+      "a lossy link with one saturated end",
+      { members: { 2: saturated }, links: { "2-3": "lossy" } },
+      ["slow-link 2,3:"],
+    ],
+    [
+      "a link that is far slower than its saturated ends explain",
+      { members: { 2: saturated, 3: saturated }, links: { "2-3": "slow" }, roundTripUs: 1_200_000n },
+      ["slow-link 2,3:"],
     ],
     [
       "an expired certificate that peers do not see",

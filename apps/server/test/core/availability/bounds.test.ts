@@ -82,6 +82,7 @@ it("decodes both kinds of report, and none that is cut short", () => {
     expect(decodeBypassReport(Buffer.concat([encoded, Buffer.from("later fields")]))).toEqual(bypass);
     for (let end = 0; end < encoded.length; end++) expect(decodeBypassReport(encoded.subarray(0, end))).toBeUndefined();
     // Release 0.5 reads it as a report that a later one has overtaken.
-    expect(new LinkMeter(timing).received(decodeReport(encoded).echo, 0, { isBusy: false })).toBe(false);
+    const { echo } = decodeReport(encoded) ?? expect.fail("it is no report");
+    expect(new LinkMeter(timing).received(echo, 0, { isBusy: false })).toBe(false);
   }
 });

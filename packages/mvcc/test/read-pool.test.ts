@@ -199,3 +199,113 @@ it("reports a row of a piece that is missing from the file", async () => {
     "a record that is missing",
   );
 });
+
+describe("a piece that a thread reads", () => {
+  const request: PieceRequest = { kind: "lengths", rows: [1] };
+  const answerWith = (size: number, blockedMs = 0): FromReader => ({
+    piece: { lengths: [1], bytes: new Uint8Array(size) },
+    blockedMs,
+  });
+  const answer = (thread: FakeThread | undefined, value: FromReader) => thread?.queue.shift()?.done(value);
+
+  it("counts as announced, then with its real size, and no longer once it is taken or has failed", () => {
+    const { pool, threads } = open({ threads: 1 });
+    const mayReadAfter = (_: unknown) => pool.mayReadAhead;
+    const first = pool.read(request, 499);
+    expect([mayReadAfter(first), mayReadAfter(answer(threads[0], answerWith(500)))]).toEqual([true, false]);
+    expect([first.wait, first.take().bytes?.length, pool.mayReadAhead]).toEqual([undefined, 500, true]);
+    first.drop();
+    expect([mayReadAfter(pool.read(request, 500)), mayReadAfter(answer(threads[0], undefined))]).toEqual([false, true]);
+  });
+
+  it("wakes its reader, also one that asks late, but not one that has dropped it", async () => {
+    const { pool, threads } = open({ threads: 1 });
+    const woken: number[] = [];
+    const pieces = [0, 1, 2, 3].map(() => pool.read(request, 200));
+    const waits = pieces.map(
+      ({ wait }, i) =>
+        () =>
+          wait?.(() => woken.push(i)),
+    );
+    for (const i of [0, 1]) waits[i]?.();
+    pieces[1]?.drop();
+    expect(pool.mayReadAhead).toBe(false);
+    for (const _ of pieces) answer(threads[0], answerWith(200));
+    for (const i of [2, 3]) waits[i]?.();
+    pieces[3]?.drop();
+    await Promise.resolve();
+    expect([woken, pool.mayReadAhead]).toEqual([[0, 2], true]);
+  });
+
+  it("gives way after half a second if nobody takes it and memory is short", () => {
+    const { pool, threads, clock } = open({ threads: 1 });
+    const stale = pool.read(request, 1000);
+    clock.advance(600);
+    expect(pool.read(request, 1).wait).toBeUndefined();
+    answer(threads[0], answerWith(1000));
+    const mayReadAfter = (ms: number) => [clock.advance(ms), pool.mayReadAhead][1];
+    expect([mayReadAfter(499), mayReadAfter(1), stale.take()]).toEqual([false, true, undefined]);
+  });
+
+  it.each([
+    [Array(8).fill(0.11), 999, 3],
+    [Array(8).fill(0.11), 1000, 2],
+    [Array(8).fill(0.1), 0, 2],
+    [[1, 1, 1, 1, 0, 1, 1, 1, 1, 1, 1, 1], 0, 2],
+  ])("that was blocked for %j ms allows, %d ms later, %d threads", (blocked, ms, count) => {
+    const { pool, threads, clock } = open({ threads: 3 });
+    for (const blockedMs of blocked) {
+      pool.read(request, 1);
+      answer(threads[0], answerWith(1, blockedMs));
+    }
+    clock.advance(ms);
+    for (let i = 0; i < 3 * count; i++) pool.read(request, 1);
+    expect(threads.map(({ pending }) => pending)).toEqual(Array(count).fill(3));
+  });
+
+  it("is four steps long, within a sixteenth of the memory, unless steps are short", () => {
+    const sizes = (bytes: number) => [131_071, 131_072].map((step) => open({ bytes }).pool.pieceBytes(step));
+    expect([2 ** 30, 2 ** 22, 2 ** 20].flatMap(sizes)).toEqual([131_071, 2 ** 19, 131_071, 2 ** 18, 131_071, 2 ** 17]);
+  });
+
+  it("keeps its thread while there is use, is awaited by checkpoints, and gets none from a closed pool", async () => {
+    const { pool, threads, clock } = open({ threads: 1 });
+    for (const ms of [16_000, 28_999]) {
+      pool.read(request, 1);
+      clock.advance(ms);
+    }
+    expect([threads.length, threads[0]?.isClosed, pool.whenReadsEnded()]).toEqual([1, false, undefined]);
+    Object.assign(threads[0] as FakeThread, { whenReadEnded: async () => "ended" });
+    expect(await pool.whenReadsEnded()).toEqual(["ended"]);
+    await pool.close();
+    pool.notePreload({ restBytes: 1e9, ended: new Promise(() => {}) });
+    pool.prefetch([bytes("a")]);
+    expect([pool.read(request, 1).wait, threads.length, threads[0]?.isClosed]).toEqual([undefined, 1, true]);
+  });
+});
+
+describe("a preload", () => {
+  it("is waited for if its rest costs no more than reading the records", async () => {
+    const { pool } = open();
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
+    const resume = vi.fn();
+    pool.notePreload({ restBytes: 2 ** 20, ended });
+    pool.waitForPreload(4)?.(resume);
+    expect([pool.waitForPreload(3), resume.mock.calls.length]).toEqual([undefined, 0]);
+    resolve();
+    await ended;
+    expect([pool.waitForPreload(4), resume.mock.calls.length]).toEqual([undefined, 1]);
+  });
+
+  it.each([
+    [2 ** 24 + 1, 2, "a", 1],
+    [2 ** 24, 2, "a", 0],
+    [2 ** 24 + 1, 1, "a", 0],
+    [2 ** 24 + 1, 2, "", 0],
+  ])("with %d bytes to go and %d threads allowed prefetches %j in %d threads", (restBytes, allowed, keys, count) => {
+    const { pool, threads } = open({ threads: allowed });
+    pool.notePreload({ restBytes, ended: new Promise(() => {}) });
+    pool.prefetch([...keys].map(bytes));
+    expect(threads).toHaveLength(count);
+  });
+});

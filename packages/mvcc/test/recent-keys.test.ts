@@ -183,3 +183,55 @@ describe("RecentKeys", () => {
     );
   });
 });
+
+describe("the limits of RecentKeys", () => {
+  const memory = new Uint8Array(9000);
+  const change = (other: object) =>
+    ({ memory, start: 1, end: 9, seq: 5, revision: 4, createRevision: 3, version: 2, ...other }) as HeadVersion;
+
+  it.each([
+    [1024, {}, true],
+    [1025, {}, false],
+    [1, { seq: 2 ** 42 - 1, revision: 2 ** 42 - 2, createRevision: 2 ** 41 + 1, version: 2 ** 32 - 1 }, true],
+    [1, { seq: 2 ** 42 }, false],
+    [1, { revision: 2 ** 42 }, false],
+    [1, { version: 2 ** 32 }, false],
+  ])("a key of %d bytes with %j is known: %s", (length, numbers, isKnown) => {
+    const [recent, key] = [new RecentKeys(100_000), new Uint8Array(length)];
+    recent.note(key, change({}));
+    recent.note(key, change(numbers));
+    expect([recent.find(key) !== undefined, recent.knowsAllSince(4)]).toEqual([isKnown, isKnown]);
+    if (isKnown) expect(recent.find(key)).toMatchObject(numbers);
+  });
+
+  it("keeps records of up to 8 KiB and leases with one half empty, and counts its bytes", () => {
+    const recent = new RecentKeys(100_000);
+    recent.note(bytes("a"), change({ end: 8193, lease: 1n << 32n }));
+    recent.note(bytes("b"), change({ end: 8194, lease: 1n }));
+    const found = ["a", "b"].map((key) => recent.find(bytes(key)));
+    expect(found.flatMap((key) => [key?.record?.length, key?.lease])).toEqual([8192, 1n << 32n, undefined, 1n]);
+    recent.shrink();
+    expect(recent.bytes).toBe(2 * 92 + 9000);
+    recent.note(bytes("a"), change({ memory: new Uint8Array(2 ** 20) }));
+    recent.shrink();
+    recent.clear(7);
+    expect([recent.bytes, recent.knowsAllSince(6), recent.knowsAllSince(7)]).toEqual([2 ** 20, false, true]);
+  });
+
+  it("holds as many keys as fit into half of its bytes", () => {
+    const recent = new RecentKeys(2 * 92 * 8);
+    for (let seq = 1; seq <= 10; seq++) recent.note(Uint8Array.of(seq), change({ seq }));
+    expect([2, 3].map((key) => recent.find(Uint8Array.of(key))?.seq)).toEqual([undefined, 3]);
+    expect([recent.knowsAllSince(1), recent.knowsAllSince(2)]).toEqual([false, true]);
+  });
+});
+
+it("RecordMemory fills a chunk to its last byte, and gives a record above 16 KiB a chunk of its own", () => {
+  const memory = new RecordMemory();
+  const head = memory.reserve(0);
+  const first = memory.bytes;
+  for (let i = 0; i < 7; i++) memory.reserve(16_384 - head);
+  expect([memory.reserve(16_385 - head), memory.bytes.length, memory.view.byteLength]).toEqual([head, 16_385, 16_385]);
+  expect([memory.reserve(16_384 - 2 * head), memory.bytes === first]).toEqual([7 * 16_384 + 2 * head, true]);
+  expect([memory.reserve(1), memory.bytes === first]).toEqual([head, false]);
+});

@@ -24,6 +24,7 @@ import {
 import { errorWith, follow } from "../jobs/support.js";
 import { buildPorts, bytes, mustOpen, removeScratch, scratchDirectory, text } from "../support/open.js";
 import { oneKey, put, remove } from "../support/write.js";
+import { BodyReader } from "../../src/body/read/reader.js";
 
 afterEach(removeScratch);
 
@@ -312,4 +313,51 @@ it.each([
     estimate.slackPages({ ...size, pages: 782 }, now),
     estimate.surveyedSeq,
   ]).toEqual([slackPages, undefined, 6]);
+});
+
+describe("the reader of the file", () => {
+  const all = { start: "", end: undefined };
+  async function open(sql = ""): Promise<BodyReader> {
+    const path = await writeFile();
+    new Database(path).exec(sql).close();
+    const reader = new BodyReader(openForReading(settingsOf(path)));
+    onTestFinished(() => reader.close());
+    return reader;
+  }
+
+  it("counts its lookups, rows and bytes", async () => {
+    const reader = await open();
+    const [a, c] = [bytes("a"), bytes("c")];
+    const calls = [
+      () => reader.meta(a),
+      () => reader.row(1),
+      () => reader.latestOf(a),
+      () => reader.signpostAfter(c, 0),
+      () => reader.nextSigned(all, 0),
+      () => reader.record(1),
+    ];
+    expect(calls.map((call) => call() && reader.lookups)).toEqual([1, 2, 3, 4, 5, 6]);
+    expect(reader.recordBytesRead).toBe(reader.record(1).length);
+    expect([reader.latest(all, 9).length, [...reader.keys(all, 9)].length, reader.scannedRows]).toEqual([2, 2, 4]);
+    expect([reader.bounds(), reader.row(5), reader.history(5, 1)]).toEqual([{ lastSeq: 4 }, undefined, []]);
+  });
+
+  it("names what is wrong with a record that an index leads to", async () => {
+    const reader = await open("DELETE FROM history WHERE seq = 2");
+    const record = reader.record(1);
+    const cases: [() => unknown, string][] = [
+      [() => reader.record(2), "an index names a record that is missing"],
+      [() => reader.recordOf(bytes("c"), 1), "an index names another key's record"],
+      [() => reader.verifyLocated(record, { key: "b", modRevision: 2 }), "an index names another record"],
+      [() => reader.verifyLocated(record, { key: "a", modRevision: 3 }), "an index names another record"],
+      [
+        () => reader.verifyInSpan(record, { start: "b", end: undefined }),
+        "an index entry differs from its record's key",
+      ],
+      [() => reader.latestOf(bytes("b")), "a key has lost its value"],
+      [() => reader.historyAt([1, 2, 3]), "the history lacks the change after number 1"],
+      [() => reader.verifySignpost({ key: bytes("c"), seq: 3, revision: 4, matches: 0 }), "differs from the history"],
+    ];
+    for (const [call, reason] of cases) expect(call).toThrow(reason);
+  });
 });

@@ -7,6 +7,8 @@ import { mustOpen, removeScratch, text } from "../support/open.js";
 import { compact, put, revision } from "../support/write.js";
 import { buildRequest, describeRecord, FakeSink, keyRange, spanRange } from "./fake-sink.js";
 import { FakeStore } from "./fake-store.js";
+import { CatchUpQueue } from "../../src/watch/catch-up-queue.js";
+import { errorWith } from "../jobs/support.js";
 
 afterEach(removeScratch);
 
@@ -231,4 +233,58 @@ it.each([
   ]);
   const limits = searchHistory.mock.lastCall?.[2];
   expect([limits?.stepRows, limits?.changesMax, limits?.workMax(64), limits?.workMax(160)]).toEqual([16, 256, 0, 8]);
+});
+
+describe("a hub whose history cannot be read", () => {
+  function build(code: string, hasPort = true) {
+    const [store, sink, failed, error] = [new FakeStore(), new FakeSink(), vi.fn(), errorWith(code)];
+    for (const value of "123") store.commit(["a", value]);
+    if (hasPort) Object.assign(sink, { failed });
+    const hub = new WatchHub<string>(store);
+    const watchers = [2, 2, 3].map((start) => hub.add(buildRequest(sink, { start })));
+    vi.spyOn(store, "history").mockImplementationOnce(() => {
+      throw error;
+    });
+    return { hub, sink, failed, error, watchers };
+  }
+
+  it("ends the watchers at the damaged place, and serves the others", () => {
+    const { hub, sink, failed, error, watchers } = build("SQLITE_CORRUPT");
+    expect([hub.advance(), sink.flushes, hub.stats().watchers]).toEqual(["more", 1, 1]);
+    expect(failed.mock.calls.map(([watcher, cause]) => [watchers.indexOf(watcher), cause])).toEqual([
+      [0, error],
+      [1, error],
+    ]);
+    expect([hub.advance(), sink.take().length]).toEqual(["idle", 1]);
+  });
+
+  it.each([
+    ["EIO", true],
+    ["SQLITE_CORRUPT", false],
+  ])("throws %s if it is no damage or no sink can be told", (code, hasPort) => {
+    const { hub, failed } = build(code, hasPort);
+    expect(() => hub.advance()).toThrow(code);
+    expect(failed).not.toHaveBeenCalled();
+  });
+});
+
+it("a round takes those at the same position first, then those of the same sink, then the others", () => {
+  const queue = new CatchUpQueue<string>();
+  const [own, other] = [{ behind: new Set() }, { behind: new Set() }];
+  const watchers = [
+    [1, other],
+    [2, own],
+    [3, other],
+    [3, own],
+  ].map(([next, outlet]) => ({ next, outlet }) as never);
+  for (const watcher of watchers) queue.add(watcher);
+  const round = (size: number) =>
+    Array.from(queue.round(watchers[3] as never, size), (one) => watchers.indexOf(one as never));
+  expect([round(9), round(2)]).toEqual([
+    [3, 2, 1, 0],
+    [3, 2],
+  ]);
+  queue.move(watchers[2] as never, revision(4));
+  queue.delete(watchers[1] as never);
+  expect([round(9), [...queue.at(revision(2))], [...queue.at(revision(4))].length]).toEqual([[3, 0, 2], [], 1]);
 });

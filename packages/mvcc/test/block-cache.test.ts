@@ -1,6 +1,6 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";
 import { Fences } from "../src/body/format/fences.js";
@@ -150,5 +150,126 @@ describe("BlockCache", () => {
     expect(asked).toEqual([1, 2, 3, 4, 2]);
     cache.forWhole(1);
     expect(loads).toEqual(["k1"]);
+  });
+});
+
+describe("the choices of a BlockCache", () => {
+  const blockOf = (...keys: string[]) => new Block(Buffer.concat(keys.map((key) => recordOf(key, "v"))));
+  const weight = blockOf("a").weight;
+
+  /** Ten fences that claim 64 keys, above a reader and a file that pretend. */
+  function open({ bytesMax = 4 * weight, hasFile = true } = {}) {
+    const fences = new Fences(Array.from({ length: 10 }, (_, i) => ({ key: `${i}`, count: i === 9 ? 0 : 64 })));
+    const reader = {
+      latest: vi.fn(() => blockOf("a")),
+      changedSince: vi.fn(),
+      record: (seq: number) => new Uint8Array(seq),
+    };
+    const file = {
+      hasRoom: vi.fn(() => true),
+      keep: vi.fn((block) => ({ block })),
+      load: vi.fn(({ block }) => block),
+      drop: vi.fn(),
+      find: vi.fn(),
+      close: vi.fn(),
+    };
+    const want = vi.fn();
+    const cache = new BlockCache({ fences, reader, file: hasFile ? file : undefined, want } as never, {
+      bytesMax,
+      lastSeq: 1,
+    });
+    return { cache, reader, file, want };
+  }
+
+  it("wants a block gathered from a 32nd of its cost on, and halves that cost after 65,536 rows", () => {
+    const { cache, want } = open();
+    const wantsAfter = (at: number, rows: number) => [cache.forPart(at, rows), want.mock.calls.length][1];
+    expect([
+      wantsAfter(1, 1),
+      wantsAfter(1, 1),
+      wantsAfter(2, 1),
+      wantsAfter(0, 65_533),
+      wantsAfter(2, 1),
+      wantsAfter(1, 1),
+    ]).toEqual([0, 1, 1, 1, 1, 2]);
+  });
+
+  it("has a span gathered only once, if it fits and the file has room", () => {
+    const { cache, file } = open();
+    cache.keep(1, blockOf("a"));
+    cache.keep(1, blockOf("b"));
+    cache.keep(2, undefined);
+    expect([1, 2, 3, 9].map((at) => cache.spanToGather(at))).toEqual([
+      undefined,
+      undefined,
+      { start: "3", end: "4" },
+      { start: "9" },
+    ]);
+    expect([file.keep.mock.calls.length, cache.isUnfit(1), cache.isUnfit(2), cache.forWhole(2)]).toEqual([
+      1,
+      false,
+      true,
+      undefined,
+    ]);
+    cache.apply(edits([2]), 2);
+    expect(cache.spanToGather(2)).toBeDefined();
+    file.hasRoom.mockReturnValue(false);
+    expect([cache.spanToGather(3), open({ hasFile: false }).cache.spanToGather(3)]).toEqual([undefined, undefined]);
+  });
+
+  it("reads a block in the file until that has cost twice its keys, and drops its slot with its fence", () => {
+    const { cache, file, reader } = open();
+    cache.keep(1, blockOf("a"));
+    for (let i = 0; i < 130; i++) cache.find(1, bytes("a"), "a");
+    expect([file.find.mock.calls.length, reader.latest.mock.calls.length, cache.bytes]).toEqual([128, 0, weight]);
+    cache.apply({ ...edits([]), splices: [{ at: 1, remove: 2, insert: [] }] }, 2);
+    cache.close();
+    expect([file.drop.mock.calls.length, file.close.mock.calls.length, cache.bytes]).toEqual([1, 1, 0]);
+  });
+
+  it.each([
+    [0, 1],
+    [1, 2],
+  ])("renews a block from its changes, unless keys were deleted: %d", (deleted, loads) => {
+    const { cache, reader } = open({ bytesMax: 100 * weight });
+    cache.forWhole(1);
+    cache.apply(edits([1]), 2);
+    reader.changedSince.mockReturnValue({ changed: blockOf("b"), unchanged: 1 - deleted });
+    expect([cache.forWhole(1)?.length, reader.latest.mock.calls.length]).toEqual([2 - deleted, loads]);
+    expect(reader.changedSince.mock.calls).toEqual([[{ start: "1", end: "2" }, 1]]);
+  });
+
+  it("loads no block of an empty fence, none above a quarter of its bytes, and none that is damaged", () => {
+    const [{ cache, reader }, small] = [open(), open({ bytesMax: 4 * weight - 1 }).cache];
+    const failWith = (code: string) =>
+      reader.latest.mockImplementationOnce(() => {
+        throw Object.assign(new Error(code), { code });
+      });
+    expect([cache.forWhole(9), cache.forWhole(0)?.length, small.forWhole(0), small.isUnfit(0)]).toEqual([
+      undefined,
+      1,
+      undefined,
+      true,
+    ]);
+    failWith("SQLITE_CORRUPT");
+    expect([cache.forWhole(1), cache.isUnfit(1)]).toEqual([undefined, true]);
+    failWith("EIO");
+    expect(() => cache.forWhole(2)).toThrow("EIO");
+  });
+
+  it("keeps the large records that were read last in three quarters of its bytes", () => {
+    const { cache } = open({ bytesMax: 8 });
+    for (const seq of [1, 2, 3, 1]) cache.large(seq);
+    expect(cache.largeBytes).toBe(6);
+    cache.large(4);
+    expect([cache.largeBytes, ...[1, 2, 3, 4].map((seq) => cache.keptLarge(seq)?.length)]).toEqual([
+      5,
+      1,
+      undefined,
+      undefined,
+      4,
+    ]);
+    cache.clear();
+    expect([cache.largeBytes, cache.keptLarge(4)]).toEqual([0, undefined]);
   });
 });

@@ -14,6 +14,7 @@ import { ManualClock, removeScratch, scratchDirectory } from "../support/open.js
 
 afterEach(removeScratch);
 
+// These tests use calls and files that only Linux has.
 const onLinux = it.runIf(process.platform === "linux");
 
 /** Spies on a function of Node, also for the modules that import it by name. */

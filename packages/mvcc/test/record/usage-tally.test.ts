@@ -61,3 +61,27 @@ describe("UsageTally", () => {
     expect(tallied(records, { limit: 1 }, 64).missedBytesMax).toBe(0);
   });
 });
+
+it("a tally that has to count again says so in its progress and its report", () => {
+  const tally = new UsageTally({ prefix: bytes(""), depth: 1, limit: 1, largestKeys: 0 }, 2);
+  const add = (key: string, storedBytes: number) =>
+    tally.add({ key: bytes(key), valueBytes: 1, storedBytes, isLive: false });
+  add("a", 9);
+  add("b", 2);
+  expect(tally.progress(0.5)).toBe(0.5);
+  add("c", 1);
+  expect([tally.progress(0.5), tally.endPass(1), tally.progress(0.5)]).toEqual([0.25, undefined, 0.75]);
+  for (const key of "ab") add(key, 2);
+  expect(tally.endPass(1)).toMatchObject({ more: true, missedBytesMax: 0, total: { historyBytes: 4, keys: 0 } });
+});
+
+it("a tally orders equal prefixes by name, and has more only beyond its limit", () => {
+  const records: Sized[] = [
+    ["b", 1],
+    ["c", 1],
+    ["a", 1],
+  ];
+  const reports = [2, 3].map((limit) => tallied(records, { limit }));
+  expect(reports.map(({ rows, more }) => `${rows} ${more}`)).toEqual(["a=1,b=1 true", "a=1,b=1,c=1 false"]);
+  expect(tallied([["k".repeat(1024), 1]]).largestKeys[0]?.truncated).toBe(false);
+});

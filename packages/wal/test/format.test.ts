@@ -108,6 +108,9 @@ describe("records", () => {
       damaged[bit >> 3] = (damaged[bit >> 3] as number) ^ (1 << (bit & 7));
       expect(getBatchHead(damaged, 0, 0x12345678), `bit ${bit}`).toBeUndefined();
     }
+    buffer[8] = RecordType.batch + 1;
+    sealRecords(buffer, buffer.length, head.previousChain);
+    expect(getBatchHead(buffer, 0, 0x12345678), "a sound record of another type").toBeUndefined();
   });
 });
 

@@ -3,6 +3,7 @@ import type { LogIndex } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { WalError, type WalFault } from "../src/index.js";
 import { append, buildEntry, mustOpen, saveSnapshot, shown, temporaryDirectory, text } from "./fixtures.js";
+import { ioError } from "../src/wal-error.js";
 
 async function faultOf(promise: Promise<unknown>): Promise<WalFault> {
   const error = await promise.then(
@@ -183,3 +184,15 @@ for (const thread of [false, true]) {
     });
   });
 }
+
+it("openWal takes no lock if it is told so", async () => {
+  const directory = `${temporaryDirectory()}/wal`;
+  const { wal } = await mustOpen({ directory, thread: false, lock: false });
+  await wal.close();
+  expect(readdirSync(directory)).toEqual(["0000000000000000-0000000000000000.wal"]);
+});
+
+it.each(["ENOSPC", "EIO"])("the error for %s keeps the system's error as its cause", (code) => {
+  const cause = Object.assign(new Error(code), { code });
+  expect(ioError("write", "file", cause).cause).toBe(cause);
+});

@@ -78,6 +78,8 @@ describe("SharedBatches", () => {
     expect(taker.take(receive)).toMatchObject({ appends: 3, mustSync: true });
     owner.add({ entries: [], mustSync: false });
     expect(taker.take(receive)).toMatchObject({ appends: 1, mustSync: false, used: 0 });
+    owner.add({ entries: [], mustSync: false });
+    expect(taker.take(receive), "the first slot again").toMatchObject({ mustSync: false });
     expect(taker.take(receive)).toBeUndefined();
   });
 

@@ -65,4 +65,6 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "1883add9a2": "The general walk gives the same records.",
   // mvcc/read/read-view.ts: rows >= bounds.rows || bytes >= bounds… -> true
   "61476e55c5": "One more batch is read, which is empty.",
+  // wal/real-disk.ts: filled < length -> filled <= length
+  "6a7e6fae74": "One more read asks for no bytes, and ends the loop.",
 };

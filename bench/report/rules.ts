@@ -32,6 +32,7 @@ These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writ
 | late optimization under limits | one run of \`control-plane --scenario small --seconds 60 --peer\`: CPU time 1.31 when idle, and 1.12 with churn |
 | young generations do not grow, and heaps less, under a light load | the same, with churn: 110 MiB instead of 105, but waits of 4.5 ms instead of 10.4 |
 | TurboFan yields saturated CPUs | three new members with 2,000 puts in flight for 8 s: V8's helpers take 7.3 CPU seconds instead of 4.3, and throughput is 0.66 (one run of 0.4.0 between three with the rule) |
+| compilers and collections wait between long pauses | \`gray-failures --scenarios follower-starved --fault 14s\`: the member's own client loses 10.5 s instead of 7.7, and 6 requests fail instead of none (medians of three) |
 | Maglev has one thread, and waits for 400 calls | that flood's first 3 s, without TurboFan: with two threads and 100 calls, another client's p99 is 430 ms instead of 191 (medians of five) |
 | Maglev, V8's faster compiler, starts ten times later below 200m | three new members under 100m, with 2,000 writes in 20 s: 258 writes time out instead of none |
 | collections run in steps below 500m | \`tests/system/cpu-limit.ts 100m\`: a snapshot caused an election in one of two runs, instead of none of three |

@@ -14,7 +14,8 @@ const delaysPerProbe = 3n;
 /** Whether the main threads at the ends of a link account for its round-trip time. */
 export function isRoundTripCpuBound(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
   if ([one, other].some((end) => starvationOfSilent(end, [one, other]) !== undefined)) return true;
-  if ((isShortOfCpu(one) || isShortOfCpu(other)) && roundTripUs < throttledDelayUs) return true;
+  // A round trip that spans a pause also waits for the backlog behind it.
+  if ([one, other].some((end) => isShortOfCpu(end) && roundTripUs - end.delayMaxUs < throttledDelayUs)) return true;
   // Members that measure their shortage directly need no allowance for the delays that ticks miss.
   const factor = one.resources === undefined || other.resources === undefined ? delaysPerProbe : 1n;
   return factor * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;

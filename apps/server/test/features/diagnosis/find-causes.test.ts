@@ -183,6 +183,15 @@ describe("the causes of a diagnosis", () => {
       ["slow-link 1,2:"],
     ],
     [
+      "a link whose round trip spans one pause of a starved member, and the backlog behind it",
+      {
+        members: { 1: resources({}), 2: { ...starved, delayMaxUs: 638_000n } },
+        links: { "1-2": "good" },
+        roundTripUs: 702_000n,
+      },
+      ["cpu-saturated 2: busy-member"],
+    ],
+    [
       "a link with longer round trips than the pauses of a starved member",
       {
         members: { 1: slightlyLate, 2: { ...starved, delayMaxUs: 900_000n } },

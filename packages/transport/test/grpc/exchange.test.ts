@@ -259,3 +259,50 @@ it.each<[Partial<Limits>, [number, number][], number, string[]]>([
   expect(peer.lines().slice(1)).toEqual(expected);
   expect(call.queuedBytes).toBe(length + 5 - expected.reduce((sum, line) => sum + Number(line.slice(7)), 0));
 });
+
+it("counts a cancelled call as work only if its handler cannot hear of the cancellation", () => {
+  const counts = [true, false].map((isListening) => {
+    const { peer, call } = open("bidi");
+    if (isListening) call.onCancel(() => {});
+    const before = peer.send(reset).engine.counts.cancelledWork;
+    call.end();
+    return [before, peer.engine.counts.cancelledWork];
+  });
+  expect(counts).toEqual([
+    [0, 0],
+    [1, 0],
+  ]);
+});
+
+it.each(["onMessage", "onHalfClose"] as const)("fails a call whose %s throws", (name) => {
+  const { peer, call } = open("bidi");
+  call.onMessage(() => {});
+  call[name](() => {
+    throw new Error("broken");
+  });
+  expect(
+    peer
+      .send(data([0, 0, 0, 0, 0], 1))
+      .lines()
+      .join(),
+  ).toMatch(/HEADERS 1 end .*grpc-status=[1-9]/);
+});
+
+it.each([
+  [3999, 1],
+  [4000, 0],
+])("with %i bytes admitted, two unanswered requests of 2,000 shrink the windows %i times", (admittedBytes, times) => {
+  const services = new GrpcServices();
+  services.unary("/t.S/M", () => {});
+  const peer = new RawPeer(services, { admittedBytes }).begin();
+  peer.frames();
+  for (const id of [1, 3])
+    peer.send(callHeaders(id, "/t.S/M"), frame(FrameType.DATA, 1, id, grpcMessage(Buffer.alloc(2000))));
+  expect(peer.frames().filter(({ type }) => type === FrameType.SETTINGS)).toHaveLength(times);
+});
+
+it("stops reading from a peer that has never read anything", () => {
+  const peer = new RawPeer(new GrpcServices(), { socketStopReadingBytes: 1 });
+  peer.wire.isStuck = true;
+  expect(peer.begin().turn().wire.isPaused).toBe(true);
+});

@@ -11,7 +11,7 @@ import { bodyError } from "../../src/http/unwanted-body.js";
 import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
 import { GrpcServices, type HttpCall, type HttpHandler, type Limits } from "../../src/index.js";
 import { FakeSocket } from "../support/fake-socket.js";
-import { frame, RawPeer, uint32 } from "../support/raw-peer.js";
+import { frame, RawPeer, settings, uint32 } from "../support/raw-peer.js";
 import { buildRecorder, settle } from "../support/recorder.js";
 import { collect } from "../typed/support.js";
 
@@ -147,6 +147,15 @@ describe("a request over HTTP/2", () => {
     );
     call.readBody({ chunk: () => true, end() {}, fail() {} });
     expect([peer.lines(), call.info.host, call.headers.length]).toEqual([lines, "a", 2]);
+  });
+
+  it("whose answer waits for the client gets window for the rest of its body", () => {
+    const { peer, call } = open("POST", { host: "a" }, { initialWindowBytes: 16 });
+    peer.send(settings([[4, 0]]));
+    call.head(200, []);
+    call.write("a");
+    call.end();
+    expect(peer.send(data(16)).lines().join()).toContain("WINDOW_UPDATE 1 ");
   });
 
   it("that stalls is reset and logged when another needs its memory", () => {

@@ -146,6 +146,14 @@ describe("Admission", () => {
     return { admission, deadlines, senders, ask, after };
   }
 
+  it("passes over a connection whose only waiting message was withdrawn", () => {
+    const { admission, ask, after } = build({ admittedBytes: 10 });
+    const [first, withdrawn] = [ask("a1", 10), ask("b1", 1), ask("c1", 1)];
+    admission.release(withdrawn);
+    admission.release(first);
+    expect(after(0)).toBe("a1,c1");
+  });
+
   it("gives a connection a quarter of its limit, lets others pass it, and stops sweeping when all are gone", () => {
     const { admission, deadlines, ask, after } = build({ heldBytesPerConnection: 40 });
     const all = [ask("a1", 6), ask("a2", 4), ask("a3", 1), ask("a4", 1), ask("b1", 99)];

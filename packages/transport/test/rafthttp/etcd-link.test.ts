@@ -164,6 +164,13 @@ describe("a request to etcd", () => {
     await expect(waiting).rejects.toMatchObject({ fault: { code: "peer/unreachable" } });
   });
 
+  it("says how long it has waited for a response", async () => {
+    const { url } = await startEtcd();
+    const client = new HttpClient(url, { tls: undefined, limits: defaultPeerLimits }, new RealClock());
+    await expect(client.open({ ...get, timeoutMs: 1 })).rejects.toThrow("no response within 1 ms");
+    client.close();
+  });
+
   it("is refused by a closed client at once", async () => {
     const client = new HttpClient("ftp://a", { tls: undefined, limits: defaultPeerLimits }, new RealClock());
     client.close();

@@ -67,4 +67,14 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "61476e55c5": "One more batch is read, which is empty.",
   // wal/real-disk.ts: filled < length -> filled <= length
   "6a7e6fae74": "One more read asks for no bytes, and ends the loop.",
+  // transport/calls/call-connection.ts: this.#unopened > windowMax / 2 -> this.#unopened >= windowMax / 2
+  "7b2dd0eab1": "`windowMax` is odd, so no count of bytes equals its half.",
+  // transport/grpc/exchange.ts: !this.isPaused -> false
+  b06f75ed99: "A call that is not paused has been given all that it can take.",
+  // transport/http2/output.ts: this.hasStatus = true -> this.hasStatus = false
+  f36547dda0: "The same two values are assigned again.",
+  // transport/typed/json-text.ts: !text.includes("{}") -> false
+  a7589aea0e: "The replacer finds nothing to refuse, and gives the same text.",
+  // transport/typed/send-all.ts: done: true -> done: false
+  "1ef6e6c4af": "It is returned only after an abort, which ends the loop too.",
 };

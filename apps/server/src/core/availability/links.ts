@@ -55,7 +55,7 @@ export class Links {
   publish(status: MemberStatus, { nowMs, leader }: Facts): void {
     this.#status = status;
     this.#leader = leader;
-    const { self, timing, isMasking } = this.#settings;
+    const { self, timing, isMasking, isPreVoteOn } = this.#settings;
     const { heartbeatMs, periodMs } = timing;
     const ofLeader = leader === undefined ? undefined : this.#links.get(leader)?.status;
     const isAlert = leader === self || !status.isHealthy || hasDoubt(status) || hasDoubt(ofLeader);
@@ -65,7 +65,8 @@ export class Links {
       const link = this.#linkTo(id);
       const isMeasured = link.status !== undefined;
       if (isMeasured && link.meter.silentMs >= periodMs) this.#emit({ kind: "suspect", peer: id });
-      if (isMasking && isMeasured && grade === "cut" && !link.isRefusing) {
+      // Without a pre-vote, only the election timeout replaces a leader, and heartbeats on a bypass would prevent that.
+      if (isMasking && isPreVoteOn && isMeasured && grade === "cut" && !link.isRefusing) {
         const { lastNumber: after, isBlocked } = link.meter;
         const report = { status, after, entryBytes: Math.ceil(this.#entryBytes), isBlocked };
         this.#emit({ kind: "send-bypass-report", to: id, report });

@@ -233,7 +233,7 @@ export class AvailabilityMachine {
     const isNews = this.#endedTerm !== term;
     const hasEnded = this.#peers.some(({ id, status }) => status?.endedTerm === term && (isNews || id === leader));
     if (leader === self || !(isGivenUp || hasEnded)) return;
-    if (isGivenUp) this.#backOff();
+    if (isGivenUp && !view.isBackingOff) this.#backOff();
     this.#endedTerm = term;
     this.election.giveUp(facts);
   }

@@ -44,7 +44,7 @@ function describeMinority(members: Members): Finding {
   const heard = members.filter(({ silent }) => !silent);
   const away = listed(members.filter((member) => isAway(member, members)));
   const sentence = `No quorum is reachable from ${listed(heard)}: only serializable reads are served there.`;
-  const advice = `Repeat this with the endpoints of all members, since ${away} may be serving behind a network partition. Start the members that are down. If a majority is permanently lost, follow docs/recovery.md.`;
+  const advice = `Repeat this with the endpoints of all members, since ${away} may be serving behind a network partition. Start the members that are down. If too many are permanently lost to form a quorum, follow docs/recovery.md.`;
   const about = heard.map(({ memberId }) => memberId);
   return finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about });
 }
@@ -53,7 +53,7 @@ function recoveryAdvice(members: Members): string {
   const voters = members.filter(({ learner }) => !learner);
   const away = voters.filter((member) => isAway(member, members));
   const start = `Start ${listed(away)} again: a majority of the ${voters.length} voting members is required.`;
-  return `${start} A firewall that rejects connections looks the same, so repeat this with the endpoints of all members. If a majority is permanently lost, follow docs/recovery.md.`;
+  return `${start} A firewall that rejects connections looks the same, so repeat this with the endpoints of all members. If too many are permanently lost to form that majority, follow docs/recovery.md.`;
 }
 
 /** Reports members that do not respond. A member that only the asked one cannot reach has a cut link instead. */

@@ -30,6 +30,8 @@ export function mayBeDueToLoad(roundTripUs: bigint, one: MemberCondition, other:
 
 /** Between two saturated members, the load alone can make round trips late often enough to be graded as a fault. */
 export function mayBeGradedByLoad(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
+  // A member that sends its clients away for that reason must not go unreported.
+  if ([one, other].some(({ service }) => service?.cause === "slow-link")) return false;
   return (
     [one, other].every(({ resources }) => (resources?.cpuWaitPercent ?? 0n) >= saturatedPercent) &&
     mayBeDueToLoad(roundTripUs, one, other)

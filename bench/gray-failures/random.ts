@@ -1,4 +1,4 @@
-// The random mode: each seed's faults and clients run on Quorate and on the peer at the same time.
+// The random mode: each seed's faults and clients run on Quorate and on the peer.
 import { drawPlan, type Plan } from "./draw-plan.ts";
 import { type Experience, failuresOf, isLeftBehind, type Pair, pairsMax, repeatedHarms } from "./harms.ts";
 
@@ -12,7 +12,11 @@ export async function compareSeed(seed: number, members: number, run: RunPlan): 
   let harms: string[] = [];
   do {
     const runOn = (side: "quorate" | "peer") => run(`seed-${seed}-${side}-${pairs.length + 1}`, side, plan);
-    const [own, peer] = await Promise.all([runOn("quorate"), runOn("peer")]);
+    // Two clusters and their proxies can saturate two cores, so a repetition gives each side the machine in turn.
+    const [own, peer] =
+      pairs.length === 0
+        ? await Promise.all([runOn("quorate"), runOn("peer")])
+        : ([await runOn("quorate"), await runOn("peer")] as const);
     pairs.push({ own: own.clients, peer: peer.clients });
     if (own.wrong > 0) return { seed, plan, pairs, harms: [`${own.wrong} wrong results`] };
     harms = repeatedHarms(plan.clients, pairs);

@@ -1,6 +1,9 @@
 // @ts-check
 // The mutated sources import this. It uses files, so that it also works in the threads and processes that a test starts.
-import { appendFileSync, readFileSync } from "node:fs";
+import fs from "node:fs";
+
+// Taken before a test can spy on them. `appendFileSync` would call the spy on `writeFileSync`.
+const { readFileSync, writeFileSync } = fs;
 
 export const activeFile = new URL("active.log", import.meta.url);
 /** Lines of `file PATH`, `test ID`, `done MILLISECONDS` and `reached MUTANT`, in the order in which they happened. */
@@ -14,7 +17,7 @@ Reflect.set(globalThis, "mutantSwitch", state);
 export function begin(event) {
   state.reached.clear();
   if (event.startsWith("file")) delete state.active;
-  appendFileSync(eventFile, `${event}\n`);
+  writeFileSync(eventFile, `${event}\n`, { flag: "a" });
 }
 
 /** @param {string} id */
@@ -22,7 +25,7 @@ export function isMutantActive(id) {
   state.active ??= new Set(readFileSync(activeFile, "utf8").split("\n"));
   if (!state.reached.has(id)) {
     state.reached.add(id);
-    appendFileSync(eventFile, `reached ${id}\n`);
+    writeFileSync(eventFile, `reached ${id}\n`, { flag: "a" });
   }
   return state.active.has(id);
 }

@@ -18,10 +18,9 @@ const named = process.argv.slice(2).map((wanted) => {
 });
 
 function save(): void {
-  const lines = Object.entries(testCpuSeconds).map(([task, { quick, heavy, estimated }]) => {
-    const sizes = estimated.map((size) => `"${size}"`).join(", ");
-    return `  "${task}": { "quick": ${quick}, "heavy": ${heavy}, "estimated": [${sizes}] }`;
-  });
+  const lines = Object.entries(testCpuSeconds).map(
+    ([task, { quick, heavy }]) => `  "${task}": { "quick": ${quick}, "heavy": ${heavy} }`,
+  );
   writeFileSync(durationsFile, `{\n${lines.join(",\n")}\n}\n`);
 }
 
@@ -34,7 +33,6 @@ await runAll(named.length > 0 ? named : all.filter(({ row, size }) => row[size] 
   const [, user, system] = /(\d+) (\d+)\n$/.exec(stderr) ?? [];
   // Both are rounded down.
   row[size] = Number(user) + Number(system) + 1;
-  row.estimated = row.estimated.filter((one) => one !== size);
   console.log(`${name}: ${row[size]} s`);
   save();
 });

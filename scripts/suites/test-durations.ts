@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 export type Size = "quick" | "heavy";
-/** CPU seconds on a 2 GHz Xeon, and 0 without such files. An `estimated` one is a share of the measured `npm test`. */
-export type Durations = Record<Size, number> & { estimated: Size[] };
+/** CPU seconds on a 2 GHz Xeon, and 0 without such files. */
+export type Durations = Record<Size, number>;
 
 /** Building every package without a cache, on two cores. */
 export const buildSeconds = 40;

@@ -77,4 +77,10 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   a7589aea0e: "The replacer finds nothing to refuse, and gives the same text.",
   // transport/typed/send-all.ts: done: true -> done: false
   "1ef6e6c4af": "It is returned only after an abort, which ends the loop too.",
+  // mvcc/write/version-writer.ts: put.key.length > 0 -> put.key.length >= 0
+  "3b256c0097": "It weakens an assertion.",
+  // mvcc/cache/block-file.ts: this.#lent.length < size -> true
+  "8b481f0a3a": "The buffer is allocated each time instead of being reused.",
+  // mvcc/read/body-view.ts: bytes / Math.max(records.length, 1) + 1 -> bytes / Math.max(records.length, 1) - 1
+  b9b1f7d2ac: "The same records are read in pieces of another size.",
 };

@@ -207,7 +207,10 @@ describe("the causes of a diagnosis", () => {
     ],
     [
       "a lossy link between saturated members, one of which sends its clients away because of it",
-      { members: { 2: saturated, 3: { ...saturated, service: { cause: "slow-link" } } }, links: { "2-3": "lossy" } },
+      {
+        members: { 2: saturated, 3: { ...saturated, service: { cause: "slow-link", leaderChanges: [] } } },
+        links: { "2-3": "lossy" },
+      },
       ["slow-link 2,3:"],
     ],
     [

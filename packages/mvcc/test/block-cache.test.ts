@@ -194,7 +194,7 @@ describe("the choices of a BlockCache", () => {
     ]).toEqual([0, 1, 1, 1, 1, 2]);
   });
 
-  it("has a span gathered only once, if it fits and the file has room", () => {
+  it("has a span gathered only once, if it fits and the file has space", () => {
     const { cache, file } = open();
     cache.keep(1, blockOf("a"));
     cache.keep(1, blockOf("b"));

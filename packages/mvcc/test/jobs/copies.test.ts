@@ -68,7 +68,7 @@ describe("a streamed copy", () => {
   it.each([
     [1, undefined],
     [2, { code: "mvcc/copy-stalled", message: "the client reads slowly while other work waits, and no room" }],
-  ])("with %i unread pieces and no room to spill ends with %j", async (pieces, reason) => {
+  ])("with %i unread pieces and no space to spill ends with %j", async (pieces, reason) => {
     const { copy, owner, making } = await start(9 * mib, pieces);
     vi.spyOn(owner, "acquire").mockRejectedValue(new MvccError({ code: "mvcc/no-space", path: "", reason: "no room" }));
     for (const pressure of ["end", "spill"] as const) {

@@ -351,7 +351,7 @@ describe("a channel", () => {
     expect(ended.mock.lastCall?.[0].message).toBe("the connection was closed by this client");
   });
 
-  it("opens no stream that was cancelled meanwhile, and fails one for which the server has no room", async () => {
+  it("opens no stream that was cancelled meanwhile, and fails one beyond the stream limit of the server", async () => {
     const [open, full, ended] = [build(), build(), vi.fn()];
     open.channel.stream(request, { message() {}, ended }).cancel();
     full.channel.stream(request, { message() {}, ended });

@@ -331,7 +331,7 @@ describe("a stream", () => {
     ]).toEqual([[0, 1], bytes, 0]);
   });
 
-  it("is full beyond its high-water mark, and has room again at half of it", () => {
+  it("is full beyond its high-water mark, and accepts data again at half of it", () => {
     const { start, lines, heard, engine, exceeded } = build(
       { streamHighWaterBytes: 10, queuedBytesPerConnection: 11, queuedBytesTotal: 11 },
       [[4, 0]],

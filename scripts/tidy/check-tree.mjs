@@ -4,6 +4,7 @@ import { checkEdges } from "./rules/edges.mjs";
 import { checkErrorCodes } from "./rules/error-codes.mjs";
 import { checkFolders } from "./rules/folders.mjs";
 import { checkForbidden } from "./rules/forbidden.mjs";
+import { checkMajorities } from "./rules/majorities.mjs";
 import { checkPackages } from "./rules/packages.mjs";
 import { checkScripts } from "./rules/scripts.mjs";
 import { checkFileNames } from "./rules/file-names.mjs";
@@ -14,6 +15,7 @@ const rules = [
   checkFileNames,
   checkSyntax,
   checkForbidden,
+  checkMajorities,
   checkErrorCodes,
   checkEdges,
   checkFolders,

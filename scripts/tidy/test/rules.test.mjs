@@ -166,6 +166,14 @@ const bad = [
     },
     ["packages/wal/src/a.ts:1: undeclared-dependency"],
   ],
+  [
+    "majorities outside their module",
+    {
+      "apps/server/src/core/a.ts":
+        "a = b > voters.length / 2;\na = 2 * b.length >= voters.length;\na = (ids.size >> 1) + 1;\na = b > members / 2;\n",
+    },
+    [1, 2, 3, 4].map((n) => `apps/server/src/core/a.ts:${n}: majority`),
+  ],
   ["Date", raft("export const a = Date.now();\n"), ["packages/raft/src/a.ts:1: forbidden-global"]],
   [
     "new Date",
@@ -305,6 +313,8 @@ const good = [
     "imports from the own folder and from those below",
     { "apps/server/src/core/a.ts": 'import "./b.js";\nimport "./wire/c.js";\nimport "../public-errors.js";\n' },
   ],
+  ["a majority in its module", { "apps/server/src/core/contract/quorum.ts": "a = b > voters.length / 2;\n" }],
+  ["other halves", { "apps/server/src/core/a.ts": "a = b[b.length >> 1];\na = b.length > 2 * max;\na = ms / 2;\n" }],
   ["Date where the world begins", { "apps/server/src/main.ts": "export const a = Date.now();\n" }],
   ["tests of a core that read files", { "packages/raft/test/a.test.ts": 'import { readFileSync } from "node:fs";\n' }],
   ["worker threads in mvcc", { "packages/mvcc/src/a.ts": 'import { Worker } from "node:worker_threads";\n' }],

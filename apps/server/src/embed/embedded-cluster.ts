@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { withCode } from "@quorate/common";
+import { quorumSize } from "../core/contract/quorum.js";
 import type { Cluster, ClusterMember } from "./api.js";
 import type { EmbeddedMember } from "./embedded-member.js";
 import { setTimeout } from "./real-timers.js";
@@ -84,6 +85,8 @@ export class EmbeddedCluster implements Cluster {
   async #agreedLeader(): Promise<EmbeddedMember | undefined> {
     const connected = this.#connected();
     const views = await Promise.all(connected.map((member) => member.view()));
-    return connected.find(({ id }) => views.every((view) => view?.leader === id && views.length > view.voters / 2));
+    return connected.find(({ id }) =>
+      views.every((view) => view?.leader === id && views.length >= quorumSize(view.voters)),
+    );
   }
 }

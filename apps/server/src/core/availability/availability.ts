@@ -8,6 +8,7 @@ import type { Inbox } from "../contract/inbox.js";
 import type { LinkSummary } from "../contract/link-state.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Progress } from "../contract/progress.js";
+import { currentVoters } from "../contract/quorum.js";
 import { type Service, ServiceLevel } from "../contract/service-level.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ReadGate } from "../lead/read-gate.js";
@@ -209,6 +210,7 @@ export class Availability implements LinkObserver {
       term,
       leader,
       confState,
+      voters: currentVoters(raft),
       lastEntry: this.#lastEntry(),
       replication: raft.isLeader && peers.length > 0 ? raft.status() : undefined,
       peers,

@@ -1,6 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberCondition } from "@quorate/proto";
 import { findFasterDisk } from "../condition/disk-speed.js";
+import { isQuorum } from "../contract/quorum.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { LeaderChangeReason } from "./action.js";
 import type { LinkGrade } from "./link-report.js";
@@ -10,7 +11,6 @@ import {
   isConnected,
   isGood,
   isNeeded,
-  isQuorum,
   isUsable,
   leaderLink,
   mayOthersBeQuorum,
@@ -58,7 +58,7 @@ export function decideSuccessor(view: View, current: readonly MemberId[]): Membe
       isConnected(link.grade),
       current.includes(link.id),
       link.status?.canLead !== false,
-      reachOf(view, link, isUsable),
+      reachOf(view, link, isUsable).length,
     ],
   )?.id;
 }
@@ -88,7 +88,8 @@ function forStall(view: View, { conditions = [], current, tried }: LeaderView): 
     .filter((one) => !one.silent && links.some(({ id }) => id === idOf(one)) && current.includes(idOf(one)))
     .filter(({ diskWaitUs }) => Number(diskWaitUs) / 1000 < time.brief * timing.electionMs);
   // This member can still store its vote when only its database is stalled.
-  if (!isQuorum(view, healthy.length + (stall.cause === "database" ? 1 : 0))) return undefined;
+  const electing = [...healthy.map(idOf), ...(stall.cause === "database" ? [view.self] : [])];
+  if (!isQuorum(view.voters, electing)) return undefined;
   // The factor keeps the leadership in place when all disks are slow.
   const isFaster = ({ diskWaitMaxUs }: MemberCondition): boolean =>
     stall.stage === 3 || (disk.stallFactor * Number(diskWaitMaxUs)) / 1000 <= stall.waitMs;
@@ -112,15 +113,21 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
   const change = (to: MemberId | undefined, reason: LeaderChangeReason, periods: number): LeaderChange => {
     return { to, reason, afterMs: periods * timing.periodMs };
   };
-  const reachingMore = (than: number, passes: (grade: LinkGrade) => boolean): MemberId | undefined => {
-    const reach = (link: LinkView): number => confirmedReach(view, link, passes);
-    const better = links.filter((link) => mayLead(link) && reach(link) > than && isQuorum(view, reach(link)));
-    return bestOf(better, (link) => [-tried.lastIndexOf(link.id), reach(link), reachOf(view, link, isConnected)])?.id;
+  const reachingMore = (than: readonly MemberId[], passes: (grade: LinkGrade) => boolean): MemberId | undefined => {
+    const reach = (link: LinkView): MemberId[] => confirmedReach(view, link, passes);
+    const better = links.filter(
+      (link) => mayLead(link) && reach(link).length > than.length && isQuorum(view.voters, reach(link)),
+    );
+    return bestOf(better, (link) => [
+      -tried.lastIndexOf(link.id),
+      reach(link).length,
+      reachOf(view, link, isConnected).length,
+    ])?.id;
   };
   const mayStepDown = !isBackingOff && mayOthersBeQuorum(view) && !isNeeded(view);
 
   const better = reachingMore(usable, isGood);
-  if (better !== undefined && !isQuorum(view, usable)) {
+  if (better !== undefined && !isQuorum(view.voters, usable)) {
     // A transfer holds up all writes for up to two round trips. The others elect a leader faster by themselves.
     const electionMs = limits.election * timing.electionMs;
     const isTooFar = links.some(({ id, roundTripMs = 0 }) => id === better && roundTripMs > electionMs);
@@ -128,10 +135,10 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
     // Occasional losses may have spared the successor's links by chance.
     const isBearable = reachesQuorum(view, (grade, link) => isUsable(grade) || link.isSlightlySlow);
     const periods = isBearable ? limits.optionalTransfer : limits.election;
-    return change(to, usable < connected ? "slow-link" : "cut-link", periods);
+    return change(to, usable.length < connected.length ? "slow-link" : "cut-link", periods);
   }
   // Raft does not notice this while heartbeats pass and entries do not.
-  if (!isQuorum(view, connected)) return mayStepDown ? change(undefined, "no-quorum", 1) : undefined;
+  if (!isQuorum(view.voters, connected)) return mayStepDown ? change(undefined, "no-quorum", 1) : undefined;
   const wider = reachingMore(connected, isGood);
   if (wider !== undefined) return change(wider, "cut-link", 1);
   if (better !== undefined) return change(better, "slow-link", limits.optionalTransfer);
@@ -140,13 +147,13 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
 }
 
 /** The voters that a peer reaches, unless the other end of a link has recently said otherwise. Each end sees only some losses. */
-function confirmedReach(view: View, peer: LinkView, passes: (grade: LinkGrade) => boolean): number {
+function confirmedReach(view: View, peer: LinkView, passes: (grade: LinkGrade) => boolean): MemberId[] {
   const isDenied = (voter: MemberId): boolean => {
     const other = view.links.find(({ id, ageMs }) => id === voter && ageMs <= view.timing.periodMs);
     const grade = voter === view.self ? peer.grade : other?.status?.links.get(peer.id);
     return grade !== undefined && !passes(grade);
   };
-  return reachOf({ voters: view.voters.filter((voter) => !isDenied(voter)) }, peer, passes);
+  return reachOf(view, peer, passes).filter((voter) => !isDenied(voter));
 }
 
 function mayLead({ grade, status }: LinkView): boolean {
@@ -156,13 +163,14 @@ function mayLead({ grade, status }: LinkView): boolean {
 /** The successor must commit without this member, and reach as many of the others. The evidence has lasted already. */
 function forCpu(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
   if (!view.isMasking || view.starvation === "none" || isAppointed) return undefined;
-  const reach = (link: LinkView): number => reachWithoutSelf(view, link, isUsable);
-  const others = ownReach(view, isUsable) - 1;
+  const reach = (link: LinkView): MemberId[] => reachWithoutSelf(view, link, isUsable);
+  const others = ownReach(view, isUsable).length - 1;
   const best = bestOf(
     view.links.filter(
-      (link) => mayLead(link) && hasMoreCpu(view, link) && isQuorum(view, reach(link)) && reach(link) >= others,
+      (link) =>
+        mayLead(link) && hasMoreCpu(view, link) && isQuorum(view.voters, reach(link)) && reach(link).length >= others,
     ),
-    (link) => [-tried.lastIndexOf(link.id), reach(link)],
+    (link) => [-tried.lastIndexOf(link.id), reach(link).length],
   );
   return best && { to: best.id, reason: "cpu-starved", afterMs: 0 };
 }
@@ -171,7 +179,7 @@ function forSlowDisk(view: View, { mayLeaveSlowDisk, conditions }: LeaderView): 
   if (!mayLeaveSlowDisk || conditions === undefined) return undefined;
   const faster = findFasterDisk(conditions)?.[1].memberId;
   const link = view.links.find(({ id }) => id === faster);
-  if (link === undefined || reachOf(view, link, isUsable) < ownReach(view, isUsable)) return undefined;
+  if (link === undefined || reachOf(view, link, isUsable).length < ownReach(view, isUsable).length) return undefined;
   return { to: link.id, reason: "slow-disk", afterMs: disk.slowMs };
 }
 

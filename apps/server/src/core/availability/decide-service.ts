@@ -1,3 +1,4 @@
+import { isQuorum, toleratesFailure } from "../contract/quorum.js";
 import { type Service, type ServiceCause, ServiceLevel } from "../contract/service-level.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { LinkGrade } from "./link-report.js";
@@ -6,7 +7,6 @@ import {
   hasMoreCpu,
   isConnected,
   isNeeded,
-  isQuorum,
   isUsable,
   leaderLink,
   mayOthersBeQuorum,
@@ -43,7 +43,7 @@ export function isHealthy(view: View): boolean {
   if (!canLead(view)) return false;
   if (view.leader === view.self) return reachesQuorum(view, isPrompt);
   const link = leaderLink(view);
-  return link !== undefined && isPrompt(link.grade, link) && isQuorum(view, reachOf(view, link, isUsable));
+  return link !== undefined && isPrompt(link.grade, link) && isQuorum(view.voters, reachOf(view, link, isUsable));
 }
 
 function findCause(view: View): ServiceCause {
@@ -52,7 +52,7 @@ function findCause(view: View): ServiceCause {
   const link = leaderLink(view);
   // If the leader commits only with this member, every other member waits for its log, its link and its CPU too.
   const isSpared = (passes: typeof isUsable): boolean =>
-    link === undefined || isQuorum(view, reachWithoutSelf(view, link, passes));
+    link === undefined || isQuorum(view.voters, reachWithoutSelf(view, link, passes));
   if (hasHealthyPeer(view, thresholds.link.idleProbe)) {
     const isStalled = stall.cause === "database" || (stall.cause === "log" && isSpared(isConnected));
     if (isStalled && hasHealthyPeer(view, thresholds.link.cut)) return "disk-stalled";
@@ -68,13 +68,13 @@ function hasWorkingLeader(view: View): boolean {
   const link = leaderLink(view);
   // The leader is not among the voters while a membership change is on its way.
   if (link === undefined) return view.leader !== undefined;
-  return isConnected(link.grade) && isQuorum(view, reachOf(view, link, isConnected));
+  return isConnected(link.grade) && isQuorum(view.voters, reachOf(view, link, isConnected));
 }
 
 /** Members that reach a quorum keep their requests, because they are about to elect a leader. */
 function findCauseWithoutLeader(view: View): ServiceCause {
   const { leader, leaderlessMs, unavailableMs, lagMs, voters, links, timing } = view;
-  if (!isQuorum(view, voters.length - 1)) return "none";
+  if (!toleratesFailure(voters)) return "none";
   // A member that is far behind serves reads later than the others do, even if they need it.
   const isBehind = lagMs > time.pause * timing.periodMs;
   // Once it has sent clients away, only current reports can show that the others are no better off.

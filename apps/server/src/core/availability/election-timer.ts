@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { RaftEvent, RaftInput } from "@quorate/raft";
+import { isQuorum } from "../contract/quorum.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { Action, Emit } from "./action.js";
 import type { Facts, Settings } from "./facts.js";
@@ -60,18 +61,17 @@ export class ElectionTimer {
     if (this.#settings.advancesFirstElection) this.#lookLater();
   }
 
-  leadIfAlone({ confState: { voters, votersOutgoing }, leader }: Facts): void {
-    const isAlone = voters.length === 1 && votersOutgoing.length === 0 && voters[0] === this.#settings.self;
+  leadIfAlone({ voters, confState, leader }: Facts): void {
+    const isAlone = confState.votersOutgoing.length === 0 && isQuorum(voters, [this.#settings.self]);
     if (isAlone && leader === undefined) this.#emit({ kind: "campaign", isUrgent: false });
   }
 
   /** Skips most of the first timeout once enough peers for an election are there. */
-  lookForPeers({ confState: { voters }, leader, connected }: Facts): void {
+  lookForPeers({ voters, leader, connected }: Facts): void {
     const { self, timing } = this.#settings;
     this.#lookedMs += firstElection.everyMs;
     if (leader !== undefined || this.#lookedMs > firstElection.forMs) return;
-    const present = voters.filter((id) => id === self || connected.includes(id));
-    if (voters.length < 2 || present.length <= voters.length / 2) return this.#lookLater();
+    if (voters.ids.length < 2 || !isQuorum(voters, [self, ...connected])) return this.#lookLater();
     this.#emit({ kind: "skip-ticks", ticks: Math.max(0, timing.electionTicks - firstElection.ticksLeft) });
   }
 
@@ -110,7 +110,7 @@ export class ElectionTimer {
     // go before a stalled member.
     const roundTripMsMax = (limits.vote - 1) * heartbeatMs;
     const isDistant = view.links.every(({ id, roundTripMs = 0 }) => id === view.leader || roundTripMs > roundTripMsMax);
-    if (!isDistant && view.stall.cause === undefined && view.voters.includes(view.self))
+    if (!isDistant && view.stall.cause === undefined && view.voters.ids.includes(view.self))
       this.#replace(heard.leader, "silent", facts);
     return true;
   }
@@ -170,11 +170,11 @@ export class ElectionTimer {
 
   #replace(leader: MemberId, reason: Extract<Action, { kind: "forget-leader" }>["reason"], facts: Facts): void {
     const { self, timing } = this.#settings;
-    const { nowMs, confState, term, voteDelayMs } = facts;
+    const { nowMs, term, voteDelayMs } = facts;
     this.#heard.leader = undefined;
     this.#attempt = undefined;
     this.#emit({ kind: "forget-leader", leader, reason });
-    const voters = confState.voters.filter((id) => id !== leader);
+    const voters = facts.voters.ids.filter((id) => id !== leader);
     if (!voters.includes(self)) return;
     const rank = voters.filter((id) => id < self).length;
     this.#attempt = {

@@ -1,6 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { RaftNode } from "@quorate/raft";
 import type { ThreadUsage } from "../../ports/thread-usage.js";
+import type { Voters } from "../contract/quorum.js";
 import type { Timing } from "./timing.js";
 
 /** What does not change while the machine runs. */
@@ -28,6 +29,7 @@ export type Facts = Readonly<
   Pick<RaftNode, "term" | "leader" | "confState"> & {
     /** On the monotonic clock. */
     nowMs: number;
+    voters: Voters;
     lastEntry: Readonly<{ index: number; term: number }>;
     /** Present on a leader that has peers. */
     replication: Replication | undefined;

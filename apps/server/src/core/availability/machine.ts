@@ -144,15 +144,15 @@ export class AvailabilityMachine {
 
   #observe(facts: Facts): View {
     const { self, timing, isMasking } = this.#settings;
-    const { confState, leader, apply, isDiskFull, cpu } = facts;
+    const { voters, leader, apply, isDiskFull, cpu } = facts;
     const { starvation } = this.#cpu;
     this.#peers = this.links.views(facts);
     return {
       self,
       timing,
       isMasking,
-      voters: confState.voters,
-      links: this.#peers.filter(({ id }) => confState.voters.includes(id)),
+      voters,
+      links: this.#peers.filter(({ id }) => voters.ids.includes(id)),
       leader,
       leaderlessMs: this.#leaderlessMs,
       unavailableMs: this.#unavailableMs,

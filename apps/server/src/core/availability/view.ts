@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import { isQuorum, type Voters } from "../contract/quorum.js";
 import type { Starvation } from "./cpu-shortage.js";
 import type { DiskStall } from "./disk-stall.js";
 import type { Settings } from "./facts.js";
@@ -8,7 +9,7 @@ import type { LinkView } from "./link.js";
 /** The facts and the evidence that the rules look at. Durations count ticks, so a pause of the process adds nothing. */
 export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
   Readonly<{
-    voters: readonly MemberId[];
+    voters: Voters;
     /** The links to the other voters. */
     links: readonly LinkView[];
     leader: MemberId | undefined;
@@ -34,31 +35,28 @@ export const isConnected: Passes = (grade) => grade !== "cut";
 export const isUsable: Passes = (grade) => grade !== "cut" && grade !== "slow";
 export const isGood: Passes = (grade) => grade === "good";
 
-export function isQuorum({ voters }: View, count: number): boolean {
-  return count > voters.length / 2;
-}
-
 /** The voters that this member reaches over links that pass the test, including itself. */
-export function ownReach({ links, voters, self }: View, passes: (grade: LinkGrade, link: LinkView) => boolean): number {
-  let count = voters.includes(self) ? 1 : 0;
-  for (const link of links) if (passes(link.grade, link)) count++;
-  return count;
+export function ownReach(
+  { links, voters, self }: View,
+  passes: (grade: LinkGrade, link: LinkView) => boolean,
+): MemberId[] {
+  const reached = voters.ids.includes(self) ? [self] : [];
+  for (const link of links) if (passes(link.grade, link)) reached.push(link.id);
+  return reached;
 }
 
 export function reachesQuorum(view: View, passes: (grade: LinkGrade, link: LinkView) => boolean): boolean {
-  return isQuorum(view, ownReach(view, passes));
+  return isQuorum(view.voters, ownReach(view, passes));
 }
 
 /** The voters that a peer reaches by its own report, including itself. */
-export function reachOf({ voters }: Pick<View, "voters">, { id, status }: LinkView, passes: Passes): number {
-  let count = 0;
-  for (const voter of voters) if (voter === id || passes(status?.links.get(voter) ?? "unknown")) count++;
-  return count;
+export function reachOf({ voters }: View, { id, status }: LinkView, passes: Passes): MemberId[] {
+  return voters.ids.filter((voter) => voter === id || passes(status?.links.get(voter) ?? "unknown"));
 }
 
 /** The same without this member. */
-export function reachWithoutSelf({ voters, self }: View, peer: LinkView, passes: Passes): number {
-  return reachOf({ voters: voters.filter((voter) => voter !== self) }, peer, passes);
+export function reachWithoutSelf(view: View, peer: LinkView, passes: Passes): MemberId[] {
+  return reachOf(view, peer, passes).filter((voter) => voter !== view.self);
 }
 
 /** Whether a peer has the CPU time that this member lacks. Under a limit of its own, the load would throttle it too. */
@@ -71,7 +69,7 @@ export function hasMoreCpu({ starvation, isLimited }: View, { status }: LinkView
 
 /** Whether the other voters that may be running are a quorum. */
 export function mayOthersBeQuorum(view: View): boolean {
-  return isQuorum(view, view.links.filter(({ isRefusing }) => !isRefusing).length);
+  return isQuorum(view.voters, idsOf(view.links.filter(({ isRefusing }) => !isRefusing)));
 }
 
 /**
@@ -85,7 +83,7 @@ export function isNeeded(view: View): boolean {
     return newer.status?.links.get(older.id) !== "cut";
   };
   const hasQuorum = (peer: LinkView): boolean =>
-    isQuorum(view, running.filter((other) => areConnected(peer, other)).length);
+    isQuorum(view.voters, idsOf(running.filter((other) => areConnected(peer, other))));
   const wasHeard = (grade: LinkGrade, { isRefusing, ageMs }: LinkView): boolean =>
     isConnected(grade) || (!isRefusing && ageMs < view.timing.requestTimeoutMs);
   return reachesQuorum(view, wasHeard) && !running.some(hasQuorum);
@@ -93,4 +91,8 @@ export function isNeeded(view: View): boolean {
 
 export function leaderLink({ links, leader }: View): LinkView | undefined {
   return links.find(({ id }) => id === leader);
+}
+
+function idsOf(links: readonly LinkView[]): MemberId[] {
+  return links.map(({ id }) => id);
 }

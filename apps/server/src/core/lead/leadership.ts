@@ -12,6 +12,7 @@ import type { Fault } from "@quorate/state-machine";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
+import { currentVoters, isQuorum } from "../contract/quorum.js";
 
 type LeadershipParts = Readonly<{
   member: MemberId;
@@ -95,9 +96,8 @@ export class Leadership {
     };
     if (leader !== member)
       return { code: isConnected(leader) ? "server/timed-out" : "server/timed-out-connection-lost" };
-    const { voters } = raft.confState;
-    const connected = voters.filter(isConnected).length;
-    const hasQuorum = connected >= Math.floor(voters.length / 2) + 1;
+    const voters = currentVoters(raft);
+    const hasQuorum = isQuorum(voters, voters.ids.filter(isConnected));
     return { code: hasQuorum ? "server/timed-out" : "server/timed-out-connection-lost" };
   }
 

@@ -1,6 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import type { Fault, MemberChange } from "@quorate/state-machine";
+import { quorumSize } from "../contract/quorum.js";
 
 /** What the guard has to know of the cluster. */
 export type ClusterHealth = Readonly<{
@@ -28,13 +29,13 @@ export function findObstacle(change: MemberChange, health: ClusterHealth): Obsta
 /** A learner that becomes a voter raises the quorum, for which enough members must have started. */
 export function mayPromote(members: readonly MemberRecord[]): boolean {
   const voters = votersOf(members);
-  return startedOf(voters) + 1 >= quorumOf(voters.length + 1);
+  return startedOf(voters) + 1 >= quorumSize(voters.length + 1);
 }
 
 function findAddObstacle({ isLearner }: MemberRecord, { members, isHealthy }: ClusterHealth): Obstacle | undefined {
   const voters = votersOf(members);
   const started = startedOf(voters);
-  const quorum = quorumOf(voters.length + 1);
+  const quorum = quorumSize(voters.length + 1);
   const isAlone = voters.length === 1 && started === 1;
   if (!isLearner && !isAlone && started < quorum) {
     return {
@@ -53,21 +54,21 @@ function findRemoveObstacle(id: MemberId, health: ClusterHealth): Obstacle | und
   const voters = votersOf(members);
   const staying = voters.filter((voter) => voter.id !== id);
   const started = startedOf(staying);
-  if (started < quorumOf(staying.length)) {
+  if (started < quorumSize(staying.length)) {
     return {
       fault: { code: "server/not-enough-started" },
       message: "rejecting member remove request; not enough healthy members",
       fields: {
         "requested-member-remove-id": id.toString(16),
         "number-of-started-member": started,
-        "number-of-quorum": quorumOf(staying.length),
+        "number-of-quorum": quorumSize(staying.length),
       },
     };
   }
   // A member that is down does not count as healthy, so its removal takes nothing away.
   if (!isConnected(id)) return undefined;
   const healthy = voters.filter((voter) => isHealthy(voter.id)).length;
-  if (healthy - 1 >= quorumOf(voters.length - 1)) return undefined;
+  if (healthy - 1 >= quorumSize(voters.length - 1)) return undefined;
   return unhealthy("remove", { "requested-member-remove": id.toString(16) });
 }
 
@@ -83,8 +84,4 @@ function votersOf(members: readonly MemberRecord[]): readonly MemberRecord[] {
 /** A member without a name has never run: it publishes its name when it starts. */
 function startedOf(members: readonly MemberRecord[]): number {
   return members.filter(({ name }) => name !== "").length;
-}
-
-function quorumOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
 }

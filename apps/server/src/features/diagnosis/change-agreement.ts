@@ -1,5 +1,6 @@
 import type { ChangeNote, ChangesResponse } from "@quorate/proto";
 import { lagMaxMs } from "../../core/condition/change-witness.js";
+import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 
 /** Members with correct clocks differ by their lag, and by the second that a run of changes lasts. */
 const spreadMaxUs = BigInt(lagMaxMs + 1_000) * 1000n;
@@ -27,5 +28,5 @@ export function agreedNotes(answers: readonly Pick<ChangesResponse, "changes">[]
 
 function agreedTime(times: readonly bigint[]): bigint | undefined {
   const supporters = (first: bigint) => times.filter((time) => time >= first && time - first <= spreadMaxUs).length;
-  return times.toSorted((a, b) => Number(a - b)).find((time) => 2 * supporters(time) > times.length);
+  return times.toSorted((a, b) => Number(a - b)).find((time) => isMajorityOfCopies(supporters(time), times.length));
 }

@@ -1,6 +1,7 @@
 import type { ClusterLink, ClusterNetwork, Finding, LeaderChange, MemberCondition } from "@quorate/proto";
 import type { Cause, FindingKind } from "../../core/condition/finding.js";
 import { isLinkFault } from "../../core/contract/link-state.js";
+import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
 import type { ServiceCause } from "../../core/contract/service-level.js";
 import { isAway, nameOf } from "./find-absent.js";
 import type { Evidence } from "./find-troubles.js";
@@ -99,8 +100,10 @@ function describeRefusals(members: Members): Reaction[] {
 }
 
 function describeRisk(links: readonly ClusterLink[], members: Members): string {
-  const voters = members.filter(({ learner }) => !learner);
-  const running = voters.filter((member) => !isAway(member, members)).map(({ memberId }) => memberId);
+  const voters = reportedVoters(members);
+  const running = members
+    .filter((member) => !member.learner && !isAway(member, members))
+    .map(({ memberId }) => memberId);
   const passable = links.filter(({ state }) => state !== "cut" && state !== "drops-large-packets");
   /** A leader needs its own link to each member of a quorum. */
   const hasQuorum = (over: readonly ClusterLink[], without?: bigint): boolean => {
@@ -108,7 +111,7 @@ function describeRisk(links: readonly ClusterLink[], members: Members): string {
     const pairs = over
       .map(({ oneId, otherId }) => [oneId, otherId])
       .filter((ids) => ids.every((id) => left.includes(id)));
-    return left.some((leader) => 1 + pairs.filter((ids) => ids.includes(leader)).length > voters.length / 2);
+    return left.some((leader) => isQuorum(voters, [leader, ...pairs.filter((ids) => ids.includes(leader)).flat()]));
   };
   const essential = (over: readonly ClusterLink[]): string =>
     running

@@ -88,7 +88,7 @@ function writeWaits(request: KeptRequest, { self, voters, nameOf }: Viewpoint): 
     return [{ startMs, endMs, ...leaderWait("waiting for a leader to accept the proposal", self), disks: [self] }];
   }
   const busy = mainThreadOf(self, nameOf);
-  const quorum = { ...leaderWait("waiting for a quorum", leader.member), disks: voters };
+  const quorum = { ...leaderWait("waiting for a quorum", leader.member), disks: voters.ids };
   const replicate = pieceNamed(leader, "core.replicate");
   const apply = pieceNamed(own, "core.apply");
   const committedMs = (replicate ?? propose).endMs;

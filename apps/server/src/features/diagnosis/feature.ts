@@ -15,6 +15,7 @@ import { TraceAnswers } from "./trace-answers.js";
 
 type Kernel = KernelView<
   | "state"
+  | "raft"
   | "log"
   | "ids"
   | "requests"

@@ -8,6 +8,7 @@ import {
   type ReportedShortage,
 } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
+import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
 
 /** All members, the one that was asked first. */
 type Members = readonly MemberCondition[];
@@ -36,8 +37,8 @@ export function findLeaderless(members: Members, hasLeader: boolean): Finding[] 
 
 /** The members that do not respond could have a quorum among themselves. */
 function mayBeCutOff(members: Members): boolean {
-  const voters = members.filter(({ learner }) => !learner);
-  return 2 * voters.filter((member) => isAway(member, members) && !isRefusing(member, members)).length > voters.length;
+  const unheard = members.filter((member) => isAway(member, members) && !isRefusing(member, members));
+  return isQuorum(reportedVoters(members), idsOf(unheard));
 }
 
 function describeMinority(members: Members): Finding {
@@ -124,8 +125,11 @@ export function nameOf(id: bigint, members: Members): string {
 }
 
 export function isQuorumLost(members: Members): boolean {
-  const voters = members.filter(({ learner }) => !learner);
-  return 2 * voters.filter((member) => isAway(member, members)).length >= voters.length;
+  return !isQuorum(reportedVoters(members), idsOf(members.filter((member) => !isAway(member, members))));
+}
+
+function idsOf(members: Members): bigint[] {
+  return members.map(({ memberId }) => memberId);
 }
 
 export function listed(members: Members): string {

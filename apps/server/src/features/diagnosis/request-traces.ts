@@ -1,8 +1,9 @@
 import { type Clock, type Logger, type LogIndex, type MemberId, type Timer, formatGoDuration } from "@quorate/common";
 import { EntryPartsRequest, EntryPartsResponse, type TraceSpan, TraceSummary } from "@quorate/proto";
-import type { MemoryLog } from "@quorate/raft";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { type MemberState, viewEntry } from "@quorate/state-machine";
 import type { Limits } from "../../core/contract/core-options.js";
+import { currentVoters } from "../../core/contract/quorum.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
 import { type Interruption, interruptionKinds } from "../../core/tracing/interruptions.js";
@@ -45,6 +46,7 @@ const complainEveryMs = 1000;
 
 type Parts = Readonly<{
   state: MemberState;
+  raft: RaftNode;
   log: MemoryLog;
   ids: RequestIds;
   stages: Stages;
@@ -180,9 +182,8 @@ export class RequestTraces {
   }
 
   #explain(request: KeptRequest): Explanation {
-    const { state, others } = this.#parts;
-    const voters = state.membership.list().flatMap(({ id, isLearner }) => (isLearner ? [] : [id]));
-    return explainRequest(request, { self: state.member, voters, nameOf: others.nameOf });
+    const { state, raft, others } = this.#parts;
+    return explainRequest(request, { self: state.member, voters: currentVoters(raft), nameOf: others.nameOf });
   }
 
   #requestOf(call: EndedCall): KeptRequest {

@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import { isQuorumWithout, type Voters } from "../../core/contract/quorum.js";
 import type { Interruption, InterruptionKind, KnownLeader } from "../../core/tracing/interruptions.js";
 import { leaderChangeReasons } from "./leader-change-reasons.js";
 import type { NameOf } from "./span-tree.js";
@@ -30,7 +31,7 @@ export type Stage = WaitCause &
   }>;
 
 /** The cluster, as seen from the member that has served a request. */
-export type Viewpoint = Readonly<{ self: MemberId; voters: readonly MemberId[]; nameOf: NameOf }>;
+export type Viewpoint = Readonly<{ self: MemberId; voters: Voters; nameOf: NameOf }>;
 
 /** What the members have recorded while a request lasted. A member that has not been heard has no entry. */
 export type Circumstances = Viewpoint &
@@ -228,13 +229,13 @@ class Moment {
   }
 
   #leavesQuorum(missing: readonly MemberId[]): boolean {
-    return missing.length === 0 || 2 * missing.length < this.#given.voters.length;
+    return missing.length === 0 || isQuorumWithout(this.#given.voters, missing);
   }
 
   /** The voters to which a member's links were in one of these states. */
   #peers(member: MemberId, kinds: readonly InterruptionKind[]): MemberId[] {
     const faulty = this.#current(member).filter(({ kind }) => kinds.includes(kind));
-    return this.#given.voters.filter((voter) => faulty.some(({ peer }) => peer === voter));
+    return this.#given.voters.ids.filter((voter) => faulty.some(({ peer }) => peer === voter));
   }
 
   #listed(members: readonly MemberId[]): string {

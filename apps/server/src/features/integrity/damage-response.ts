@@ -2,6 +2,7 @@ import { productVersion, type Timer } from "@quorate/common";
 import { isDamage, isInconsistent, isMountPoint, isProbableBug, MvccError } from "@quorate/mvcc";
 import { AlarmType, type IntegrityCondition } from "@quorate/proto";
 import { electionTimeoutMs } from "../../core/contract/core-options.js";
+import { listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { ClientDiversion, type DivertClients } from "./client-diversion.js";
 import { readDamageNote, writeDamageNote } from "./damage-note.js";
@@ -191,7 +192,9 @@ export class DamageResponse {
     const isCorrupt =
       this.isCorrupt ||
       state.alarms.list(AlarmType.CORRUPT).some(({ memberID }) => memberID === state.member || memberID === 0n);
-    return isCorrupt || !options.bootstrap.strictReconfigCheck || state.membership.voters().length <= 2;
+    return (
+      isCorrupt || !options.bootstrap.strictReconfigCheck || !toleratesFailure(listedVoters(state.membership.list()))
+    );
   }
 
   /** True when the database is fresh from a repair, and fails at the same record or differs in the same way. */

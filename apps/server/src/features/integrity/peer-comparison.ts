@@ -4,6 +4,7 @@ import { type ComparedPart, sideTablesWhere } from "@quorate/datadir/internal";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType } from "@quorate/proto";
 import { loadAuth, loadLeases, type MemberState } from "@quorate/state-machine";
+import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { compareHashes, ownHash, peerHashes } from "../../core/peers/history-hash.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
@@ -77,19 +78,19 @@ export class PeerComparison {
 
   async #findDifference(): Promise<Difference | undefined> {
     const { state, others, ports } = this.#kernel;
-    const majority = Math.floor(state.membership.list().length / 2) + 1;
+    const copies = state.membership.list().length;
     let undecided: Difference | undefined;
     for (const { what, own, peers } of await this.#compare()) {
       const votes = (digest: number): number => peers.filter((peer) => peer.digest === digest).length;
       const differing = peers.filter(({ digest }) => digest !== own);
-      if (differing.length === 0 || votes(own) + 1 >= majority) continue;
+      if (differing.length === 0 || isMajorityOfCopies(votes(own) + 1, copies)) continue;
       const names = differing.map(({ member }) => others.nameOf(member)).join(", ");
       if (what === passwords) {
         const advice = "This is normal for passwords that were set under etcd 3.4 or earlier. Set them again.";
         ports.logger.warn("other members have different password hashes", { members: names, advice });
         continue;
       }
-      if (differing.some(({ digest }) => votes(digest) >= majority)) {
+      if (differing.some(({ digest }) => isMajorityOfCopies(votes(digest), copies))) {
         return { reason: `${outvoted} ${what}`, isOutvoted: true };
       }
       const advice = 'scrub the other members, or run "quoratectl member repair" for the one that is wrong';

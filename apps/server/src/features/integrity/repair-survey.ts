@@ -1,6 +1,7 @@
 // What a running member finds out before it leaves for a repair.
 import type { MemberId } from "@quorate/common";
 import { type IntegrityCondition, MemberCondition } from "@quorate/proto";
+import { isQuorum, listedVoters } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
 import { whyNot } from "./repair-protocol.js";
@@ -32,27 +33,28 @@ export type Departure = "keeps-quorum" | "outage-accepted";
  */
 export async function isNeeded(kernel: Kernel, departure: Departure): Promise<boolean> {
   const { state, progress } = kernel;
-  const voters = state.membership.voters().map(({ id }) => id);
+  const voters = listedVoters(state.membership.list());
   // Only a repair lets a full member store entries again, which a quorum that needs it is waiting for.
-  if (!voters.includes(state.member) || progress.isHaltedAndFull) return false;
+  if (!voters.ids.includes(state.member) || progress.isHaltedAndFull) return false;
   const present = await presentVoters(kernel);
-  if (present.length > voters.length / 2) return false;
+  if (isQuorum(voters, [...present.keys()])) return false;
   // Somebody must stay to provide the copy.
-  if (departure === "outage-accepted") return present.length === 0 && voters.length > 1;
+  if (departure === "outage-accepted") return present.size === 0 && voters.ids.length > 1;
   // A quorum in which nobody applies entries serves nobody.
-  return progress.halt === undefined || present.some(isApplying);
+  return progress.halt === undefined || [...present.values()].some(isApplying);
 }
 
 /** True when another voter runs and applies entries. */
 export async function hasApplyingVoter(kernel: Kernel): Promise<boolean> {
-  return (await presentVoters(kernel)).some(isApplying);
+  return [...(await presentVoters(kernel)).values()].some(isApplying);
 }
 
 /** The conditions of the other voters that answer and are not leaving for a repair. Version 0.1.0 states none. */
-async function presentVoters({ state, others }: Kernel): Promise<(IntegrityCondition | undefined)[]> {
+async function presentVoters({ state, others }: Kernel): Promise<Map<MemberId, IntegrityCondition | undefined>> {
   const members = state.membership.voters().flatMap(({ id }) => (id === state.member ? [] : [id]));
   const answers = await others.ask(PeerQuestion.condition, empty, MemberCondition, { members });
-  return answers.map(({ answer }) => answer.integrity).filter((integrity) => !integrity?.repairState);
+  const staying = answers.filter(({ answer }) => !answer.integrity?.repairState);
+  return new Map(staying.map(({ member, answer }) => [member, answer.integrity]));
 }
 
 function isApplying(integrity: IntegrityCondition | undefined): boolean {

@@ -9,6 +9,7 @@ import {
 } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { MaintenanceOptions } from "../../core/contract/core-options.js";
+import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import type { Leadership } from "../../core/lead/leadership.js";
 import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core/peers/history-hash.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
@@ -201,7 +202,7 @@ export function findCorrupt(hashes: readonly MemberHash[], members: number): rea
   const counts = new Map<number, number>();
   for (const { hash } of hashes) counts.set(hash, (counts.get(hash) ?? 0) + 1);
   if (counts.size < 2) return [];
-  const right = [...counts].find(([, count]) => count > members / 2)?.[0];
+  const right = [...counts].find(([, count]) => isMajorityOfCopies(count, members))?.[0];
   if (right === undefined) return [undefined];
   return hashes.filter(({ hash }) => hash !== right).map(({ member }) => member);
 }

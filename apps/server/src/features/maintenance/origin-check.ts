@@ -4,6 +4,7 @@ import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Progress } from "../../core/contract/progress.js";
+import { isQuorum, isQuorumWithout, listedVoters, type Voters } from "../../core/contract/quorum.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import type { Proposals } from "../../core/propose/proposals.js";
 import { DifferentData } from "../../failure/start-failure.js";
@@ -299,20 +300,17 @@ export class OriginCheck implements OriginJudge {
     this.#equal.delete(peer);
     this.#differing.set(peer, how);
     this.#differedAtMs.set(peer, this.#ports.clock.monotonicMs());
-    const possible = voters.filter((id) => !this.#differing.has(id));
-    if (possible.length <= voters.length / 2) {
+    if (!isQuorumWithout(voters, [...this.#differing.keys()])) {
       this.#outcome.reject(new DifferentData(this.#explain([...this.#differing.values()]), advice));
     }
   }
 
   #hasQuorum(): boolean {
-    const voters = this.#voters();
-    return voters.filter((id) => id === this.#parts.state.member || this.#equal.has(id)).length > voters.length / 2;
+    return isQuorum(this.#voters(), [this.#parts.state.member, ...this.#equal]);
   }
 
-  #voters(): readonly MemberId[] {
-    const members = this.#parts.state.membership.known();
-    return members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+  #voters(): Voters {
+    return listedVoters(this.#parts.state.membership.known());
   }
 
   /** Proposes each alarm until it is committed: a proposal may be lost with its leader. */

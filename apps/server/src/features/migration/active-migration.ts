@@ -27,6 +27,7 @@ import {
 } from "@quorate/state-machine";
 import type { ToCore } from "../../core/contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
+import { isQuorum, listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
 import type { WaitingRead } from "../../core/lead/read-gate.js";
 import type { MigrationParts, MigrationWork } from "./feature.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
@@ -238,8 +239,9 @@ export class ActiveMigration implements MigrationWork {
     if (key === undefined || !this.#isCaughtUp || !this.#hasEtcdMember()) return;
     const name = key.startsWith("/") ? `the key ${key}` : "users or roles";
     const reason = `the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`;
-    const voters = this.#parts.state.membership.list().filter(({ isLearner }) => !isLearner);
-    if (voters.filter(({ id }) => this.#isEtcd(id)).length > voters.length / 2) this.#halt(reason);
+    const voters = listedVoters(this.#parts.state.membership.list());
+    const etcdVoters = voters.ids.filter((id) => this.#isEtcd(id));
+    if (isQuorum(voters, etcdVoters)) this.#halt(reason);
     else if (key !== this.#reportedV2Key) this.#ports.logger.error("found data of etcd's v2 API", { reason });
     this.#reportedV2Key = key;
   }
@@ -257,7 +259,7 @@ export class ActiveMigration implements MigrationWork {
     if (this.#isStopped) return;
     const { quotaBytes } = this.#options.store;
     const bytes = databaseBytesOf(mvcc);
-    const isNeeded = membership.get(member)?.isLearner === false && membership.voters().length < 3;
+    const isNeeded = membership.get(member)?.isLearner === false && !toleratesFailure(listedVoters(membership.list()));
     if (quotaBytes === undefined || quotaForConverted(bytes) <= quotaBytes || isNeeded) {
       return compatibility.noteQuotaChecked();
     }

@@ -1,6 +1,7 @@
 import type { Clock, Logger, MemberId, Revision, Timer } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
+import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import { compareHashes, type HistoryHash, ownHash, type PeerHash, peerHashes } from "../../core/peers/history-hash.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 
@@ -108,7 +109,7 @@ export class DivergenceCheck {
     const differing = voters.filter(([, { isEqual }]) => !isEqual);
     for (const [, { hash }] of differing) {
       const alike = differing.filter(([, other]) => other.hash === hash);
-      if (alike.length > state.membership.voters().length / 2) return alike.map(([id]) => id);
+      if (isMajorityOfCopies(alike.length, state.membership.voters().length)) return alike.map(([id]) => id);
     }
     return [];
   }

@@ -34,7 +34,7 @@ function explain({ by, next }: Scene): string {
     needsLeader: true,
     disks: [id(2)],
   } as const;
-  const view = { self: id(2), voters: [1, 2, 3].map(id), nameOf: (member: MemberId) => `m${member}` };
+  const view = { self: id(2), voters: { ids: [1, 2, 3].map(id) }, nameOf: (member: MemberId) => `m${member}` };
   const stretches = attributeWaits([{ ...stage, startMs: 0, endMs: 1000 }], {
     ...view,
     interruptions,

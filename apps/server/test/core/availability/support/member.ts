@@ -90,6 +90,7 @@ export class Member {
       nowMs: this.#nowMs,
       term: this.term as Facts["term"],
       leader: this.leader,
+      voters: { ids },
       confState: { voters: ids, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
       lastEntry: { index: last, term: this.term },
       replication: this.leader === this.id && ids.length > 1 ? { commit, transferee, progress } : undefined,

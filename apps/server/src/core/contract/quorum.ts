@@ -1,0 +1,52 @@
+// The only place in the server that counts a majority. It answers two questions, which must not be confused:
+// whether members can commit and elect (a quorum), and whether most copies of the data agree.
+import type { MemberId } from "@quorate/common";
+import type { MemberCondition } from "@quorate/proto";
+import type { RaftNode } from "@quorate/raft";
+
+/** All that decides which members are a quorum. Get it from one of the three functions below. */
+export type Voters = Readonly<{ ids: readonly MemberId[] }>;
+
+/** The voters as the running member's Raft counts them now. */
+export function currentVoters({ confState }: Pick<RaftNode, "confState">): Voters {
+  return { ids: confState.voters };
+}
+
+/** The voters of a member list, whatever the state of Raft is. */
+export function listedVoters(members: readonly Readonly<{ id: MemberId; isLearner: boolean }>[]): Voters {
+  return { ids: members.filter(({ isLearner }) => !isLearner).map(({ id }) => id) };
+}
+
+/** The voters of the cluster that a diagnosis describes. */
+export function reportedVoters(members: readonly MemberCondition[]): Voters {
+  return { ids: members.filter(({ learner }) => !learner).map(({ memberId }) => memberId as MemberId) };
+}
+
+/** Whether these members can commit and elect without any other. Those that do not vote are ignored. */
+export function isQuorum({ ids }: Voters, members: readonly bigint[]): boolean {
+  return ids.filter((id) => members.includes(id)).length >= quorumSize(ids.length);
+}
+
+/** Whether the voters other than these are a quorum. */
+export function isQuorumWithout(voters: Voters, absent: readonly bigint[]): boolean {
+  const others = voters.ids.filter((id) => !absent.includes(id));
+  return isQuorum(voters, others);
+}
+
+/** Whether a quorum remains, whichever single voter fails. */
+export function toleratesFailure(voters: Voters): boolean {
+  return voters.ids.every((id) => isQuorumWithout(voters, [id]));
+}
+
+/** The quorum of a configuration of which only the size is known, such as the one after a planned change. */
+export function quorumSize(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}
+
+/**
+ * Whether so many equal copies outvote the rest. This says nothing about who can commit.
+ * @param copies how many exist, including those that could not be compared.
+ */
+export function isMajorityOfCopies(agreeing: number, copies: number): boolean {
+  return agreeing > copies / 2;
+}

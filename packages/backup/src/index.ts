@@ -20,7 +20,7 @@ export type { ReplayPorts, ReplayProgress } from "./restore/replay.js";
 export type { OpenReplica, Replica } from "./restore/replica.js";
 export { describeProblem, type Problem, planRestore, restorePoint } from "./restore/restore-point.js";
 export { type Verified, verifyTimeline } from "./restore/verify.js";
-export type { ObjectInfo, ObjectStore } from "./store/object-store.js";
+export type { ObjectInfo, ObjectStore, StorePurpose } from "./store/object-store.js";
 export { openObjectStore } from "./store/open-object-store.js";
 export type { S3Options } from "./store/s3-store.js";
 export { StoreError, type StoreFault } from "./store/store-error.js";

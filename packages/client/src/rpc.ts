@@ -81,6 +81,10 @@ export const rpcs = {
     proto.MigrationFinishRequest,
     proto.MigrationFinishResponse,
   ]),
+  /** Quorate's own: the witness of two voters. */
+  witnessAdd: rpc("/quoratepb.Witness/Add", () => [proto.WitnessAddRequest, proto.WitnessAddResponse]),
+  witnessRemove: rpc("/quoratepb.Witness/Remove", () => [proto.WitnessRemoveRequest, proto.WitnessRemoveResponse]),
+  witnessStatus: rpc("/quoratepb.Witness/Status", () => [proto.WitnessStatusRequest, proto.WitnessStatusResponse]),
   backupStatus: rpc("/quoratepb.Insight/BackupStatus", () => [proto.BackupRequest, proto.BackupResponse]),
   backupNow: rpc("/quoratepb.Insight/BackupNow", () => [proto.BackupRequest, proto.BackupResponse]),
   integrityStatus: rpc("/quoratepb.Insight/IntegrityStatus", () => [proto.IntegrityRequest, proto.IntegrityResponse]),

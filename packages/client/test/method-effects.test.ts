@@ -28,6 +28,8 @@ it.each([
   "scrub",
   "repair",
   "migrationFinish",
+  "witnessAdd",
+  "witnessRemove",
   "compact",
   "defragment",
   "alarm",

@@ -220,6 +220,14 @@ export {
   PrefixLoad,
   TopRequest,
   TopResponse,
+  WitnessAddRequest,
+  WitnessAddResponse,
+  WitnessCondition,
+  WitnessRecord,
+  WitnessRemoveRequest,
+  WitnessRemoveResponse,
+  WitnessStatusRequest,
+  WitnessStatusResponse,
 } from "./gen/quoratepb.js";
 export {
   ConfChange as RaftpbConfChange,

@@ -102,7 +102,7 @@ describe("services", () => {
 
   it("are etcd's, gRPC's health service and our own", () => {
     const known = all((one) => one.services).map(([name]) => name);
-    const own = ["grpc.health.v1.Health", "quoratepb.Insight", "quoratepb.Migration"];
+    const own = ["grpc.health.v1.Health", "quoratepb.Insight", "quoratepb.Migration", "quoratepb.Witness"];
     expect([...services.keys()].sort()).toEqual([...known, ...own].sort());
   });
 

@@ -1,5 +1,12 @@
 import type { Settings } from "./settings.js";
 
+/** How the backup and the witness reach S3. */
+export type S3Settings = Readonly<{
+  endpoint: string | undefined;
+  region: string | undefined;
+  usesPathStyle: boolean | undefined;
+}>;
+
 /** Continuous backup. The URLs and the key file are checked when the backup code is loaded. */
 export type BackupSettings = Readonly<{
   url: string;
@@ -8,30 +15,36 @@ export type BackupSettings = Readonly<{
   /** 0 is unlimited. */
   retention: Readonly<{ ageMs: number; count: number }>;
   keyFile: string | undefined;
-  s3: Readonly<{ endpoint: string | undefined; region: string | undefined; usesPathStyle: boolean | undefined }>;
+  s3: S3Settings;
 }>;
 
 export function backupSettings(settings: Settings): BackupSettings | undefined {
   if (settings["backup-url"] === "") return undefined;
-  const addressing = settings["backup-s3-addressing"];
   return {
     url: settings["backup-url"],
     lagMaxMs: settings["backup-max-lag"],
     baseEveryMs: settings["backup-base-interval"],
     retention: { ageMs: settings["backup-retention-age"], count: settings["backup-retention-count"] },
     keyFile: settings["backup-key-file"] || undefined,
-    s3: {
-      endpoint: settings["backup-s3-endpoint"] || undefined,
-      region: settings["backup-s3-region"] || undefined,
-      usesPathStyle: addressing === "auto" ? undefined : addressing === "path",
-    },
+    s3: s3Settings(settings),
+  };
+}
+
+export function s3Settings(settings: Settings): S3Settings {
+  const addressing = settings["backup-s3-addressing"];
+  return {
+    endpoint: settings["backup-s3-endpoint"] || undefined,
+    region: settings["backup-s3-region"] || undefined,
+    usesPathStyle: addressing === "auto" ? undefined : addressing === "path",
   };
 }
 
 export function findBackupProblem(settings: Settings): string | undefined {
+  if (!["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) {
+    return "--backup-s3-addressing must be auto, path or virtual";
+  }
   if (settings["backup-url"] === "") {
-    const stray = (["backup-key-file", "backup-s3-endpoint"] as const).find((name) => settings[name] !== "");
-    return stray === undefined ? undefined : `--${stray} requires --backup-url`;
+    return settings["backup-key-file"] === "" ? undefined : "--backup-key-file requires --backup-url";
   }
   if (settings["backup-max-lag"] < 100) return "--backup-max-lag must be at least 100ms";
   if (settings["backup-base-interval"] < 1000) return "--backup-base-interval must be at least 1s";
@@ -39,6 +52,5 @@ export function findBackupProblem(settings: Settings): string | undefined {
   if (settings["backup-retention-age"] > 0 && settings["backup-retention-age"] < 1000) {
     return "--backup-retention-age must be at least 1s, or 0 for no limit";
   }
-  if (["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) return undefined;
-  return "--backup-s3-addressing must be auto, path or virtual";
+  return undefined;
 }

@@ -1,6 +1,6 @@
 import { assert } from "@quorate/common";
 import type { MaintenanceOptions } from "../core/contract/core-options.js";
-import { backupSettings } from "./backup-settings.js";
+import { backupSettings, s3Settings } from "./backup-settings.js";
 import type { Config, RegistrySettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { type FeatureGate, gateStates } from "./feature-gates.js";
@@ -81,6 +81,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     },
     integrity: { scrubIntervalMs: settings["scrub-interval"], isAutoRepairOn: settings["auto-repair"] },
     backup: backupSettings(settings),
+    s3: s3Settings(settings),
     checksDataAtStart: isGateOn("InitialCorruptCheck"),
     gates,
     shown: startFields(settings),

@@ -11,7 +11,7 @@ import type { MemberUrl } from "@quorate/datadir";
 import type { OwnCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";
-import type { BackupSettings } from "./backup-settings.js";
+import type { BackupSettings, S3Settings } from "./backup-settings.js";
 import type { JoinSettings } from "./join-settings.js";
 import type { GateState } from "./feature-gates.js";
 import type { TlsVersion } from "./tls-settings.js";
@@ -168,6 +168,7 @@ export type Config = Readonly<{
   maintenance: MaintenanceOptions;
   integrity: IntegrityOptions;
   backup: BackupSettings | undefined;
+  s3: S3Settings;
   /** Compare the data with that of the other members before clients are served. */
   checksDataAtStart: boolean;
   gates: readonly GateState[];

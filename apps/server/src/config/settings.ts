@@ -337,7 +337,10 @@ const backup = {
   ),
   "backup-retention-count": integer(0, "uint", "Maximum number of base snapshots to retain (0 is unlimited)."),
   "backup-key-file": text("", "Path to a file with a 256-bit key that encrypts the archive."),
-  "backup-s3-endpoint": text("", "URL of an S3-compatible server. Default: AWS_ENDPOINT_URL, or else AWS."),
+  "backup-s3-endpoint": text(
+    "",
+    "URL of an S3-compatible server, for the backup and the witness. Default: AWS_ENDPOINT_URL, or else AWS.",
+  ),
   "backup-s3-region": text("", "Region of the bucket. Default: AWS_REGION, the AWS profile, or else us-east-1."),
   "backup-s3-addressing": choice(
     "auto",

@@ -22,6 +22,7 @@ import type {
   CallerOptions,
   CoreObserver,
   CoreOptions,
+  CorePorts,
   MemoryGauge,
   PasswordWork,
 } from "../core/contract/core-options.js";
@@ -85,6 +86,7 @@ export type MemberPorts = Readonly<{
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
   /** Absent: no continuous backup. */
   createBackup?: CreateBackup | undefined;
+  openWitness?: CorePorts["openWitness"];
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;
   /** Set by `startMember`, for the log and the store. */

@@ -1,15 +1,15 @@
 import { randomUUID } from "node:crypto";
-import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, link, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { invalidArgument } from "@quorate/common";
 import { inheritOwnerInBackground } from "@quorate/common/internal";
 import { CallSlots } from "./call-slots.js";
-import type { ObjectInfo, ObjectStore } from "./object-store.js";
+import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
 import { StoreError } from "./store-error.js";
 import { untilAborted } from "./until-aborted.js";
 
-/** Half of Node's thread pool: calls that hang in a stalled file system leave the other half free. */
-const callsMax = 2;
+/** Node's thread pool has four threads, so calls that hang in a stalled file system always leave one free. */
+const callsMax = { backup: 2, witness: 1 };
 const readBytes = 262_144;
 /** A large object is synced in steps, so that its final sync does not delay other files on the disk. */
 const syncEveryBytes = 8_388_608;
@@ -25,18 +25,30 @@ function unlessMissing(error: unknown): undefined {
   if (!isMissing(error)) throw error;
 }
 
+function unlessExists(error: unknown): false {
+  if ((error as { code?: unknown }).code !== "EEXIST") throw error;
+  return false;
+}
+
 /** Stores each object as a file that only its owner can read. */
 export class DirectoryStore implements ObjectStore {
   readonly #root: string;
-  readonly #slots = new CallSlots(callsMax);
+  readonly #slots: CallSlots;
+  readonly #createsRoot: boolean;
   readonly #swept = new Set<string>();
 
-  constructor(root: string) {
+  constructor(root: string, purpose: StorePurpose) {
     this.#root = root;
+    this.#slots = new CallSlots(callsMax[purpose]);
+    this.#createsRoot = purpose === "backup";
   }
 
   put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
     return untilAborted(this.#put(name, body, signal), signal);
+  }
+
+  create(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean> {
+    return untilAborted(this.#create(name, body, signal), signal);
   }
 
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -45,7 +57,10 @@ export class DirectoryStore implements ObjectStore {
     const opening = call(() => open(path, "r").catch(unlessMissing));
     try {
       const file = await untilAborted(opening, signal);
-      if (file === undefined) throw new StoreError({ code: "store/not-found", name });
+      if (file === undefined) {
+        if (!this.#createsRoot) await untilAborted(this.#requireRoot("read", call), signal);
+        throw new StoreError({ code: "store/not-found", name });
+      }
       for (;;) {
         const reading = call(() => file.read(Buffer.allocUnsafe(readBytes), 0, readBytes, null));
         const { buffer, bytesRead } = await untilAborted(reading, signal);
@@ -100,24 +115,60 @@ export class DirectoryStore implements ObjectStore {
     const folder = dirname(path);
     await this.#makeFolder(folder, call);
     if (!(body instanceof Uint8Array) || !this.#swept.has(folder)) await this.#removeAbandoned(folder, call);
+    await this.#withTemporary(folder, body, call, (temporary) => call(() => rename(temporary, path)));
+    await call(() => syncFolder(folder));
+  }
+
+  async #create(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean> {
+    if (!(body instanceof Uint8Array)) invalidArgument("body", "a Uint8Array", body);
+    const path = join(this.#root, name);
+    const call = this.#caller("write", path, signal);
+    const folder = dirname(path);
+    await this.#makeFolder(folder, call);
+    return this.#withTemporary(folder, body, call, async (temporary) => {
+      const isCreated = await call(() => linkOnce(temporary, path));
+      if (isCreated) await call(() => syncFolder(folder));
+      // The outcome is known, and a temporary file that stays does no harm.
+      await this.#slots.run(() => rm(temporary, { force: true })).catch(() => {});
+      return isCreated;
+    });
+  }
+
+  /** Writes and syncs a temporary file. `publish` gives it its name; after a failure it is removed. */
+  async #withTemporary<T>(
+    folder: string,
+    body: Uint8Array | AsyncIterable<Uint8Array>,
+    call: Call,
+    publish: (temporary: string) => Promise<T>,
+  ): Promise<T> {
     const temporary = join(folder, temporaryPrefix + randomUUID());
     const file = await call(() => open(temporary, "wx", 0o600));
     try {
       await call(() => inheritOwnerInBackground(temporary));
       await write(file, body instanceof Uint8Array ? [body] : body, call);
       await call(() => file.close());
-      await call(() => rename(temporary, path));
+      return await publish(temporary);
     } catch (error) {
       // The first error is the one to report, and a file that stays is removed as abandoned.
       await this.#slots.run(() => file.close().finally(() => rm(temporary, { force: true }))).catch(() => {});
       throw error;
     }
-    await call(() => syncFolder(folder));
+  }
+
+  async #requireRoot(operation: "read" | "write", call: Call): Promise<void> {
+    if ((await call(() => stat(this.#root).catch(unlessMissing))) !== undefined) return;
+    const reason = "the directory does not exist; create it, or mount its share";
+    throw new StoreError({ code: "store/failed", operation, name: this.#root, reason });
   }
 
   async #makeFolder(folder: string, call: Call): Promise<void> {
-    const first = await call(() => mkdir(folder, { recursive: true, mode: 0o700 }));
-    if (first === undefined) return;
+    if (!this.#createsRoot) await this.#requireRoot("write", call);
+    const first = await call(() =>
+      this.#createsRoot
+        ? mkdir(folder, { recursive: true, mode: 0o700 })
+        : mkdir(folder, 0o700).then(() => folder, unlessExists),
+    );
+    if (!first) return;
     const created: string[] = [];
     for (let made = folder; made.length >= first.length; made = dirname(made)) created.unshift(made);
     for (const made of created) {
@@ -156,6 +207,14 @@ async function write(file: FileHandle, chunks: Iterable<Uint8Array> | AsyncItera
     unsynced = 0;
   }
   await call(() => file.sync());
+}
+
+/** @returns false if `path` exists. */
+async function linkOnce(temporary: string, path: string): Promise<boolean> {
+  if (await link(temporary, path).then(() => true, unlessExists)) return true;
+  // NFS repeats a request whose response was lost, and may then find the link that it has made itself.
+  if ((await stat(temporary)).nlink > 1) throw new Error("the file system reports both success and failure");
+  return false;
 }
 
 async function syncFolder(path: string): Promise<void> {

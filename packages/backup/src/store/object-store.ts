@@ -1,3 +1,6 @@
+/** What a store is for. Messages name it, and the directory of a witness must already exist. */
+export type StorePurpose = "backup" | "witness";
+
 export type ObjectInfo = Readonly<{ name: string; bytes: number }>;
 
 /**
@@ -13,6 +16,11 @@ export interface ObjectStore {
    * object is created. The caller must not change a chunk after handing it over.
    */
   put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void>;
+  /**
+   * Creates an object unless its name exists, atomically and durably.
+   * @returns false if the name exists; nothing has changed then. After a rejection the outcome is unknown.
+   */
+  create?(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean>;
   /** @throws StoreError "store/not-found", when iterated. */
   get(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
   /** Whether the object exists. Without this method, a listing tells. */

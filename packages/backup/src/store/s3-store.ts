@@ -78,6 +78,19 @@ export class S3Store implements ObjectStore {
     }
   }
 
+  async create(name: string, Body: Uint8Array, signal?: AbortSignal): Promise<boolean> {
+    if (!(Body instanceof Uint8Array)) invalidArgument("body", "a Uint8Array", Body);
+    const object = { ...this.#place(name), Body, ContentMD5: await md5Of(Body), IfNoneMatch: "*" };
+    const request: Request<boolean> = (s3, options) =>
+      s3.putObject(object, options).then(
+        () => true,
+        // After a retry, the object that exists may be that of an earlier attempt.
+        (error: { $metadata?: { httpStatusCode?: number; attempts?: number } }) =>
+          error.$metadata?.httpStatusCode === 412 && error.$metadata.attempts === 1 ? false : Promise.reject(error),
+      );
+    return this.#send("write", name, request, signal);
+  }
+
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const { Body } = await this.#send("read", name, (s3, options) => s3.getObject(this.#place(name), options), signal);
     const stream = Body as Readable;

@@ -1,4 +1,5 @@
 import { fileURLToPath } from "node:url";
+import type { StorePurpose } from "./object-store.js";
 import { StoreError } from "./store-error.js";
 
 export type StoreLocation =
@@ -11,10 +12,10 @@ const useVariables = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an
 const refuse = (reason: string): StoreError => new StoreError({ code: "store/bad-url", reason });
 
 /** @throws StoreError "store/bad-url". Its message never quotes the URL, which may contain credentials. */
-export function parseStoreUrl(text: string): StoreLocation {
+export function parseStoreUrl(text: string, purpose: StorePurpose = "backup"): StoreLocation {
   const [, scheme, rest = ""] = /^(s3|file):\/\/(.*)$/is.exec(text) ?? [];
-  if (scheme === undefined) throw refuse("the backup URL must be s3://bucket/prefix or file:///absolute/path");
-  if (/[?#]/.test(rest)) throw refuse("the backup URL must not have a query or a fragment");
+  if (scheme === undefined) throw refuse(`the ${purpose} URL must be s3://bucket/prefix or file:///absolute/path`);
+  if (/[?#]/.test(rest)) throw refuse(`the ${purpose} URL must not have a query or a fragment`);
   if (scheme.toLowerCase() === "file") {
     if (!/^(localhost)?\/./.test(rest)) throw refuse("a file URL needs an absolute path: file:///absolute/path");
     try {
@@ -23,7 +24,8 @@ export function parseStoreUrl(text: string): StoreLocation {
       throw refuse("the path of the file URL is not valid; write a percent sign as %25");
     }
   }
-  if (/^[^/]*@|^[^/]*:.*@/s.test(rest)) throw refuse(`the backup URL must not contain credentials: ${useVariables}`);
+  if (/^[^/]*@|^[^/]*:.*@/s.test(rest))
+    throw refuse(`the ${purpose} URL must not contain credentials: ${useVariables}`);
   const [bucket = "", ...path] = rest.split("/");
   if (!/^[\w][\w.-]*$/.test(bucket)) {
     throw refuse("an S3 URL must begin with a bucket name: s3://bucket/prefix (the endpoint is a separate setting)");

@@ -54,6 +54,21 @@ export function objectStoreConformance(open: () => ObjectStore): void {
     ]);
   });
 
+  it("creates an object only if its name is free", async () => {
+    const store = open();
+    expect(await store.create?.("a/b", text("first"))).toBe(true);
+    expect(await store.create?.("a/b", text("second"))).toBe(false);
+    expect(String(await read(store, "a/b"))).toBe("first");
+    expect(await names(store)).toEqual(["a/b:5"]);
+  });
+
+  it("lets one of several racing creations succeed", async () => {
+    const store = open();
+    const bodies = ["a", "b", "c", "d", "e", "f"];
+    const outcomes = await Promise.all(bodies.map((body) => store.create?.("a/b", text(body))));
+    expect(bodies.filter((_, at) => outcomes[at])).toEqual([String(await read(store, "a/b"))]);
+  });
+
   it("names a missing object", async () => {
     await expect(read(open(), "a/b")).rejects.toMatchObject({ fault: { code: "store/not-found", name: "a/b" } });
   });

@@ -39,6 +39,12 @@ describe("DirectoryStore", () => {
     expect(["", "a", "a/b"].map((name) => statSync(join(root, name)).mode & 0o777)).toEqual([0o700, 0o700, 0o600]);
   });
 
+  it("leaves no temporary file after a creation", async () => {
+    const { store, root } = open();
+    for (const body of ["x", "y"]) await store.create?.("a/b", Buffer.from(body));
+    expect(readdirSync(join(root, "a"))).toEqual(["b"]);
+  });
+
   it("gives what it adds to the owner of the existing objects", async () => {
     const { store, root } = open();
     await store.put("a/b", Buffer.from("x"));

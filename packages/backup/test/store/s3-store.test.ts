@@ -41,6 +41,20 @@ describe("S3Store", () => {
     expect(seen).toEqual(Array(2).fill("/bucket/prefix/a eu-test-1"));
   });
 
+  it.each([
+    [[200], true],
+    [[412], false],
+    [[409], "unknown"],
+    [[503, 412], "unknown"],
+  ])("takes the responses %j to a creation for %s", async (statuses, outcome) => {
+    const conditions: unknown[] = [];
+    const store = await storeAt(({ headers }, response) => {
+      response.writeHead(statuses[conditions.push(headers["if-none-match"]) - 1] ?? 500).end();
+    });
+    expect(await store.create?.("a", Buffer.from("x")).catch(() => "unknown")).toBe(outcome);
+    expect(conditions).toEqual(statuses.map(() => "*"));
+  });
+
   it.each([undefined, "", "always the same"])("fails a truncated listing whose token is %j", async (token) => {
     const next = token === undefined ? "" : `<NextContinuationToken>${token}</NextContinuationToken>`;
     const page = `<R><IsTruncated>true</IsTruncated>${next}<Contents><Key>prefix/log/a</Key></Contents></R>`;

@@ -8,6 +8,7 @@ import type { NoteFile } from "../../ports/note-file.js";
 import type { ThreadUsage } from "../../ports/thread-usage.js";
 import type { Turn } from "../../ports/turn.js";
 import type { MemoryPressure } from "../../ports/memory-guard.js";
+import type { WitnessStore } from "./witness-store.js";
 
 /** How much history is kept without anybody asking for a compaction. */
 export type AutoCompactionOptions =
@@ -284,6 +285,8 @@ export type CorePorts = Readonly<{
   passwords: PasswordWork;
   logger: Logger;
   tracer?: Tracer | undefined;
+  /** Never throws: a bad URL fails each call. Absent: this member cannot use a witness. */
+  openWitness?: ((url: string) => WitnessStore) | undefined;
   /** The tracer for the `core.*` spans that repeat those of the packages. Absent: they are left out. */
   verboseTracer?: Tracer | undefined;
   /** The tracer for the spans of a package, by its name. Absent: `tracer` for all. */

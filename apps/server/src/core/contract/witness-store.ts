@@ -1,0 +1,11 @@
+/**
+ * The objects of a witness, named `<32 hex digits>/<name>`. A call may be slow or fail, with a message
+ * for people that contains no credentials. An aborted call rejects with the reason of its signal.
+ */
+export interface WitnessStore {
+  /** Undefined if there is no such object. */
+  read(name: string, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  /** False if the name exists. After a rejection the object may exist, or may still appear. */
+  create(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean>;
+  close(): void;
+}

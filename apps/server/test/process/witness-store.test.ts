@@ -1,0 +1,54 @@
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { lazyWitnessStore } from "../../src/process/lazy-witness-store.js";
+
+const s3 = { endpoint: undefined, region: undefined, usesPathStyle: undefined };
+const { signal } = new AbortController();
+const name = `${"0a".repeat(16)}/1`;
+
+function directory(): string {
+  const path = mkdtempSync(join(tmpdir(), "quorate-witness-"));
+  onTestFinished(() => rmSync(path, { recursive: true }));
+  return path;
+}
+
+describe("lazyWitnessStore", () => {
+  it("creates an object once, and makes no call after it is closed", async () => {
+    const store = lazyWitnessStore(`file://${directory()}`, s3);
+    expect(await store.read(name, signal)).toBeUndefined();
+    expect(await store.create(name, Buffer.from("first"), signal)).toBe(true);
+    expect(await store.create(name, Buffer.from("second"), signal)).toBe(false);
+    expect(String(await store.read(name, signal))).toBe("first");
+    store.close();
+    await expect(store.read(name, signal)).rejects.toThrow("closed");
+  });
+
+  it("reads at most 4 KiB", async () => {
+    const store = lazyWitnessStore(`file://${directory()}`, s3);
+    await store.create(name, Buffer.alloc(4096), signal);
+    await store.create(`${name}0`, Buffer.alloc(4097), signal);
+    expect(await store.read(name, signal)).toHaveLength(4096);
+    await expect(store.read(`${name}0`, signal)).rejects.toThrow("too large");
+  });
+
+  it("fails if its directory is missing, and does not create it", async () => {
+    const root = join(directory(), "share");
+    const store = lazyWitnessStore(`file://${root}`, s3);
+    const message = `${root}: the directory does not exist; create it, or mount its share`;
+    await expect(store.read(name, signal)).rejects.toThrow(message);
+    await expect(store.create(name, Buffer.from("x"), signal)).rejects.toThrow(message);
+    expect(existsSync(root)).toBe(false);
+  });
+
+  it.each([
+    ["/shared", "the witness URL must be s3://bucket/prefix or file:///absolute/path"],
+    ["file:///a?b", "the witness URL must not have a query"],
+    ["s3://visible:visible@bucket", "the witness URL must not contain credentials"],
+  ])("rejects each call for the URL %s", async (url, message) => {
+    const store = lazyWitnessStore(url, s3);
+    await expect(store.read(name, signal)).rejects.toThrow(message);
+    await expect(store.create(name, Buffer.from("x"), signal)).rejects.toThrow(message);
+  });
+});

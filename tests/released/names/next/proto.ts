@@ -5,3 +5,13 @@ export {
   RequestWait,
   ResourceCondition,
 } from "@quorate/proto";
+export {
+  WitnessAddRequest,
+  WitnessAddResponse,
+  WitnessCondition,
+  WitnessRecord,
+  WitnessRemoveRequest,
+  WitnessRemoveResponse,
+  WitnessStatusRequest,
+  WitnessStatusResponse,
+} from "@quorate/proto";

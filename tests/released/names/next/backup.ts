@@ -1,0 +1,3 @@
+export {
+  type StorePurpose,
+} from "@quorate/backup";

@@ -30,13 +30,10 @@ export function connectionsText(run: ConnectionsRun): string {
   const seconds = (side: Burst[]): number => mean(side.map(({ cpuSeconds }) => cpuSeconds));
   const outcome = (side: Burst[]): string =>
     `${whole(Math.min(...side.map(({ served }) => served)))} with ${seconds(side).toFixed(1)} s`;
-  const ratio = (seconds(quorate) / seconds(peer)).toFixed(2);
-  const compared =
-    peer.length === 0 ? "" : `, and etcd ${outcome(peer)}. The ratio is ${ratio}, and the goal is at most 1.5`;
+  const compared = peer.length === 0 ? "" : `, and etcd ${outcome(peer)}`;
   return `## Many connections
 
-\`node bench/connections/main.ts\`: ${run.peer === undefined ? provenance(run) : conditionsOf(run)}.
-Each connection uses Go's TLS with an ECDSA client certificate, and has one watch. Then each puts 256 bytes to the key that it watches, and then 2 KB, which [makes a connection grow](sizing.md#connections). Nothing is retried.
+In \`node bench/connections/main.ts\` (${run.peer === undefined ? provenance(run) : conditionsOf(run)}), each connection uses Go's TLS with an ECDSA client certificate, and has one watch. Then each puts 256 bytes to the key that it watches, and then 2 KB, which [makes a connection grow](sizing.md#connections). Nothing is retried.
 
 ${markdownTable(["limit, MiB", "connections served", "idle, MiB", "KiB for each", "256 B puts served", "2 KB puts served", "afterwards, MiB"], rows)}
 
@@ -53,8 +50,8 @@ export function growthOf(run: ChurnRun): Figures<"addedBytes" | "noiseBytes"> {
 }
 
 export function churnText(run: ChurnRun): string {
-  const { addedBytes, noiseBytes } = growthOf(run);
+  const { addedBytes } = growthOf(run);
   return `\`node bench/connections/churn.ts\` (${provenance(run)}) warmed up for ${run.warmUpMinutes} minutes, then made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
 Half of them are HTTP and TCP probes. The others open ${whole(2 * run.connections)} watches, a tenth of them over TLS.
-Mean anonymous memory went from ${mib(run.startBytes)} to ${mib(mean(tenthOf(run, 10)))} MiB. The last half of the run changed it by ${mib(addedBytes)} MiB. Within a tenth of it, samples vary by ${mib(noiseBytes)} MiB.`;
+Mean anonymous memory went from ${mib(run.startBytes)} to ${mib(mean(tenthOf(run, 10)))} MiB. The last half of the run changed it by ${mib(addedBytes)} MiB.`;
 }

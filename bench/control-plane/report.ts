@@ -35,7 +35,7 @@ export function planeText(runs: readonly PlaneRun[]): string {
   const [{ kubernetes, seconds }] = runs as [PlaneRun];
   return `## Under a Kubernetes control plane
 
-\`pnpm bench control-plane --scenario NAME\`: ${conditions(runs)}.
+The command is \`pnpm bench control-plane --scenario NAME\` (${conditions(runs)}).
 Each store has its own API server, controller manager and scheduler (${kubernetes}), with mutual TLS, simulated kubelets and ten pods a node. Both run at the same time, and the API server uses the leader.
 Each phase lasts ${seconds} s, and churn replaces one pod a second, or three with 200 nodes. The figures are those of the most expensive member in one run. Memory is the peak, and the wait is the API server's.
 

@@ -59,6 +59,11 @@ export function neighborsTable(comparisons: readonly Comparison[]): string {
     "victim's p99, ms",
     "failures, lost lease, elections, refusals",
     "noisy requests/s",
+    "`diagnose` names client, prefix",
   ];
-  return markdownTable([...head, "`diagnose` names client, prefix"], lines);
+  const harmColumn = 2;
+  if (!lines.every((line) => line[harmColumn] === "none / none")) return markdownTable(head, lines);
+  const withoutHarm = (line: readonly string[]): string[] => line.toSpliced(harmColumn, 1);
+  const table = markdownTable(withoutHarm(head), lines.map(withoutHarm));
+  return `${table}\n\nNo run of either store had a failure, a lost lease, an election or a refusal.`;
 }

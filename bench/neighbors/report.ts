@@ -12,9 +12,8 @@ export function neighborsText(result: NeighborsResult): string {
   const options = `${isViaFollower ? " --via-follower" : ""}${isSameIdentity ? " --same-identity" : ""}`;
   return `## Beside a noisy client
 
-\`pnpm bench neighbors --members ${members} --seconds ${seconds}${options}\`: ${conditionsOf(result)}.
-The victim renews a 5 s lease, and sends the leader ten reads and ten writes a second with a timeout of 5 s. Its p99 is the worse of the two.
-Each cell is Quorate / etcd, from one run of each on a new cluster, one after the other.
+In \`pnpm bench neighbors --members ${members} --seconds ${seconds}${options}\` (${conditionsOf(result)}), the victim renews a 5 s lease, and sends the leader ten reads and ten writes a second with a timeout of 5 s. Its p99 is the worse of the two.
+Each store ran once, on a new cluster.
 
 ${neighborsTable(result.comparisons)}`;
 }
@@ -31,6 +30,6 @@ export function floodText(result: NeighborsResult): string {
     const ratios = result.comparisons.map(({ quorate, peer }) => figuresOf(quorate)[name] / figuresOf(peer)[name]);
     return `${median(ratios).toFixed(2)} (${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`;
   };
-  return `New members still compile their code. With \`--members ${result.shape.members} --seconds ${result.shape.seconds} --scenarios puts\`, the victim's p99 is ${ratioOf("p99Ms")} of etcd's and the flood's throughput ${ratioOf("perSecond")}; the goals are 0.5 and 1.
-These are medians of ${result.comparisons.length} pairs: ${conditionsOf(result)}.`;
+  return `New members still compile their code. With \`--members ${result.shape.members} --seconds ${result.shape.seconds} --scenarios puts\`, the victim's p99 is ${ratioOf("p99Ms")} of etcd's and the flood's throughput ${ratioOf("perSecond")}.
+These are medians of ${result.comparisons.length} pairs (${conditionsOf(result)}).`;
 }

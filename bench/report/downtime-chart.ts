@@ -1,28 +1,11 @@
 // docs/downtime.svg: the downtime of a Go client with all endpoints under each fault, for each store that was measured.
-import type { GrayRun } from "./gray-failures.ts";
+import { faultTitles, type GrayRun } from "./gray-failures.ts";
 
 const width = 760;
 const labelWidth = 250;
 const barWidthMax = 380;
 const barHeight = 14;
 const top = 62;
-
-/** A scenario that is not listed is shown under its own name. */
-const titles: Readonly<Record<string, string>> = {
-  "leader-killed": "the leader is killed",
-  "rolling-restart": "all members restart in turn",
-  "leader-vanishes": "the leader's host vanishes",
-  "leader-isolated": "the leader is cut off",
-  "leader-deaf": "the leader receives nothing",
-  "follower-isolated": "a follower is cut off",
-  "one-link-cut": "one link is cut",
-  "leader-lossy": "the leader's links lose packets",
-  "follower-lossy": "a follower's links lose packets",
-  "leader-mtu": "the leader's links drop large packets",
-  "leader-delayed": "the leader's links are slow",
-  "leader-starved": "the leader is short of CPU time",
-  "follower-starved": "a follower is short of CPU time",
-};
 
 export function makeDowntimeChart(run: GrayRun & { peer?: string; shape: readonly string[] }): string {
   const bars = run.rows.flatMap(({ scenario, side, median: { balanced } }) =>
@@ -33,7 +16,9 @@ export function makeDowntimeChart(run: GrayRun & { peer?: string; shape: readonl
   let y = top;
   for (const [scenario, group] of Map.groupBy(bars, (bar) => bar.scenario)) {
     const middle = y + (group.length * barHeight) / 2 + 3;
-    shapes.push(`<text x="${labelWidth - 8}" y="${middle}" text-anchor="end">${titles[scenario] ?? scenario}</text>`);
+    shapes.push(
+      `<text x="${labelWidth - 8}" y="${middle}" text-anchor="end">${faultTitles[scenario] ?? scenario}</text>`,
+    );
     for (const { side, seconds } of group) {
       const [name, color] = side === "quorate" ? ["Quorate", "#2563eb"] : [run.peer, "#6b7280"];
       const length = Math.max(1, Math.round(seconds * scale));

@@ -17,8 +17,8 @@ export function failoverText({ rounds, rows, ...conditions }: FailoverRun): stri
   return [
     "## Failover",
     "",
-    `Time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing (\`node bench/failover.ts\`, median of ${rounds} interleaved`,
-    `rounds): ${conditionsOf(conditions)}.`,
+    `\`node bench/failover.ts\` measures the time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing. These are medians of ${rounds} interleaved`,
+    `rounds (${conditionsOf(conditions)}).`,
     "",
     markdownTable(["cluster", "Quorate, ms", "etcd, ms"], lines),
   ].join("\n");

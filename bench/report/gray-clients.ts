@@ -1,10 +1,11 @@
 // The part of docs/performance.md on Quorate's own clients during a fault.
 import { markdownTable } from "../table.mjs";
 import type { GrayRun } from "./gray-failures.ts";
+import { conditionsOf } from "./runs.ts";
 
 export type GrayClientsRun = GrayRun & { peer?: string | undefined };
 
-export function grayClientsText({ rows, version, machine, peer }: GrayClientsRun): string {
+export function grayClientsText({ rows, version, machine, date, peer }: GrayClientsRun): string {
   const lines = [...Map.groupBy(rows, ({ side }) => side)].flatMap(([side, group]) =>
     (["library", "proxied"] as const).map((kind) => {
       const seen = group.flatMap(({ median }) => median[kind] ?? []);
@@ -19,7 +20,7 @@ export function grayClientsText({ rows, version, machine, peer }: GrayClientsRun
   return [
     "### Through Quorate's client and gRPC proxy",
     "",
-    `The worst of [all scenarios](../bench/results/gray-clients.json), in one run with \`--clients library,proxied --warm-up 5s --fault 20s\`: Quorate ${version}+${machine.commit}.`,
+    `The worst of [all scenarios](../bench/results/gray-clients.json), in one run with \`--clients library,proxied --warm-up 5s --fault 20s\` (${conditionsOf({ version, machine, date, peer })}).`,
     "",
     markdownTable(["client", "downtime, s", "failed writes", "failed reads"], lines),
   ].join("\n");

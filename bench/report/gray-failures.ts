@@ -1,7 +1,7 @@
 // The section of docs/performance.md on faulty members and links.
 import type { Result } from "../gray-failures/goals.ts";
 import { markdownTable } from "../table.mjs";
-import type { Conditions } from "./runs.ts";
+import { type Conditions, conditionsOf } from "./runs.ts";
 
 /** What `pnpm bench gray-failures --json` writes. */
 export interface GrayRun extends Omit<Conditions, "peer"> {
@@ -9,18 +9,37 @@ export interface GrayRun extends Omit<Conditions, "peer"> {
   rows: { scenario: string; side: string; median: Result; runs: Result[] }[];
 }
 
+/** A scenario that is not listed is shown under its own name. */
+export const faultTitles: Readonly<Record<string, string>> = {
+  quiet: "none",
+  "leader-killed": "the leader is killed",
+  "rolling-restart": "all members restart in turn",
+  "leader-vanishes": "the leader's host vanishes",
+  "leader-isolated": "the leader is cut off",
+  "leader-deaf": "the leader receives nothing",
+  "follower-isolated": "a follower is cut off",
+  "one-link-cut": "one link is cut",
+  "leader-lossy": "the leader's links lose packets",
+  "follower-lossy": "a follower's links lose packets",
+  "leader-mtu": "the leader's links drop large packets",
+  "leader-delayed": "the leader's links are slow",
+  "leader-starved": "the leader is short of CPU time",
+  "follower-starved": "a follower is short of CPU time",
+};
+
 function figuresOf({ balanced, others }: Result): (number | undefined)[] {
   return [balanced?.down_s, balanced?.failed, balanced?.watch_lag_s, others?.down_s, others?.failed];
 }
 
-export function grayFailuresText({ rows, version, machine, date, peer }: GrayRun): string {
+export function grayFailuresText(run: GrayRun): string {
+  const { rows, peer } = run;
   const own = rows.filter(({ side }) => side === "quorate");
   const ofPeer = (scenario: string) => rows.find((row) => row.side === "peer" && row.scenario === scenario)?.median;
   const lines = own.map(({ scenario, median }) => {
     const other = ofPeer(scenario);
     const peerFigures = other && figuresOf(other);
     return [
-      scenario,
+      faultTitles[scenario] ?? scenario,
       ...figuresOf(median).map((figure, at) => (peerFigures ? `${figure}/${peerFigures[at]}` : figure)),
     ];
   });
@@ -37,8 +56,7 @@ export function grayFailuresText({ rows, version, machine, date, peer }: GrayRun
     "## With a faulty member or link",
     "",
     "Go clients during a [fault](availability.md) of 30 s, after 5 s of load, with three members 2 ms apart. Downtime is the share of requests that fail or take over 500 ms, times the duration.",
-    `Medians of ${own[0]?.runs.length} runs of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures): Quorate ${version}+${machine.commit} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}.`,
-    ...(peer ? [`Each pair is Quorate/etcd, from one run of ${peer}.`] : []),
+    `These are medians of ${own[0]?.runs.length} runs of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures)${peer ? ", beside one run on etcd" : ""} (${conditionsOf(run)}).`,
     "",
     markdownTable(["fault", ...headings], lines),
     "",

@@ -2,15 +2,14 @@
 
 export const weakPoints = `## Known weak points
 
-- **Large data sets.** Adding a member [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods), and so can a list of a cached file. With incompressible values
-  a compaction or a defragmentation takes several times as long, and each value is written to disk three times instead of twice.
-- **A cold database on a network volume.** On slow cores, writes can wait for seconds beside a list just after a reboot. What exceeds half of the container's memory is not preloaded, and is read page by page. Updates of such keys then wait for seconds beside a list.
+- **Large data sets.** [Maintenance can take longer than in etcd](#with-gigabytes-of-kubernetes-pods), and so can a list of a cached file. An incompressible value is written to disk three times instead of twice.
+- **A cold database on a network volume.** Writes can wait for seconds beside a list: on slow cores just after a reboot, and at any time if their keys were not [preloaded](sizing.md#memory) and are read page by page.
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes can wait for seconds.
   \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
 - **An idle member measures its links and limits**, which takes about 4 millicores on a 2 GHz Xeon.
-- **Memory is released slowly**, in steps that continue well after the load has ended.
+- **Memory is released slowly**, [in steps](sizing.md#near-the-limit).
 - **Start costs.** An empty etcd starts sooner, with far less CPU time and memory, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
   A [V8 code cache](../bench/README.md#variance-and-warm-up) shortens restarts.
 - **Cold caches.** When the store is larger than its caches, random reads are slower for the first seconds.

@@ -73,15 +73,13 @@ const evictedShare = 0.02;
 const readMegabytes = (figures: Figures, phases: readonly string[]): number =>
   phases.reduce((sum, phase) => sum + (figures[`${phase}ReadMB`] ?? 0), 0);
 
-/** On a volume, reading evicted pages uses up the rationed operations, so such a run compares nothing. */
+/** On a volume, reading evicted pages uses up the rationed operations, so such a run compares nothing and has no text. */
 export function volumeText(results: PodsPair): string {
   const { volume, pods } = results[0].shape;
   if (volume === undefined) throw new Error("pods-volume.json has no volume: measure it with --volume");
   const wasCached = (figures: Figures): boolean =>
     readMegabytes(figures, phasesOfReads.load) <= evictedShare * 1000 * (figures.fileGB ?? 0);
-  if (!results.every(({ figures }) => sides.every((side) => wasCached(figures[side])))) {
-    return "There is no valid comparison on a cloud volume (`--volume`), because the machine evicted cached pages during its load.";
-  }
+  if (!results.every(({ figures }) => sides.every((side) => wasCached(figures[side])))) return "";
   return `With \`--volume\`: ${pods.toLocaleString("en")} pods on a modelled cloud volume of ${volume.iops.toLocaleString("en")} IOPS, ${volume.mibPerSecond} MiB/s and ${volume.latencyMs} ms.
 After the reboot both read their whole file into the page cache: etcd before it serves, and Quorate during the list. Two runs can differ by a factor of two, and by more in p99.
 
@@ -91,7 +89,7 @@ ${tableOf(results, kindsOfValues, volumeSteps)}`;
 export function podsText(local: PodsPair, onVolume: PodsPair): string {
   return `## With gigabytes of Kubernetes pods
 
-\`pnpm bench pods\`, and with \`--random\` for incompressible values such as encrypted secrets: ${conditionsOfAll(local)}, one run of each.
+These are single runs of \`pnpm bench pods\`, with \`--random\` for incompressible values such as encrypted secrets (${conditionsOfAll(local)}).
 One member holds ${dataOf(local[0])}, loaded through the official Go client. During the later steps it gets 300 pod updates and
 300 small puts a second, and has one watcher. Quorate has \`--memory-limit=1GiB\`. A p99 is the worse of the update's and its watch event's.
 
@@ -99,7 +97,7 @@ ${tableOf(local, kindsOfValues, localSteps)}
 
 This machine evicts idle pages, which slows the reads of a large file: compare the times together with [the disk reads](../bench/RESULTS.md#disk-reads-of-the-pods-workload).
 
-${volumeText(onVolume)}`;
+${volumeText(onVolume)}`.trimEnd();
 }
 
 /** A run with `--limited` and without a peer. */

@@ -50,5 +50,6 @@ export function provenance({ date, machine }: Pick<Run, "date" | "machine">): st
 
 /** What was compared, when and on which processors. The commit tells a later build from the release. */
 export function conditionsOf({ version, peer, date, machine }: Conditions): string {
-  return `Quorate ${version}+${machine.commit} against ${peer} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}`;
+  const against = peer === undefined ? "" : ` against ${peer}`;
+  return `Quorate ${version}+${machine.commit}${against} on ${date.slice(0, 10)}, ${machine.processors} × ${machine.processor}`;
 }

@@ -59,7 +59,7 @@ describe("the comparison on a volume", () => {
 
   it("is left out if either store lost cached pages before", () => {
     for (const evicted of [result({ fillReadMB: 30 }), result({}, { historyReadMB: 400 })]) {
-      assert.match(volumeText([result(), evicted]), /^There is no valid comparison[^|]*$/);
+      assert.equal(volumeText([result(), evicted]), "");
     }
   });
 });

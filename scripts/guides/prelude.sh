@@ -28,6 +28,17 @@ skip() {
   exit 0
 }
 
+# needs PROGRAM...: skips the guide unless all are installed.
+needs() {
+  local program
+  for program; do command -v "$program" || skip "needs $program"; done
+}
+
+# long_timeouts: quoratectl tolerates a loaded machine, without retries.
+long_timeouts() {
+  quoratectl() { command quoratectl --dial-timeout=60s --command-timeout=60s "$@"; }
+}
+
 # in_checkout: the working directory gets the checkout's bin/ and contrib/, and clients and members tolerate a loaded machine.
 in_checkout() {
   ln -s "$REPOSITORY/bin" "$REPOSITORY/contrib" .

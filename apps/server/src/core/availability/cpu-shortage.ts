@@ -45,30 +45,41 @@ export class CpuShortage {
     if (lost.push(this.#lostSinceLastTick(nowMs, usage)) > windowMs / heartbeatMs) lost.shift();
     // A member without peers ticks less often, so only its usage shows what it has lost.
     this.#last = { dueMs: peers.length > 0 ? nowMs + heartbeatMs : Number.POSITIVE_INFINITY, usage };
-    const isPause = (ms: number): boolean => ms > time.jitter * periodMs;
-    const pauses = lost.filter(isPause);
-    const repeatedMs = sum(pauses) - Math.max(0, ...pauses);
-    const latest = lost.slice(-Math.ceil((time.brief * periodMs) / heartbeatMs));
-    this.wasPaused = latest.some((ms) => ms > link.cut * periodMs);
+    const pauseMs = time.jitter * periodMs;
+    const all = summarize(lost, lost.length, pauseMs);
+    const latest = summarize(lost, Math.ceil((time.brief * periodMs) / heartbeatMs), pauseMs);
+    const { repeatedMs } = all;
+    this.wasPaused = latest.longestMs > link.cut * periodMs;
     // The latest ticks show a shortage that has just begun at all members.
-    this.hasSpare = [lost, latest].every((ticks) => sum(ticks) < time.jitter * ticks.length * heartbeatMs);
+    this.hasSpare = Math.max(all.meanMs, latest.meanMs) < time.jitter * heartbeatMs;
     this.isPausing = repeatedMs >= time.jitter * windowMs;
     const isStarved = this.starvation === "none" ? repeatedMs >= limits.starvedShare * windowMs : this.isPausing;
     if (!isStarved) this.starvation = "none";
-    else if (!latest.some(isPause)) this.starvation = "ending";
+    else if (latest.longestMs <= pauseMs) this.starvation = "ending";
     else this.starvation = repeatedMs >= windowMs ? "severe" : "present";
   }
 
   #lostSinceLastTick(nowMs: number, usage: ThreadUsage): number {
     const last = this.#last;
     if (last === undefined || usage.blocksRead > last.usage.blocksRead) return 0;
-    const since = (name: keyof ThreadUsage): number => usage[name] - last.usage[name];
-    const lateMs = nowMs - last.dueMs;
-    const wantedMs = Math.max(lateMs, since("activeMs"), since("cpuMs") + since("queuedMs"));
-    return Math.max(0, wantedMs - limits.workFactor * since("cpuMs"));
+    const cpuMs = usage.cpuMs - last.usage.cpuMs;
+    const queuedMs = usage.queuedMs - last.usage.queuedMs;
+    const wantedMs = Math.max(nowMs - last.dueMs, usage.activeMs - last.usage.activeMs, cpuMs + queuedMs);
+    return Math.max(0, wantedMs - limits.workFactor * cpuMs);
   }
 }
 
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
+/** Of the last `count` ticks. `repeatedMs` is the sum of the losses above `pauseMs`, without the longest. */
+function summarize(lostMs: readonly number[], count: number, pauseMs: number) {
+  const from = Math.max(0, lostMs.length - count);
+  let totalMs = 0;
+  let pausedMs = 0;
+  let longestMs = 0;
+  for (let at = from; at < lostMs.length; at++) {
+    const ms = lostMs[at] as number;
+    totalMs += ms;
+    if (ms > pauseMs) pausedMs += ms;
+    if (ms > longestMs) longestMs = ms;
+  }
+  return { meanMs: totalMs / (lostMs.length - from), longestMs, repeatedMs: Math.max(0, pausedMs - longestMs) };
 }

@@ -104,7 +104,7 @@ export function encodeBypassReport({ status, after, entryBytes, isBlocked }: Byp
 
 /** Undefined for any other bytes. */
 export function decodeBypassReport(given: Uint8Array): BypassReport | undefined {
-  if (given.subarray(at.number, at.acknowledged).some((byte) => byte > 0)) return undefined;
+  for (let i = at.number; i < at.acknowledged; i++) if (given[i] !== 0) return undefined;
   const report = decodeReport(given);
   if (report === undefined || report.paddingBytes < 2 * numberBytes) return undefined;
   const fields = Buffer.from(given.subarray(-report.paddingBytes));

@@ -138,7 +138,12 @@ export class Links {
     const status = this.#status;
     if (status === undefined) return;
     const echo = link.meter.sending(nowMs, kind);
-    this.#emit({ kind: "send-report", to, report: { echo, status, isBusy: this.#isBusy(nowMs), ...kind } });
+    const { wantsReply, paddingBytes } = kind;
+    this.#emit({
+      kind: "send-report",
+      to,
+      report: { echo, status, isBusy: this.#isBusy(nowMs), wantsReply, paddingBytes },
+    });
   }
 
   /** This member's own load explains a delay. */

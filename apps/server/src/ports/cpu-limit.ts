@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "@quorate/common";
-import { cgroupsOf, type ReadText, readText } from "@quorate/common/internal";
+import { cgroupsOf, type ReadText } from "@quorate/common/internal";
+import { pollText } from "./poll-text.js";
 
 /** The CPU quota of this process, and how much the kernel has throttled it. */
 export interface CpuLimit {
@@ -20,19 +21,21 @@ const windowMs = 60_000;
 const throttledShareMin = 0.25;
 
 /** Watches the CPU quotas of this process's cgroups, which can change at any time. */
-export function watchCpuLimit(clock: Clock, read: ReadText = readText): CpuLimit & Timer {
+export function watchCpuLimit(clock: Clock, read: ReadText = pollText): CpuLimit & Timer {
   return new CgroupCpuLimit(clock, read);
 }
 
 function quotasOf(groups: ReturnType<typeof cgroupsOf>, read: ReadText): Quota[] {
-  return groups.flatMap(({ directory, isV2 }): Quota[] => {
-    const fields = isV2
-      ? (read(`${directory}/cpu.max`) ?? "").split(" ")
-      : [read(`${directory}/cpu.cfs_quota_us`), read(`${directory}/cpu.cfs_period_us`)];
-    const [quotaUs = 0, periodUs = 0] = fields.map(Number);
-    if (!(quotaUs > 0 && periodUs > 0)) return [];
-    return [{ directory, millicores: Math.round((1000 * quotaUs) / periodUs), periodMs: periodUs / 1000 }];
-  });
+  const quotas: Quota[] = [];
+  for (const { directory, isV2 } of groups) {
+    const text = read(`${directory}/${isV2 ? "cpu.max" : "cpu.cfs_quota_us"}`) ?? "";
+    const quotaUs = Number.parseInt(text, 10);
+    if (!(quotaUs > 0)) continue;
+    const periodUs = Number(isV2 ? text.split(" ")[1] : read(`${directory}/cpu.cfs_period_us`));
+    if (periodUs > 0)
+      quotas.push({ directory, millicores: Math.round((1000 * quotaUs) / periodUs), periodMs: periodUs / 1000 });
+  }
+  return quotas;
 }
 
 class CgroupCpuLimit implements CpuLimit, Timer {

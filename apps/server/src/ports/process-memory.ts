@@ -1,6 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import { readMemoryUsage } from "@quorate/telemetry";
-import { readText } from "@quorate/common/internal";
+import { pollText } from "./poll-text.js";
 import { loadSystemCalls } from "./system-calls.js";
 
 const trims: Partial<Record<"call" | "callAside", (keptBytes: number) => unknown>> = {};
@@ -19,7 +19,7 @@ export function anonymousBytes(): number {
 
 /** Undefined outside Linux, in gVisor, and when no file descriptor is left. */
 export function reportedAnonymousBytes(): number | undefined {
-  const status = readText("/proc/self/status") ?? "";
+  const status = pollText("/proc/self/status") ?? "";
   const resident = /RssAnon:\s+(\d+)/.exec(status)?.[1];
   if (resident === undefined) return undefined;
   return 1024 * (Number(resident) + Number(/VmSwap:\s+(\d+)/.exec(status)?.[1] ?? 0));

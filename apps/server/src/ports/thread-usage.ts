@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import process from "node:process";
-import { readText } from "@quorate/common/internal";
+import { pollText } from "./poll-text.js";
 
 /** Totals since the start of the calling thread. */
 export type ThreadUsage = Readonly<{
@@ -19,7 +19,7 @@ export function readThreadUsage(): ThreadUsage {
   return {
     cpuMs: (user + system) / 1000,
     activeMs: performance.eventLoopUtilization().active,
-    queuedMs: Number(readText("/proc/thread-self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
+    queuedMs: Number(pollText("/proc/thread-self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
     blocksRead: fsRead,
   };
 }

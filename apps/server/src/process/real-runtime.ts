@@ -1,11 +1,12 @@
 import { availableParallelism } from "node:os";
 import { measureMemory } from "node:vm";
 import { collectGarbage, type Logger } from "@quorate/common";
-import { containerMemory, readText } from "@quorate/common/internal";
+import { containerMemory } from "@quorate/common/internal";
 import { readMemoryUsage } from "@quorate/telemetry";
 import type { Config } from "../config/config.js";
 import { resizeBudget } from "../config/memory-budget.js";
 import type { CpuLimit } from "../ports/cpu-limit.js";
+import { pollText } from "../ports/poll-text.js";
 import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../ports/process-memory.js";
 import { loadSystemCalls } from "../ports/system-calls.js";
 import type { FrontThreads } from "../threads/front-threads.js";
@@ -21,7 +22,7 @@ type Ports = Readonly<{
 
 /** This process, for a member that has it to itself. The memory budget of `config` follows the container's limit. */
 export function realRuntime(config: Config, { logger, cpuLimit, threads, resized }: Ports): RuntimeHost {
-  const container = containerMemory();
+  const container = containerMemory(pollText);
   const millicoresMax = 1000 * availableParallelism();
   const free = (scope: "all" | "all-and-shrink") => (): void => {
     threads.collectGarbage(scope);
@@ -39,9 +40,12 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, resized
         millicores: Math.min(cpuLimit.millicores || millicoresMax, millicoresMax),
       };
     },
-    cpuMs: () => Object.values(process.cpuUsage()).reduce((sum, us) => sum + us) / 1000,
+    cpuMs: () => {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1000;
+    },
     activeMs: () => performance.eventLoopUtilization().active,
-    cpuWaitMs: () => Number(readText("/proc/self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
+    cpuWaitMs: () => Number(pollText("/proc/self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
     isThrottled: () => cpuLimit.isThrottled,
     usedBytes: anonymousBytes,
     roomBytes: container.roomBytes,

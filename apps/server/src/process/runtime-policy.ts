@@ -18,8 +18,8 @@ export type LoadSample = Readonly<{
   /** It has just been stopped for a quarter of a second or more. */
   wasPaused?: boolean;
   usedBytes: number;
-  /** Includes unused buffers that have not been collected yet. */
-  bufferBytes: number;
+  /** Includes unused buffers that have not been collected yet. It is costly, and few decisions need it. */
+  bufferBytes(): number;
   /** The average size of a key with its history; 0 in a small store. */
   bytesPerKey: number;
 }>;
@@ -157,7 +157,9 @@ function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: Load
   return isHeavy || phase !== "running" || sample.isThrottled ? 35 : 20;
 }
 
-function decideRelease(history: History, { atMs, usedBytes, bufferBytes }: LoadSample): Omit<Decision, "settings"> {
+function decideRelease(history: History, sample: LoadSample): Omit<Decision, "settings"> {
+  const { atMs, usedBytes } = sample;
+  const bufferBytes = sample.bufferBytes();
   const hasGarbage = atMs >= history.collectAtMs || bufferBytes - history.neededBufferBytes >= garbageBytesMin;
   const hasGrown = usedBytes - history.restingBytes >= release.grownBytesMin;
   const releaseUntilMs = hasGarbage || hasGrown ? atMs + release.lastsMs : history.releaseUntilMs;

@@ -87,13 +87,16 @@ export class Runtime {
       isStarved: this.#shortage.isStarved === true,
       wasPaused: this.#shortage.wasPaused === true,
       usedBytes: host.usedBytes(),
-      bufferBytes: host.bufferBytes(),
+      bufferBytes: host.bufferBytes,
       bytesPerKey: store === undefined ? 0 : this.#bytesPerKey(store),
     };
     const { settings, action, history } = decideRuntime(limits, phase, sample, this.#history);
     this.#history = history;
     host.apply(settings);
-    this.guard.configure(limits.memoryBytes, { ...settings, usedBytes: sample.usedBytes });
+    this.guard.configure(limits.memoryBytes, {
+      collectsInSteps: settings.collectsInSteps,
+      usedBytes: sample.usedBytes,
+    });
     if (action !== "none") store?.releasePages();
     if (action === "collect") host.shrinkInSteps();
     if (action === "release") host.release();

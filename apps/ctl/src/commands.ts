@@ -33,6 +33,7 @@ import { txn } from "./commands/txn.js";
 import { user } from "./commands/user/user.js";
 import { version } from "./commands/version.js";
 import { watch } from "./commands/watch.js";
+import { witness } from "./commands/witness.js";
 import type { Command } from "./frame/command.js";
 
 /** The program. The order of the commands is the one in which near names are suggested. */
@@ -74,6 +75,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       backup,
       diagnose,
       migration,
+      witness,
       trace,
       log,
       diff,

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import type { AskOptions, Connection, Member } from "./connection.js";
 import type { StatusAnswer, WireMember } from "./messages.js";
-import { readHistogram, readVersion } from "./metrics-text.js";
+import { readHistogram, readRedundancy, readVersion } from "./metrics-text.js";
 
 /** How a member answered at one moment: in milliseconds, or not at all. */
 export type Sample = Readonly<{ atMs: number; tookMs: number | undefined }>;
@@ -15,6 +15,8 @@ export type MemberHealth = Readonly<{
   samples: readonly Sample[];
   /** Quorate's version. etcd and Quorate 0.1.0 report none. */
   version: string | undefined;
+  /** Undefined without a witness. It comes from the metrics, because only root may ask for a diagnosis. */
+  isRedundant: boolean | undefined;
   /** Mean time to each other member and back, by their ids, in milliseconds. */
   roundTripsMs: ReadonlyMap<string, number>;
 }>;
@@ -79,6 +81,7 @@ export class Health {
       isAnswering: status !== undefined,
       samples: [...(before?.samples ?? []), { atMs: Date.now(), tookMs }].slice(-samplesMax),
       version: metrics === undefined ? before?.version : readVersion(metrics),
+      isRedundant: metrics === undefined ? before?.isRedundant : readRedundancy(metrics),
       roundTripsMs: metrics === undefined ? (before?.roundTripsMs ?? new Map()) : this.#roundTrips(member.id, metrics),
     };
   }

@@ -101,7 +101,9 @@ export type MemberCondition = Readonly<{
   silent?: boolean;
   leader?: boolean;
   version?: string;
+  learner?: boolean;
   backup?: BackupState;
+  witness?: Readonly<{ url?: string; record?: object; problem?: string; alone?: boolean; obstacle?: string }>;
 }>;
 
 export type ClusterLink = Readonly<{

@@ -13,6 +13,12 @@ export function readHistogram(
   return found;
 }
 
+/** Whether either of two voters may fail. Undefined without a witness. */
+export function readRedundancy(text: string): boolean | undefined {
+  const value = /^quorate_witness_redundant\{.*\} (\d)/m.exec(text)?.[1];
+  return value === undefined ? undefined : value === "1";
+}
+
 /** Quorate's version from `quorate_build_info`, followed by "+" and the commit where that is known. */
 export function readVersion(text: string): string | undefined {
   const labels = /^quorate_build_info\{(.*)\}/m.exec(text)?.[1] ?? "";

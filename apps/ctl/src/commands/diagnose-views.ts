@@ -70,5 +70,6 @@ function heardBy({ response }: View): MemberCondition[] {
 
 export function hasQuorum({ response }: View): boolean {
   const voters = response.members.filter(({ learner }) => !learner);
+  if (voters.some(({ witness }) => witness?.alone === true)) return true;
   return 2 * voters.filter(({ silent }) => !silent).length > voters.length;
 }

@@ -41,6 +41,7 @@ const fitting: Readonly<Record<string, readonly string[]>> = {
   "role revoke-permission": ["r", "a"],
   "downgrade validate": ["3.6"],
   "downgrade enable": ["3.6"],
+  "witness add": ["file:///witness"],
   completion: ["bash"],
 };
 

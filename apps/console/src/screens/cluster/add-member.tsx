@@ -18,7 +18,8 @@ export function AddMember({ onClose }: { onClose: () => void }) {
   const [url, setUrl] = useState("");
   const [isLearner, setLearner] = useState(true);
   const [added, setAdded] = useState<Added>();
-  const voters = quorumOf(health.members.value).voters + 1;
+  const quorum = quorumOf(health.members.value);
+  const voters = quorum.voters + 1;
   const isComplete = name.trim() !== "" && /^https?:\/\/[^/\s]+:\d+$/.test(url);
   const act = async (): Promise<undefined> => {
     const request = { peerURLs: [url], isLearner };
@@ -58,6 +59,9 @@ export function AddMember({ onClose }: { onClose: () => void }) {
               { majority: majorityOf(voters), voters },
             )}
       </p>
+      {quorum.hasWitness && !isLearner ? (
+        <p class="problem">{say("A cluster with a witness cannot have a third voter. Remove the witness first.")}</p>
+      ) : undefined}
     </ActionDialog>
   );
 }

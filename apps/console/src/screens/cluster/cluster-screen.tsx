@@ -19,6 +19,7 @@ import { Migration } from "./migration.js";
 import { percentOf } from "./percent.js";
 import { quorumOf } from "./quorum.js";
 import { RoundTrips } from "./round-trips.js";
+import { WitnessPanel } from "./witness-panel.js";
 
 type Asked = Readonly<{ action: MemberAction; health: MemberHealth }>;
 
@@ -91,6 +92,7 @@ export function ClusterScreen() {
         <RoundTrips members={members} />
       )}
       <LeaderChanges changes={diagnosis?.network?.leader_changes ?? []} members={conditions} />
+      <WitnessPanel members={conditions} />
       <BackupPanel members={conditions} />
       <CommandLine command={plainCommand("endpoint", "status", "--cluster", "-w", "table")} />
       {asked === undefined ? undefined : <MemberActionDialog {...asked} onClose={() => setAsked(undefined)} />}
@@ -103,9 +105,8 @@ type VerdictProps = Readonly<{ members: readonly MemberHealth[]; hasProblem: boo
 
 /** The state of the cluster in a sentence or two. It is the headline unless the diagnosis has found a problem. */
 function Verdict({ members, hasProblem, risk }: VerdictProps) {
-  const { voters, answering, majority, leader } = quorumOf(members);
+  const { voters, answering, majority, leader, hasWitness, spare } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";
-  const spare = answering - majority;
   const isWorking = leader !== undefined && spare >= 0;
   const state = !isWorking ? "bad" : hasProblem ? "note" : answering < voters ? "careful" : "good";
   return (
@@ -119,13 +120,17 @@ function Verdict({ members, hasProblem, risk }: VerdictProps) {
               ? say("The leader is {name}.", { name })
               : say("All members are reachable. The leader is {name}.", { name })}
       </strong>{" "}
-      {say("The quorum is {majority} of {voters}.", { majority, voters })}{" "}
+      {hasWitness
+        ? say("The witness lets one of the two voters continue alone.")
+        : say("The quorum is {majority} of {voters}.", { majority, voters })}{" "}
       {!isWorking
         ? ""
         : (risk ??
           (spare > 0
             ? say("Further member failures tolerated: {spare}.", { spare })
-            : say("One more failure loses the quorum and stops writes.")))}
+            : hasWitness
+              ? say("One more failure can stop writes.")
+              : say("One more failure loses the quorum and stops writes.")))}
     </p>
   );
 }

@@ -20,7 +20,7 @@ export function LeaderChanges({ changes, members }: Props) {
         </thead>
         <tbody>
           {changes.map(({ term, time_us, leader_id, previous_id, reason }) => (
-            <tr key={term}>
+            <tr key={`${term} ${time_us}`}>
               <td>{sayTime(Number(time_us ?? 0) / 1000)}</td>
               <td>{nameOf(leader_id, members)}</td>
               <td>{explain(reason, nameOf(previous_id, members))}</td>
@@ -52,6 +52,8 @@ function explain(reason: string | undefined, name: string): string {
       return say("The disk of {name} was slow", { name });
     case "cpu-starved":
       return say("{name} was short of CPU time", { name });
+    case "witness-claim":
+      return say("Claimed at the witness, to serve alone");
     case "transfer":
       return say("{name} handed over", { name });
     default:

@@ -76,6 +76,11 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
               { majority: majorityOf(voters), voters },
             )}
           </p>
+          {quorum.hasWitness ? (
+            <p class="problem">
+              {say("A cluster with a witness cannot have a third voter. Remove the witness first.")}
+            </p>
+          ) : undefined}
         </ActionDialog>
       );
     }

@@ -7,15 +7,25 @@ export type Quorum = Readonly<{
   /** So many have to work together for anything to be written. */
   majority: number;
   leader: string | undefined;
+  /** With a witness, one of two voters can be a quorum. */
+  hasWitness: boolean;
+  /** Further failures that the cluster tolerates; negative if it is not working. */
+  spare: number;
 }>;
 
 export function quorumOf(members: readonly MemberHealth[]): Quorum {
   const voters = members.filter(({ member }) => !member.isLearner);
+  const answering = voters.filter(({ isAnswering }) => isAnswering);
+  const majority = majorityOf(voters.length);
+  const hasWitness = voters.length === 2 && answering.some(({ isRedundant }) => isRedundant !== undefined);
+  const isRedundant = answering.length === 2 && answering.every((one) => one.isRedundant === true);
   return {
     voters: voters.length,
-    answering: voters.filter(({ isAnswering }) => isAnswering).length,
-    majority: majorityOf(voters.length),
+    answering: answering.length,
+    majority,
     leader: leaderOf(members),
+    hasWitness,
+    spare: hasWitness ? Number(isRedundant) : answering.length - majority,
   };
 }
 

@@ -1,0 +1,33 @@
+import { plainCommand } from "../../commands/command.js";
+import { say } from "../../language/say.js";
+import type { MemberCondition } from "../../member/insight.js";
+import { CommandLine } from "../../parts/command-line.js";
+
+/** The witness of two voters, and what each could do with it. The diagnosis explains what is wrong. */
+export function WitnessPanel({ members }: { members: readonly MemberCondition[] }) {
+  const url = members.find(({ witness }) => witness !== undefined)?.witness?.url;
+  if (url === undefined) return undefined;
+  const voters = members.filter(({ learner }) => learner !== true);
+  return (
+    <section class="witness" aria-label={say("Witness")}>
+      <h2>{say("Witness")}</h2>
+      <dl>
+        <dt>URL</dt>
+        <dd>{url}</dd>
+        {voters.flatMap((member) => [
+          <dt key={`name ${member.member_id}`}>{member.member_name}</dt>,
+          <dd key={`state ${member.member_id}`}>{stateOf(member)}</dd>,
+        ])}
+      </dl>
+      <CommandLine command={plainCommand("witness", "status")} />
+    </section>
+  );
+}
+
+function stateOf({ silent, witness }: MemberCondition): string {
+  if (silent === true) return say("Does not respond");
+  if (witness?.alone === true) return say("Serves alone");
+  if (witness?.problem !== undefined) return say("Cannot use the witness: {error}", { error: witness.problem });
+  const isReady = witness?.record !== undefined && witness.obstacle === undefined;
+  return isReady ? say("Could continue alone") : say("Could not continue alone");
+}

@@ -1,0 +1,149 @@
+import { ClientError, type Rpc, rpcs, StatusCode } from "@quorate/client";
+import { type MemberCondition, WitnessAddResponse, WitnessRemoveResponse, WitnessStatusResponse } from "@quorate/proto";
+import { CommandFailure } from "../command-failure.js";
+import type { Session } from "../connection/session.js";
+import { ExitCode } from "../exit-codes.js";
+import { type CommandContext, defineCommand } from "../frame/command.js";
+import type { FlagTable } from "../frame/flag-table.js";
+import type { Forms } from "../output/forms.js";
+import { messageJson } from "../output/json.js";
+import { harmless } from "../output/terminal-text.js";
+import { printCauses } from "./diagnose-causes.js";
+
+/** Members wait for a store that does not respond, and their reason is worth more than a timeout. */
+const storeTimeoutMs = 25_000;
+
+const add = defineCommand({
+  name: "add",
+  usage: "<url>",
+  short: "Makes a bucket or a shared directory the witness of two voters",
+  long: `The URL is s3://bucket/prefix, or file:///path of an existing directory that both machines have mounted.
+Members reach S3 with the backup's credentials and --backup-s3-* settings. Both test the store before it is added.
+
+The witness must not be on either machine. It holds no keys or values.`,
+  async run(context) {
+    const [url = "", ...more] = context.args;
+    if (url === "" || more.length > 0) {
+      throw new CommandFailure(ExitCode.BadArguments, "expected one URL: s3://bucket/prefix or file:///absolute/path");
+    }
+    const answer = await change(context, rpcs.witnessAdd, { url });
+    return {
+      simple: (page) => page.line(`Witness ${harmless(url)} added.`),
+      json: () => messageJson(WitnessAddResponse.name, answer),
+    };
+  },
+});
+
+const remove = defineCommand({
+  name: "remove",
+  short: "Removes the witness; a quorum then needs both voters",
+  long: "All voters must be running. It also works if the witness is lost, and then prints a warning.",
+  async run(context) {
+    refuseArguments(context.args);
+    const answer = await change(context, rpcs.witnessRemove, {});
+    if (answer.warning !== "") context.warn(`Warning: ${harmless(answer.warning)}`);
+    return {
+      simple: (page) => page.line("Witness removed."),
+      json: () => messageJson(WitnessRemoveResponse.name, answer),
+    };
+  },
+});
+
+const status = defineCommand({
+  name: "status",
+  short: "Shows whether the cluster would survive the loss of either member",
+  long: "Both members read the witness first. It needs no quorum. Without --check, it succeeds whatever the state is.",
+  flags: { check: { kind: "bool", help: "fail unless the cluster would survive the loss of either member" } },
+  async run(context) {
+    refuseArguments(context.args);
+    const answer = await readStatus(await context.connect(), context.timeoutMs);
+    if (answer.redundant || !context.flags.check) return formsOf(answer);
+    context.print(formsOf(answer));
+    const reason = answer.url === "" ? "has no witness" : "is not redundant";
+    throw new CommandFailure(ExitCode.Error, `the cluster ${reason}`);
+  },
+});
+
+export const witness = defineCommand({
+  name: "witness",
+  short: "Lets either of two members continue when the other fails",
+  group: "Cluster maintenance commands",
+  commands: [add, status, remove],
+});
+
+function refuseArguments(args: readonly string[]): void {
+  if (args.length > 0) throw new CommandFailure(ExitCode.BadArguments, "the command takes no arguments");
+}
+
+function explainFailure(error: unknown): never {
+  if (!(error instanceof ClientError) || error.status !== StatusCode.Unimplemented) throw error;
+  const message = "this endpoint does not support a witness: it is etcd, a proxy, or Quorate 0.5 or older";
+  throw new CommandFailure(ExitCode.Error, message, { cause: error });
+}
+
+async function change<Request, Answer>(
+  context: CommandContext<FlagTable>,
+  rpc: Rpc<Request, Answer>,
+  request: Partial<Request>,
+): Promise<Answer> {
+  const session = await context.connect();
+  const timeoutMs = context.isGiven("command-timeout")
+    ? context.timeoutMs
+    : Math.max(context.timeoutMs, storeTimeoutMs);
+  return session.call(rpc, request, { timeoutMs, isQuiet: true }).catch(explainFailure);
+}
+
+/** A member that waits for its peer cannot tell whether that is serving, but another endpoint may. */
+async function readStatus(session: Session, timeoutMs: number): Promise<WitnessStatusResponse> {
+  const first = await session.call(rpcs.witnessStatus, {}, { timeoutMs, isQuiet: true }).catch(explainFailure);
+  if (session.endpoints.length < 2 || !first.findings.some(({ kind }) => kind === "witness-waiting")) return first;
+  // Only writes are sent without retries, which would wait for a stopped member.
+  const once = { ...rpcs.witnessStatus, effect: "write" } as const;
+  const ask = (endpoint: string) =>
+    session.call(once, {}, { endpoint, timeoutMs, retryWrites: "never", isQuiet: true }).catch(() => undefined);
+  const others = await Promise.all(session.endpoints.map(ask));
+  const isServing = (one: WitnessStatusResponse | undefined): boolean =>
+    one?.header?.clusterId === first.header?.clusterId && one?.members[0]?.witness?.alone === true;
+  return others.find(isServing) ?? first;
+}
+
+function stateOf({ silent, memberId, witness }: MemberCondition, { record }: WitnessStatusResponse): string {
+  if (silent) return "does not respond";
+  if (witness === undefined) return "does not use the witness";
+  const isCurrent = record?.memberIds.includes(memberId) === true && witness.obstacle !== "behind-record";
+  const state = witness.alone
+    ? "serves alone"
+    : record === undefined
+      ? "unknown"
+      : isCurrent
+        ? "current"
+        : "not current";
+  return `${state}, ${witness.problem === "" ? "reaches" : "cannot use"} the witness`;
+}
+
+function formsOf(answer: WitnessStatusResponse): Forms {
+  const { url, redundant, record, members, findings } = answer;
+  const time = new Date(Number(record?.timeUs ?? 0) / 1000).toISOString();
+  const rows = [
+    ["Witness", url],
+    ["Redundant", redundant ? "yes, either member may fail" : "no"],
+    ["Record", record === undefined ? "unknown" : `number ${record.number} of ${time}, term ${record.term}`],
+    ...members
+      .filter(({ learner }) => !learner)
+      .toSorted((a, b) => a.memberName.localeCompare(b.memberName))
+      .map((member) => [`Member ${member.memberName}`, stateOf(member, answer)]),
+  ].map((row) => row.map(harmless));
+  return {
+    simple: (page) => {
+      if (url === "") return void page.line("The cluster has no witness.");
+      for (const [name, value] of rows) page.line(`${`${name}:`.padEnd(11)} ${value}`);
+      if (findings.length > 0) page.line("");
+      printCauses(
+        page,
+        findings.map((finding) => ({ finding, symptoms: [], reactions: [] })),
+      );
+    },
+    json: () => messageJson(WitnessStatusResponse.name, answer),
+    protobuf: () => WitnessStatusResponse.encode(answer),
+  };
+}

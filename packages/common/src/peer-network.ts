@@ -65,6 +65,8 @@ export type PeerStatus = Readonly<{
   clockDifferenceMs: number | undefined;
   /** During a migration: the release of a peer that ran etcd when it was last reached. */
   etcdVersion?: string | undefined;
+  /** What the peer has declared on the connections that are open now: empty if nothing, undefined without a connection. */
+  capabilities?: readonly string[] | undefined;
 }>;
 
 /** Decides from the origin of their data which members may exchange messages. */
@@ -86,6 +88,11 @@ export interface OriginJudge {
 export interface PeerReceiver {
   /** Absent: nothing is stated, and every origin is admitted. */
   readonly origins?: OriginJudge | undefined;
+  /**
+   * What this member declares to its peers when a connection opens, so set the receiver before the first one does.
+   * At most 64 names, each of at most 32 lower-case letters, digits and hyphens. Others may be dropped.
+   */
+  readonly capabilities?: readonly string[] | undefined;
   /** `frame` is a view that is valid only during the call. Must not throw: whatever the bytes are, they are somebody's, not ours. */
   message(from: MemberId, frame: Uint8Array): void;
   /** Messages on their way to that member may be lost. */

@@ -332,12 +332,15 @@ export class SimulatedNetwork {
   #status(from: MemberId, to: MemberId): PeerStatus {
     const isReachable = this.#ends.has(to) && !this.isCut(from, to) && !this.isCut(to, from);
     const isConnected = isReachable && !this.#closedPorts.has(to);
+    const isInbound = isReachable && !this.#closedPorts.has(from);
+    const receiver = isConnected || isInbound ? this.#ends.get(to)?.receiver : undefined;
     return {
       isConnected,
       activeSinceMs: isConnected ? 0 : undefined,
-      inboundSinceMs: isReachable && !this.#closedPorts.has(from) ? 0 : undefined,
+      inboundSinceMs: isInbound ? 0 : undefined,
       roundTripMs: isConnected ? 2 : undefined,
       clockDifferenceMs: isConnected ? 0 : undefined,
+      capabilities: receiver && (receiver.capabilities ?? []),
     };
   }
 

@@ -264,6 +264,7 @@ export function guarded(
   watch: MemberWitness & { isRemoved: (member: MemberId) => boolean },
 ): PeerReceiver {
   return {
+    capabilities: receiver.capabilities,
     message: (from, frame) => {
       watch.trace.bytes(watch.nowMs(), `${from}>${to}`, frame);
       if (watch.isRemoved(from)) watch.turnedAway(from);

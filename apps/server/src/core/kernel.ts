@@ -26,6 +26,7 @@ import { openLeaseExpiry } from "./lease/lease-log.js";
 import { LeaseMemory } from "./lease/lease-memory.js";
 import { DeletionGuard } from "./members/deletion-guard.js";
 import { PublishMember } from "./members/publish-member.js";
+import { Capabilities } from "./peers/capabilities.js";
 import { OtherMembers } from "./peers/other-members.js";
 import { PeerQuestions } from "./peers/peer-questions.js";
 import { VoteDelay } from "./peers/vote-delay.js";
@@ -91,6 +92,7 @@ export type Kernel = CoreParts &
     forwarded: ForwardedProposals;
     questions: PeerQuestions;
     others: OtherMembers;
+    capabilities: Capabilities;
     publishMember: PublishMember;
     deletions: DeletionGuard;
     leaseExpiry: LeaseExpiry;
@@ -140,7 +142,9 @@ export function openKernel(
   const leadership: Leadership = new Leadership({ member, raft, inbox, transferring, successor }, options, ports);
   const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
   const questions = new PeerQuestions();
-  const voteDelay = new VoteDelay({ raft, inbox, questions }, options.raft, ports);
+  const others = new OtherMembers(state, ports);
+  const capabilities = new Capabilities({ member, others, questions }, options, ports);
+  const voteDelay = new VoteDelay({ raft, inbox, questions, capabilities }, options.raft, ports);
   const forwarded: ForwardedProposals = new ForwardedProposals(
     {
       raft,
@@ -166,9 +170,8 @@ export function openKernel(
     { ...options.limits, heldBytes: options.memory?.requestBytes },
     ports,
   );
-  const others = new OtherMembers(state, ports);
   const publishMember = new PublishMember({ state, proposals, leadership }, options, ports);
-  const deletions = new DeletionGuard({ state, requests, questions, others }, options, ports);
+  const deletions = new DeletionGuard({ state, requests, others, capabilities }, options, ports);
   const leaseExpiry = openLeaseExpiry(
     { state, raft, log, progress, proposals, spans, leaderLease, deletions },
     options,
@@ -216,6 +219,7 @@ export function openKernel(
     forwarded,
     questions,
     others,
+    capabilities,
     publishMember,
     deletions,
     leaseExpiry,

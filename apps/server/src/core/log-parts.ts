@@ -57,6 +57,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       proposals,
       questions,
       origins,
+      capabilities: kernel.capabilities,
       spans,
       heartbeats,
       forwarded,

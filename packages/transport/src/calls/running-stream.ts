@@ -9,7 +9,7 @@ import { Unsent } from "./unsent.js";
 /** What happens on a stream. Nothing more does after `ended`, or after it was cancelled. */
 export type CallStreamEvents = Readonly<{
   /** The server has taken the call. */
-  begun?: () => void;
+  begun?: (headers?: readonly HeaderField[]) => void;
   /** A message, which is the receiver's to keep. */
   message: (bytes: Buffer) => void;
   ended: (status: Status, trailers?: readonly HeaderField[]) => void;
@@ -136,7 +136,7 @@ export class RunningStream implements OpenCall, CallStream {
   begin(fields: readonly HeaderField[]): void {
     this.#head = fields;
     const refusal = refusalIn(fields);
-    if (refusal === undefined) this.#events.begun?.();
+    if (refusal === undefined) this.#events.begun?.(fields);
     else this.#refuse(refusal.code, refusal.message);
   }
 

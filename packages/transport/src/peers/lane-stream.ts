@@ -1,6 +1,7 @@
 import type { MessageUrgency } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
 import type { CallStream } from "../calls/running-stream.js";
+import { capabilitiesHeader, decodeDeclaration } from "./declaration.js";
 import { clusterTrailer, type Refusal, refusalIn } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 
@@ -37,6 +38,8 @@ export interface LaneEvents {
 export class LaneStream {
   readonly client: CallChannel;
   isUp = false;
+  /** What the peer has declared in its response. */
+  capabilities: readonly string[] | undefined;
   private readonly call: CallStream;
   private readonly limits: PeerLimits;
   private readonly events: LaneEvents;
@@ -55,7 +58,8 @@ export class LaneStream {
     this.call = client.stream(
       { path, metadata },
       {
-        begun: () => {
+        begun: (headers) => {
+          this.capabilities = decodeDeclaration(headers?.find(({ name }) => name === capabilitiesHeader)?.value);
           this.isUp = true;
           events.up();
         },

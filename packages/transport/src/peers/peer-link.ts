@@ -12,6 +12,7 @@ import {
 } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
 import { backoffMs, partly } from "./backoff.js";
+import { capabilitiesHeader, encodeDeclaration } from "./declaration.js";
 import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
 import { type LaneChoice, LaneStream, laneHeader, peerMethods, type StreamEnd } from "./lane-stream.js";
 import { logLinkLost, logLinkUp } from "./link-log.js";
@@ -128,6 +129,11 @@ export class PeerLink {
 
   get isUp(): boolean {
     return this.activeSinceMs !== undefined;
+  }
+
+  /** What the peer has declared on this link. Undefined while there is no connection. */
+  get capabilities(): readonly string[] | undefined {
+    return this.ordered.stream?.capabilities;
   }
 
   /** True when the last attempt at each of the peer's URLs was rejected. */
@@ -289,6 +295,8 @@ export class PeerLink {
 
   private open(lane: Lane): void {
     const metadata = new Map([...this.headers, [laneHeader, lane.name]]);
+    const declaration = encodeDeclaration(this.host.receiver()?.capabilities);
+    if (declaration !== undefined) metadata.set(capabilitiesHeader, declaration);
     const events = {
       up: () => this.laneUp(),
       ended: (end: StreamEnd) => this.ended(end),

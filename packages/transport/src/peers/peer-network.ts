@@ -22,6 +22,7 @@ import type { GrpcServices } from "../grpc/registry.js";
 import { checkLimits } from "../limits.js";
 import { checkParts, lengthOf } from "../grpc/message-writer.js";
 import { readFrames } from "./batch.js";
+import { commonDeclaration } from "./declaration.js";
 import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
 import { type LaneChoice, peerMethods } from "./lane-stream.js";
 import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
@@ -215,8 +216,10 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   status(member: MemberId): PeerStatus | undefined {
-    const status = this.links.get(member)?.status();
-    return status && { ...status, inboundSinceMs: this.service.reverseChannel(member)?.sinceMs };
+    const link = this.links.get(member);
+    if (link === undefined) return undefined;
+    const capabilities = commonDeclaration([link.capabilities, this.service.capabilitiesOf(member)]);
+    return { ...link.status(), inboundSinceMs: this.service.reverseChannel(member)?.sinceMs, capabilities };
   }
 
   suspect(member: MemberId): void {

@@ -4,6 +4,7 @@ import type { GrpcServices } from "../grpc/registry.js";
 import { toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";
 import { batchHeadBytes, framedBytes, readFrames, sealBatch, writeFrame } from "./batch.js";
+import { capabilitiesHeader, decodeDeclaration, encodeDeclaration } from "./declaration.js";
 import { admit, clusterTrailer, hex } from "./handshake.js";
 import { type LaneChoice, laneHeader, peerMethods } from "./lane-stream.js";
 import type { IncomingCall, IncomingStream, IncomingUnary } from "./peer-calls.js";
@@ -22,6 +23,7 @@ export class PeerService {
   private readonly host: ServiceHost;
   /** The latest stream of each lane of each member: `from lane`. */
   private readonly inbound = new Map<string, StreamCall>();
+  private readonly declarations = new WeakMap<StreamCall, readonly string[]>();
   private readonly reverse = new Map<MemberId, Readonly<{ call: StreamCall; channel: ReverseChannel }>>();
   private readonly questions = new Map<MemberId, number>();
   private readonly refused = new Map<string, number>();
@@ -77,6 +79,12 @@ export class PeerService {
     return this.inbound.has(`${member} ordered`) || this.inbound.has(`${member} urgent`);
   }
 
+  /** What a member has declared on its own link to this one. Undefined while there is no connection. */
+  capabilitiesOf(member: MemberId): readonly string[] | undefined {
+    const call = this.inbound.get(`${member} ordered`);
+    return call && this.declarations.get(call);
+  }
+
   /** Ends the streams of members that may not speak to us any more. */
   dropRemoved(): void {
     for (const [key, call] of this.inbound) {
@@ -116,6 +124,7 @@ export class PeerService {
     const before = this.inbound.get(key);
     if (before !== undefined) this.drop(key, before, "another stream of the same member has come");
     this.inbound.set(key, call);
+    this.declarations.set(call, decodeDeclaration(call.metadata.get(capabilitiesHeader)));
     const label = { From: hex(from) };
     const fields = { "local-member-id": hex(this.host.identity.self), "remote-peer-id": hex(from), lane };
     call.onMessage((batch) => {
@@ -130,6 +139,8 @@ export class PeerService {
       if (this.inbound.get(key) === call) this.inbound.delete(key);
       this.host.disconnected(from);
     });
+    const declaration = encodeDeclaration(this.host.receiver()?.capabilities);
+    if (declaration !== undefined) call.setHead(toMetadata({ [capabilitiesHeader]: declaration }));
     call.sendHead();
     if (lane === "ordered") this.host.heardFrom(from);
   }

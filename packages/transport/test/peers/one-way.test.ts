@@ -9,7 +9,7 @@ const patient = { timeoutMs: 60_000 };
 
 /** `closed` can connect to `open`, through a relay, but not the other way round. */
 async function oneWay(receiver: Partial<PeerReceiver> = {}, limits = {}) {
-  const open = await startPeer(1);
+  const open = await startPeer(1, { receiver: { capabilities: ["a"] } });
   const closed = await startPeer(2, { receiver, limits });
   const relay = await startRelay(open.port);
   const firewall = createServer((socket) => socket.resetAndDestroy());
@@ -115,6 +115,14 @@ describe("a member that cannot be dialed", () => {
     const { open, closed, relay } = await oneWay({ snapshot });
     cut = relay.cut;
     expect([await send(open, closed), isWhole(), cut]).toEqual([true, true, undefined]);
+  });
+
+  it("declares its capabilities, and learns those of the other member", async () => {
+    const { open, closed } = await oneWay({ capabilities: ["b"] });
+    expect([open.network.status(closed.id)?.capabilities, closed.network.status(open.id)?.capabilities]).toEqual([
+      ["b"],
+      ["a"],
+    ]);
   });
 
   it("refuses the calls of a member whose data differs", async () => {

@@ -17,6 +17,7 @@ export class Handshakes {
       return true;
     };
     return {
+      capabilities: receiver.capabilities,
       linkLost: (peer) => receiver.linkLost(peer),
       message: (from, frame) => void (admits(from) && receiver.message(from, frame)),
       snapshot: (from, header, bytes) => (admits(from) ? receiver.snapshot(from, header, bytes) : undefined),

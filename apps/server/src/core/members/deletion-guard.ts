@@ -1,10 +1,10 @@
-import { type LeaseId, PeerError } from "@quorate/common";
+import type { LeaseId } from "@quorate/common";
 import type { KeyRange, KeyVolume } from "@quorate/mvcc";
 import { LeaseRevokeRequest } from "@quorate/proto";
 import { EntryField, fieldOf, type MemberState, viewEntry } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";
+import type { Capabilities } from "../peers/capabilities.js";
 import type { OtherMembers } from "../peers/other-members.js";
-import { PeerQuestion, type PeerQuestions, unknownQuestion } from "../peers/peer-questions.js";
 import { deletionSizeOf, hasManyKeys } from "./deletion-size.js";
 
 /** Disk space that the deletion of a key takes in SQLite's log: its length so many times, and a fixed part. */
@@ -18,7 +18,7 @@ const formerLimitBytesPerKey = 4800;
 const nothing = new Uint8Array(0);
 const allKeys: KeyRange = { kind: "span", start: nothing, end: undefined };
 
-type Parts = Readonly<{ state: MemberState; requests: Requests; questions: PeerQuestions; others: OtherMembers }>;
+type Parts = Readonly<{ state: MemberState; requests: Requests; others: OtherMembers; capabilities: Capabilities }>;
 type Ports = Readonly<{ freeDiskBytes?: (() => number | undefined) | undefined }>;
 
 /**
@@ -37,7 +37,6 @@ export class DeletionGuard {
     this.#parts = parts;
     this.#ports = ports;
     this.#formerKeysMax = (options.memory?.limitBytes ?? Number.POSITIVE_INFINITY) / formerLimitBytesPerKey;
-    parts.questions.register(PeerQuestion.largeEntries, () => Promise.resolve(nothing));
   }
 
   /** @returns true for a request that may be proposed, "ask" for one that has to go to `ask`. Otherwise it has been failed. */
@@ -76,20 +75,15 @@ export class DeletionGuard {
 
   /** Calls `propose` unless another member says that it runs an older release. One that is down cannot object. */
   ask(serial: number, propose: () => void): void {
-    const { others, requests } = this.#parts;
+    const { others, capabilities, requests } = this.#parts;
     if (others.ids.length === 0) return propose();
     let isWanted = true;
-    let hasOlder = false;
     const cancel = (): void => {
       isWanted = false;
     };
-    const failed = (_: unknown, error: unknown): void => {
-      const fault = error instanceof PeerError ? error.fault : undefined;
-      hasOlder ||= fault?.code === "peer/refused" && fault.reason.includes(unknownQuestion);
-    };
     // It waits for a second at most.
     requests.enter(serial, { cancel, giveUp: () => {} });
-    void others.ask(PeerQuestion.largeEntries, nothing, { decode: () => true }, { failed }).then(() => {
+    void capabilities.anyLacksLargeDeletions().then((hasOlder) => {
       if (!isWanted) return;
       if (hasOlder) return requests.fail(serial, { code: "server/deletion-exceeds-memory" });
       requests.cancel(serial); // Proposals are not entered.

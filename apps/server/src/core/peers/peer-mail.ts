@@ -24,6 +24,7 @@ import type { Binding, ClientProposal, ForwardedProposals, ProposeMessage } from
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
+import { type Capabilities, readsBoundProposals } from "./capabilities.js";
 import type { DirectRoute, RoutedNetwork } from "./direct-route.js";
 import { FrameWindow } from "./frame-window.js";
 import type { LinkObserver, SendReport } from "./link-observer.js";
@@ -69,6 +70,7 @@ export type MailParts = Readonly<{
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
   origins?: OriginJudge;
+  capabilities?: Pick<Capabilities, "own">;
   spans: Pick<ProposalSpans, "raft" | "isQuiet" | "leaving" | "arrived" | "returned">;
   snapshotSender: {
     /** The consensus core wants a member to have a snapshot. It is told how that went. */
@@ -158,6 +160,10 @@ export class PeerMail implements PeerReceiver {
     return this.#parts.origins;
   }
 
+  get capabilities(): readonly string[] | undefined {
+    return this.#parts.capabilities?.own;
+  }
+
   /** Frames that could not be read. */
   get unreadable(): number {
     return this.#unreadable;
@@ -172,7 +178,7 @@ export class PeerMail implements PeerReceiver {
   forwardChecked(to: MemberId, proposal: ClientProposal, { term, index }: EntryId): boolean {
     const { forwarded, spans, member } = this.#parts;
     const box = this.#box(to);
-    if (this.#direct?.carries(to) === true || box.window.life < currentLifeMin) return false;
+    if (this.#direct?.carries(to) === true || !readsBoundProposals(box.window.life)) return false;
     if (proposal.data.length > checkedBytesMax) return false;
     if (forwarded?.bindChecked(proposal, { to, parts: box.parts.ordered }) !== true) return false;
     const message = { kind: "propose", entries: [{ kind: "normal", data: proposal.data }] } as const;
@@ -313,7 +319,7 @@ export class PeerMail implements PeerReceiver {
     if (this.#direct?.carries(to) === true) return this.#sendDirect(this.#direct, envelope);
     const box = this.#box(to);
     if (from !== this.#parts.member) return this.#write(box, message, from);
-    if (message.kind === "propose" && box.window.life >= currentLifeMin) return this.#writeProposals(box, message);
+    if (message.kind === "propose" && readsBoundProposals(box.window.life)) return this.#writeProposals(box, message);
     const nowMs = this.#clock.monotonicMs();
     if (box.postponed.takes(message, nowMs)) this.#releaseAfter(box.postponed.remainingMs(nowMs));
     else this.#write(box, message);
@@ -412,7 +418,7 @@ export class PeerMail implements PeerReceiver {
     if (!box.window.take(head.life, head.number)) return [];
     if (head.life !== life) this.#parts.links?.restarted(from);
     // A member that was rolled back to release 0.4 would drop the whole frame that repeats a return.
-    if (head.life < currentLifeMin) box.returns.length = 0;
+    if (!readsBoundProposals(head.life)) box.returns.length = 0;
     if (box.hasLost) this.#repeatProposals(box);
     const delivered = all.filter(({ message }) => {
       const report = unwrapReport(message);

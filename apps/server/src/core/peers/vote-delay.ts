@@ -1,7 +1,8 @@
-import { type Clock, type MemberId, PeerError, type PeerNetwork, type Term } from "@quorate/common";
+import type { Clock, MemberId, PeerNetwork, Term } from "@quorate/common";
 import type { RaftInput, RaftNode } from "@quorate/raft";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
+import type { Capabilities } from "./capabilities.js";
 import { encodeQuestion, PeerQuestion, type PeerQuestions } from "./peer-questions.js";
 import { leaderLeaseMs } from "../lead/leader-lease.js";
 
@@ -16,6 +17,7 @@ type Parts = Readonly<{
   raft: Pick<RaftNode, "term" | "leader" | "isLeader">;
   inbox: Pick<Inbox, "pushAll">;
   questions: Pick<PeerQuestions, "register">;
+  capabilities: Pick<Capabilities, "of">;
 }>;
 /** This member's last confirmation of the leader of a term, and how long that leader relies on it. */
 type Confirmation = { readonly term: Term; atMs: number; leaseMs: number; isAsked: boolean };
@@ -106,8 +108,7 @@ export class VoteDelay {
         confirmation.leaseMs = decodeLease(answer, confirmation.term) ?? confirmation.leaseMs;
       },
       (error: unknown) => {
-        // An earlier release refuses the question. After any other failure it is asked again.
-        if (error instanceof PeerError && error.fault.code === "peer/refused") return;
+        if (this.#parts.capabilities.of(leader, "leader-lease", { error }) === "no") return;
         this.#clock.after(askTimeoutMs, () => {
           confirmation.isAsked = false;
         });

@@ -24,6 +24,7 @@ type Kernel = KernelView<
   | "proposals"
   | "questions"
   | "others"
+  | "capabilities"
   | "flows"
   | "gate"
 >;

@@ -4,6 +4,7 @@ import { type Finding, Finding_Severity as Severity } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
 import { finding } from "../../core/condition/finding.js";
 import type { StoreOptions } from "../../core/contract/core-options.js";
+import type { Capabilities } from "../../core/peers/capabilities.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
 
@@ -13,10 +14,13 @@ const replacementMs = 3_600_000;
 const replacementName = "the replacement of a removed member";
 const nothing = new Uint8Array(0);
 
-type Parts = Readonly<{ state: MemberState; files: MemberFiles; questions: PeerQuestions; others: OtherMembers }>;
-
-/** A member's answer: the newest format that it accepts, and the one that its database has. */
-type Formats = Readonly<{ accepted: number; current: number }>;
+type Parts = Readonly<{
+  state: MemberState;
+  files: MemberFiles;
+  questions: PeerQuestions;
+  others: OtherMembers;
+  capabilities: Capabilities;
+}>;
 
 /**
  * Upgrades this member's database to format 2 once no member needs format 1 any more. Until then,
@@ -42,6 +46,7 @@ export class FormatAgreement {
     this.#accepted = store.dataFormatMax ?? 2;
     this.#ports = ports;
     this.#isRecorded = parts.files.has("format");
+    // The newest format that this member accepts, and the one that its database has.
     parts.questions.register(PeerQuestion.dataFormat, async () =>
       Uint8Array.of(this.#accepted, parts.state.mvcc.format),
     );
@@ -93,14 +98,15 @@ export class FormatAgreement {
   }
 
   async #upgradeIfAgreed(): Promise<void> {
-    const { state, others } = this.#parts;
-    const decode = ([accepted = 1, current = 1]: Uint8Array): Formats => ({ accepted, current });
-    const answers = await others.ask(PeerQuestion.dataFormat, nothing, { decode });
+    const { state, others, capabilities } = this.#parts;
+    const answers = await others.ask(PeerQuestion.dataFormat, nothing, { decode: (bytes) => bytes });
     if (this.#isStopped) return;
-    const agreed = new Set(answers.filter(({ answer }) => answer.accepted >= 2).map(({ member }) => member));
+    // The upgrade cannot be undone, so a member must also have answered: its connection may be dead.
+    const accepting = answers.filter((reply) => capabilities.of(reply.member, "data-format-2", reply) === "yes");
+    const agreed = new Set(accepting.map(({ member }) => member));
     const missing = others.ids.filter((id) => !agreed.has(id));
     // A member that has format 2 has heard from all, including those that are away now.
-    if (answers.some(({ answer }) => answer.current >= 2)) return state.mvcc.upgradeFormat();
+    if (answers.some(({ answer: [, current = 1] }) => current >= 2)) return state.mvcc.upgradeFormat();
     // A member that has never run has no format that its replacement could need.
     const started = others.ids.filter((id) => (state.membership.get(id)?.clientURLs.length ?? 0) > 0);
     const hasMissing = started.some((id) => missing.includes(id));

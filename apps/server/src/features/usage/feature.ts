@@ -11,7 +11,9 @@ import { QuotaFindings } from "./quota-findings.js";
 import { usageRpcs } from "./rpcs.js";
 import { TopReports } from "./top-reports.js";
 
-type Kernel = KernelView<"state" | "requests" | "headers" | "flows" | "scheduler" | "questions" | "others">;
+type Kernel = KernelView<
+  "state" | "requests" | "headers" | "flows" | "scheduler" | "questions" | "others" | "capabilities"
+>;
 
 type Usage = Readonly<{
   /** What this feature adds to a diagnosis. It never rejects. */

@@ -1,4 +1,4 @@
-import { type MemberId, PeerError } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
 import { Load, MemberLoad, TopRequest, TopResponse } from "@quorate/proto";
 import type { Told } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
@@ -9,7 +9,7 @@ import { historySeconds, type LoadHistory } from "./load-history.js";
 import { mainPrefixes } from "./load-period.js";
 import { addCounts, type Counts, noCounts, ranked, weightOf } from "./load-table.js";
 
-type Kernel = KernelView<"state" | "questions" | "others">;
+type Kernel = KernelView<"state" | "questions" | "others" | "capabilities">;
 
 const defaults = { windowSeconds: 60, limit: 10 } as const;
 const limitMax = 100;
@@ -28,7 +28,7 @@ export class TopReports {
   }
 
   async report(given: TopRequest): Promise<Told<TopResponse>> {
-    const { others } = this.#kernel;
+    const { others, capabilities } = this.#kernel;
     const request = { ...given, windowSeconds: given.windowSeconds || defaults.windowSeconds };
     const limit = given.limit || defaults.limit;
     if (limit > limitMax) return refused(`limit must be at most ${limitMax}`);
@@ -38,8 +38,8 @@ export class TopReports {
     const own = this.#own(request);
     const absent: MemberLoad[] = [];
     const failed = (memberId: MemberId, error: unknown): void => {
-      const isRefused = error instanceof PeerError && error.fault.code === "peer/refused";
-      const notReporting = isRefused ? "etcd or an older release" : "no response";
+      const isOlder = capabilities.of(memberId, "load-reports", { error }) === "no";
+      const notReporting = isOlder ? "etcd or an older release" : "no response";
       absent.push(MemberLoad.create({ memberId, memberName: others.nameOf(memberId), notReporting }));
     };
     const answers = await others.ask(PeerQuestion.load, TopRequest.encode(request), TopResponse, { failed });

@@ -2,6 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { DiagnoseResponse, TopResponse, WatchCreateRequest, WatchRequest } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { PeerMail } from "../../../src/core/peers/peer-mail.js";
 import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questions.js";
 import { createFlow } from "../../../src/core/schedule/flows.js";
 import { LoadCounter } from "../../../src/features/usage/load-counter.js";
@@ -142,6 +143,8 @@ describe("Top", () => {
     older.mockImplementation(function (this: PeerQuestions, kind, answer) {
       if (kind !== PeerQuestion.load) register.call(this, kind, answer);
     });
+    const undeclared = vi.spyOn(PeerMail.prototype, "capabilities", "get").mockReturnValue(undefined);
+    onTestFinished(() => undeclared.mockRestore());
     const { harness, follower, top } = await started(3);
     harness.cluster.crash(follower, "process");
     const reasons = (await top()).members.map(({ notReporting }) => notReporting);

@@ -1,6 +1,6 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import { jointCommitted } from "./quorum.js";
-import type { RaftState } from "./raft-state.js";
+import { quorumVoters, type RaftState } from "./raft-state.js";
 import { releaseWaitingReads } from "./read-index.js";
 import type { Leader } from "./role.js";
 
@@ -12,7 +12,7 @@ import type { Leader } from "./role.js";
  * @see Raft paper, section 5.4.2 and figure 8.
  */
 export function advanceCommit(raft: RaftState, leader: Leader, by: MemberId | undefined): boolean {
-  const index = jointCommitted(raft.confState, leader.matchOf) as LogIndex;
+  const index = jointCommitted(quorumVoters(raft, leader), leader.matchOf) as LogIndex;
   if (index <= raft.log.committed || raft.log.term(index) !== raft.term) return false;
   raft.log.commitTo(index);
   raft.outbox.events.push({ kind: "commit-advanced", term: raft.term, commit: index, by });

@@ -20,7 +20,11 @@ export function electionTimedOut(raft: RaftState): void {
 }
 
 /** Starts an election if this member may. A transfer never asks first: its leader wants to go. */
-export function startElection(raft: RaftState, isTransfer: boolean, { isLastResort = false } = {}): void {
+export function startElection(
+  raft: RaftState,
+  isTransfer: boolean,
+  { isLastResort = false, skipsPreVote = false } = {},
+): void {
   if (raft.role.kind === "leader") return;
   const { term, outbox } = raft;
   const isUnfit = raft.stall === "persist" || (raft.stall === "apply" && !isLastResort);
@@ -30,7 +34,7 @@ export function startElection(raft: RaftState, isTransfer: boolean, { isLastReso
     outbox.events.push({ kind: "campaign-skipped", term, reason: "stalled" });
   } else if (hasUnappliedConfChange(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "unapplied-conf-change" });
-  } else if (raft.settings.isPreVoteOn && !isTransfer) {
+  } else if (raft.settings.isPreVoteOn && !isTransfer && !skipsPreVote) {
     campaign(raft, "pre-vote");
   } else {
     campaign(raft, isTransfer ? "transfer" : "vote");
@@ -119,7 +123,7 @@ export function countVote(
   else if (votes.has(raft.id)) takeOffice(raft);
 }
 
-function takeOffice(raft: RaftState): void {
+export function takeOffice(raft: RaftState): void {
   // A candidate that was removed while votes were on their way has won an election of others.
   if (!isMember(raft.confState, raft.id)) {
     becomeFollower(raft, raft.term, undefined);

@@ -5,7 +5,7 @@ import { votersOf } from "./conf-change.js";
 import type { AppendRejection } from "./message.js";
 import type { Progress, ProgressState } from "./progress.js";
 import { jointVote } from "./quorum.js";
-import type { RaftState } from "./raft-state.js";
+import { quorumVoters, type RaftState } from "./raft-state.js";
 import { confirmReads } from "./read-index.js";
 import { broadcastCommit, broadcastForetold, sendAppend, sendEntries } from "./replicate.js";
 import type { Leader } from "./role.js";
@@ -132,7 +132,7 @@ export function noteSnapshotStatus(
 export function checkQuorum(raft: RaftState, leader: Leader): void {
   const voters = votersOf(raft.confState);
   const isHeard = (voter: MemberId): boolean => voter === raft.id || leader.progress.get(voter)?.isActive === true;
-  const result = jointVote(raft.confState, isHeard);
+  const result = jointVote(quorumVoters(raft, leader), isHeard);
   assert(voters.length > 0, "a leader has voters");
   for (const [member, progress] of leader.progress) if (member !== raft.id) progress.isActive = false;
   if (result === "won") return;

@@ -111,6 +111,8 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
     const reason = refusalOfConfChange(raft, leader, entry);
     if (reason === undefined) {
       leader.pendingConfIndex = index;
+      // The others may be a quorum without this member as soon as they have applied its removal.
+      if (leader.alone !== undefined && mayEndOwnVote(raft, entry)) leader.alone = undefined;
       continue;
     }
     entries = entries.with(i, { kind: "normal", data: emptyData });
@@ -128,6 +130,12 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
   }
   broadcastAppend(raft, leader);
   return refusal;
+}
+
+function mayEndOwnVote({ id }: RaftState, entry: ProposedEntry): boolean {
+  const change = decodeConfChange(entry.kind, entry.data);
+  const parts = change.version === 1 ? [change.change] : change.changes;
+  return parts.some(({ kind, member }) => member === id && (kind === "remove" || kind === "add-learner"));
 }
 
 /**

@@ -27,8 +27,15 @@ export type RaftInput =
    * the only voter. With `canPersist` it does once no other member has won an election in time.
    */
   | { kind: "stalled"; isStalled: boolean; canPersist?: boolean | undefined }
-  /** Campaign now, whatever the timeout. */
-  | { kind: "campaign" }
+  /** Campaign now, whatever the timeout. With `skipsPreVote`, the new term begins at once. */
+  | { kind: "campaign"; skipsPreVote?: boolean | undefined }
+  /**
+   * The leader of `term`, or its candidate whose own vote is stored, becomes a quorum by itself. This is safe only if
+   * it has every committed entry, and no other member can be elected without its vote. It ends with the leadership,
+   * with "stop-acting-alone", or when the member's own removal enters the log.
+   */
+  | { kind: "act-alone"; term: Term }
+  | { kind: "stop-acting-alone" }
   /** Hand leadership over to `to`. */
   | { kind: "transfer"; to: MemberId }
   /** A leader becomes a follower in its term, as it does when it has lost its quorum. */

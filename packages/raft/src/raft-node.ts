@@ -8,6 +8,7 @@ import {
   type MemberId,
   type Term,
 } from "@quorate/common";
+import { actAlone, isOwnVoteStored } from "./act-alone.js";
 import { becomeFollower, drawElectionTimeout, forgetLeader } from "./become.js";
 import { bootstrap, recover } from "./bootstrap.js";
 import { restoreConfiguration } from "./change-configuration.js";
@@ -15,7 +16,7 @@ import { checkConfChange, checkMember, checkStart } from "./check-input.js";
 import { type ConfState, emptyConfState, isMember } from "./conf-change.js";
 import { copyInput } from "./copy-input.js";
 import { startElection } from "./elect.js";
-import type { HardState } from "./entry.js";
+import type { EntryId, HardState } from "./entry.js";
 import { readIndexOf } from "./foretell.js";
 import { noteEntriesLoaded, noteSnapshotStatus, noteUnreachable } from "./lead.js";
 import type { CompactedEntries } from "./log-source.js";
@@ -87,6 +88,24 @@ export class RaftNode {
     return this.#raft.role.kind === "leader";
   }
 
+  /** True from an accepted "act-alone" until that ends. */
+  get isActingAlone(): boolean {
+    const { role } = this.#raft;
+    return role.kind === "leader" && role.alone !== undefined;
+  }
+
+  /** True for a leader, and for a candidate whose term and vote are on disk. */
+  get isOwnVoteStored(): boolean {
+    return isOwnVoteStored(this.#raft);
+  }
+
+  /** The last entry that is known to be on disk. Undefined while a received snapshot is not. */
+  get lastStored(): EntryId | undefined {
+    const { log } = this.#raft;
+    const index = (log.unstable.offset - 1) as LogIndex;
+    return log.unstable.snapshot === undefined ? { index, term: log.term(index) ?? (0 as Term) } : undefined;
+  }
+
   /** True while this member leads and has asked only some of the others about reads that wait. */
   get hasHopefulReads(): boolean {
     const { role } = this.#raft;
@@ -94,7 +113,7 @@ export class RaftNode {
   }
 
   /**
-   * What a read of now has to see, where a step would only say the same: this member leads, and no other has a vote. Undefined: step a
+   * What a read of now has to see, where a step would only say the same: this member leads, and needs no other's vote. Undefined: step a
    * "read-index" and wait for the answer.
    */
   get loneReadIndex(): LogIndex | undefined {
@@ -188,7 +207,14 @@ export class RaftNode {
         else raft.stall = input.canPersist === true ? "apply" : "persist";
         return undefined;
       case "campaign":
-        startElection(raft, false);
+        startElection(raft, false, { skipsPreVote: input.skipsPreVote === true });
+        return undefined;
+      case "act-alone":
+        checkInteger(input.term, "input.term");
+        actAlone(raft, input.term);
+        return undefined;
+      case "stop-acting-alone":
+        if (raft.role.kind === "leader") raft.role.alone = undefined;
         return undefined;
       case "transfer":
         checkMember(input.to, "input.to");

@@ -4,6 +4,7 @@ import type { InflightLimits } from "./inflights.js";
 import type { CompactedEntries } from "./log-source.js";
 import { Outbox } from "./outbox.js";
 import { Progress } from "./progress.js";
+import type { VoterHalves } from "./quorum.js";
 import { RaftLog } from "./raft-log.js";
 import type { RaftPorts, RaftSettings } from "./raft-options.js";
 import { ReadQueue } from "./read-queue.js";
@@ -68,6 +69,11 @@ export function leaderOf(raft: RaftState): MemberId | undefined {
   }
 }
 
+/** The voters of which a leader needs a majority. */
+export function quorumVoters(raft: RaftState, leader: Leader): VoterHalves {
+  return leader.alone ?? raft.confState;
+}
+
 /** Only then does a leader know how far the cluster has committed. @see Raft paper, section 8. */
 export function hasCommittedInTerm(raft: RaftState): boolean {
   return raft.log.term(raft.log.committed) === raft.term;
@@ -94,6 +100,7 @@ export function createLeader(raft: RaftState): Leader {
     progress,
     matchOf: (voter) => progress.get(voter)?.match ?? (0 as LogIndex),
     reads: new ReadQueue(),
+    alone: undefined,
     heartbeatElapsedTicks: 0,
     transferee: undefined,
     pendingConfIndex: lastIndex,

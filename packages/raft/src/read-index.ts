@@ -3,7 +3,7 @@ import { jointVote } from "./quorum.js";
 import { isVoter } from "./conf-change.js";
 import { readIndexOf } from "./foretell.js";
 import type { RaftFault } from "./raft-error.js";
-import { hasCommittedInTerm, type RaftState } from "./raft-state.js";
+import { hasCommittedInTerm, quorumVoters, type RaftState } from "./raft-state.js";
 import type { ReadRequest } from "./read-queue.js";
 import { broadcastHeartbeat } from "./replicate.js";
 import type { Leader } from "./role.js";
@@ -49,12 +49,12 @@ function readAsLeader(raft: RaftState, leader: Leader, request: ReadRequest): Ra
 /** The answer of now, where this leader is a quorum by itself and needs to ask nobody. */
 export function findLoneReadIndex(raft: RaftState): LogIndex | undefined {
   const isKnown =
-    raft.role.kind === "leader" && isConfirmedByAsking(raft, { from: raft.id }) && hasCommittedInTerm(raft);
+    raft.role.kind === "leader" && isConfirmedByAsking(raft, raft.role, { from: raft.id }) && hasCommittedInTerm(raft);
   return isKnown ? readIndexOf(raft) : undefined;
 }
 
 function read(raft: RaftState, leader: Leader, request: ReadRequest): void {
-  if (raft.settings.reads === "lease-based" || isConfirmedByAsking(raft, request)) {
+  if (raft.settings.reads === "lease-based" || isConfirmedByAsking(raft, leader, request)) {
     answerRead(raft, request, readIndexOf(raft));
     return;
   }
@@ -84,9 +84,13 @@ export function confirmStuckReads(raft: RaftState): void {
  * leads in a later one was elected after that, or without both of them, which is no quorum. What such a leader commits is written
  * while the read is under way, so the read need not see it.
  */
-function isConfirmedByAsking(raft: RaftState, { from, askedIn }: Omit<ReadRequest, "context">): boolean {
+function isConfirmedByAsking(
+  raft: RaftState,
+  leader: Leader,
+  { from, askedIn }: Omit<ReadRequest, "context">,
+): boolean {
   const isSure = (voter: MemberId): boolean => voter === raft.id || (voter === from && askedIn === raft.term);
-  return jointVote(raft.confState, (voter) => isSure(voter) || undefined) === "won";
+  return jointVote(quorumVoters(raft, leader), (voter) => isSure(voter) || undefined) === "won";
 }
 
 /** The commit index has moved in this term: the requests that waited for it go on as if they came now. */
@@ -97,7 +101,7 @@ export function releaseWaitingReads(raft: RaftState, leader: Leader): void {
 
 /** A member has confirmed that this leader leads, for all reads up to `number`. */
 export function confirmReads(raft: RaftState, leader: Leader, from: MemberId, number: number): void {
-  for (const { request, index } of leader.reads.acknowledge(from, number, raft.confState)) {
+  for (const { request, index } of leader.reads.acknowledge(from, number, quorumVoters(raft, leader))) {
     answerRead(raft, request, index);
   }
 }

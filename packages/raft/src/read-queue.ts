@@ -1,6 +1,5 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
-import type { ConfState } from "./conf-change.js";
-import { jointCommitted } from "./quorum.js";
+import { jointCommitted, type VoterHalves } from "./quorum.js";
 
 /** A request for a read index. `from` is the member that asks, `askedIn` its term when it did, if that is known. */
 export type ReadRequest = Readonly<{ from: MemberId; context: Uint8Array; askedIn?: Term | undefined }>;
@@ -77,13 +76,13 @@ export class ReadQueue {
   }
 
   /** A member vouches for all reads up to `number`. @returns the reads that a quorum vouches for now, in order. */
-  acknowledge(member: MemberId, number: number, confState: ConfState): readonly UnconfirmedRead[] {
+  acknowledge(member: MemberId, number: number, voters: VoterHalves): readonly UnconfirmedRead[] {
     const acknowledged = this.#acknowledged;
     const oldest = this.#unconfirmed[0]?.number ?? Number.POSITIVE_INFINITY;
     if (number < oldest) this.#late.add(member);
     else this.#late.delete(member);
     if (number > (acknowledged.get(member) ?? 0)) acknowledged.set(member, Math.min(number, this.#newest));
-    const confirmed = jointCommitted(confState, (voter) => (acknowledged.get(voter) ?? 0) as LogIndex);
+    const confirmed = jointCommitted(voters, (voter) => (acknowledged.get(voter) ?? 0) as LogIndex);
     let count = 0;
     for (const read of this.#unconfirmed) {
       if (read.number > confirmed) break;

@@ -1,5 +1,6 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { Progress } from "./progress.js";
+import type { VoterHalves } from "./quorum.js";
 import type { ReadQueue } from "./read-queue.js";
 
 /** Follows `leader`, or waits to hear of one. */
@@ -19,6 +20,8 @@ export type Leader = {
   /** The match of a voter, 0 when it is unknown: kept here so that counting a quorum makes no closure. */
   readonly matchOf: (voter: MemberId) => LogIndex;
   readonly reads: ReadQueue;
+  /** Takes the place of the configuration in every quorum, while the host lets this leader act alone. */
+  alone: VoterHalves | undefined;
   heartbeatElapsedTicks: number;
   /** The member that is about to take over. */
   transferee: MemberId | undefined;

@@ -1,0 +1,28 @@
+import type { Term } from "@quorate/common";
+import { advanceCommit } from "./commit.js";
+import { isVoter } from "./conf-change.js";
+import { takeOffice } from "./elect.js";
+import type { RaftState } from "./raft-state.js";
+import { confirmReads } from "./read-index.js";
+import { broadcastCommit } from "./replicate.js";
+
+/**
+ * Makes this member a quorum by itself in `term`. The host vouches that it has every committed entry, and that no
+ * other member can be elected without its vote. Entries still go to all members, but only its own disk counts.
+ */
+export function actAlone(raft: RaftState, term: Term): void {
+  const { role } = raft;
+  if (term !== raft.term || !isOwnVoteStored(raft) || !isVoter(raft.confState, raft.id)) return;
+  if (role.kind === "candidate") takeOffice(raft);
+  const leader = raft.role;
+  if (leader.kind !== "leader") return;
+  leader.alone = { voters: [raft.id], votersOutgoing: [] };
+  if (advanceCommit(raft, leader, undefined)) broadcastCommit(raft, leader);
+  const waiting = leader.reads.toConfirm;
+  if (waiting !== undefined) confirmReads(raft, leader, raft.id, waiting);
+}
+
+/** A pre-candidate does not count, because it may have led its term before. */
+export function isOwnVoteStored({ role, id }: RaftState): boolean {
+  return role.kind === "leader" || (role.kind === "candidate" && role.votes.has(id));
+}

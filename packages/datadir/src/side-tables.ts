@@ -26,6 +26,7 @@ const sideTables = {
   members_removed: { conversion: "rebuilt", digest: "none", comparedAs: [] },
   meta: { conversion: "rebuilt", digest: "none", comparedAs: [] },
   migration: { conversion: "omitted", digest: "none", comparedAs: [] },
+  witness: { conversion: "omitted", digest: "none", comparedAs: [] },
 } as const satisfies Record<string, Treatment>;
 
 export type SideTable = keyof typeof sideTables;

@@ -37,10 +37,11 @@ export {
   decodeMemberChanges,
   encodeMemberChange,
   findMemberFault,
+  findWitnessFault,
   type MemberChange,
   type MemberRequest,
 } from "./state/member-change.js";
-export { Membership, memberToWire } from "./state/membership.js";
+export { Membership, memberToWire, type WitnessAddress } from "./state/membership.js";
 export { loadAuth } from "./state/stored-auth.js";
 export { loadLeases } from "./state/stored-leases.js";
 export { type MigrationFault, MigrationStop } from "./state/migration-stop.js";

@@ -155,6 +155,11 @@ export const publicErrors = {
   },
   "server/peer-url-exists": { status: Code.FailedPrecondition, message: "etcdserver: Peer URLs already exists" },
   "server/bad-member-urls": { status: Code.InvalidArgument, message: "etcdserver: given member URLs are invalid" },
+  "server/third-voter": {
+    status: Code.FailedPrecondition,
+    message: 'quorate: a cluster with a witness cannot have a third voter; run "quoratectl witness remove" first',
+  },
+  "server/witness-refused": { status: Code.FailedPrecondition, message: "quorate: cannot change the witness" },
   "server/too-many-learners": {
     status: Code.FailedPrecondition,
     message: "etcdserver: too many learner members in cluster",
@@ -268,6 +273,7 @@ export function publicError(fault: Fault): PublicError {
   const hasReason =
     fault.code === "server/response-lost" ||
     fault.code === "server/repair-refused" ||
+    fault.code === "server/witness-refused" ||
     fault.code === "server/bad-usage-request" ||
     fault.code === "mvcc/corrupt" ||
     ((fault.code === "mvcc/no-space" || fault.code === "mvcc/io") && fault.isIncomplete === true) ||

@@ -56,6 +56,8 @@ export type ServerFault =
   | { code: "server/peer-url-exists" }
   | { code: "server/bad-member-urls" }
   | { code: "server/too-many-learners" }
+  | { code: "server/third-voter" }
+  | { code: "server/witness-refused"; reason: string }
   | { code: "server/learner-not-ready" }
   | { code: "server/promote-at-leader" }
   | { code: "server/not-enough-started" }

@@ -1,7 +1,7 @@
 // Every replicated table through every kind of copy. The expectations do not come from the tables' declaration.
 import { writeFile } from "node:fs/promises";
 import { DatabaseSync } from "node:sqlite";
-import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
+import { type ClusterId, type LogIndex, type MemberId, silentLogger } from "@quorate/common";
 import {
   convertInThread,
   etcdCopy,
@@ -21,6 +21,8 @@ import { authSetup, clock, memberRecord, scratchPath, TestState } from "./suppor
 
 const [first, learner, removed, successor] = [1n, 2n, 3n, 9n] as [MemberId, MemberId, MemberId, MemberId];
 
+const witness = { url: "s3://bucket/prefix", id: "5f".repeat(16) };
+
 /** What a member knows from each table, and what that is after `populate`. */
 const tables: Record<SideTable, [read: (state: MemberState) => unknown, expected: unknown]> = {
   alarm: [({ alarms }) => alarms.list(AlarmType.NONE), [{ memberID: first, alarm: AlarmType.NOSPACE }]],
@@ -33,17 +35,19 @@ const tables: Record<SideTable, [read: (state: MemberState) => unknown, expected
   members_removed: [({ membership }) => membership.isRemoved(removed), true],
   meta: [({ mvcc }) => [loadConfState(mvcc)?.voters, loadConfState(mvcc)?.learners], [[first], [learner]]],
   migration: [({ compatibility }) => compatibility.isFinished, true],
+  witness: [({ membership }) => membership.witness ?? "none", witness],
 };
 
-function withMembers(options?: Partial<MvccOptions>): TestState {
+function withMembers(options?: Partial<MvccOptions>, hasWitness = true): TestState {
   const source = new TestState(options);
   for (const id of [first, learner, removed]) source.add(memberRecord(id, id === learner));
+  if (hasWitness) source.change({ kind: "witness", witness });
   source.change({ kind: "remove", id: removed });
   return source;
 }
 
-async function populate(options?: Partial<MvccOptions>): Promise<TestState> {
-  const source = withMembers(options);
+async function populate(options?: Partial<MvccOptions>, hasWitness = true): Promise<TestState> {
+  const source = withMembers(options, hasWitness);
   await source.mustApply(
     { clusterVersionSet: { ver: "3.7.0" } },
     encodeMigrationFinish([first, learner], { proposer: 1, serial: 1 }),
@@ -127,6 +131,7 @@ const newCluster = {
   members_removed: false,
   meta: [[successor], []],
   migration: false,
+  witness: "none",
 };
 const threaded = { storeThread: true };
 const copies: Record<string, Copy> = {
@@ -148,7 +153,7 @@ const copies: Record<string, Copy> = {
   },
   "a copy for a peer": { make: ({ state }) => save(state.mvcc.backup()).then(install) },
   "the live file for a peer": { make: ({ state }) => save(state.mvcc.liveBackup()).then(install), options: threaded },
-  "the conversion to and from etcd": { make: throughEtcd, differences: { migration: false } },
+  "the conversion to and from etcd": { make: throughEtcd, differences: { migration: false, witness: "none" } },
   "the replay of a backup": { make: (source) => replay(source).then(open) },
   "the restore of a backup": { make: async (source) => restore(await replay(source), true), differences: newCluster },
   "the restore of a database file": { make: (source) => closed(source).then(restore), differences: newCluster },
@@ -178,7 +183,12 @@ it("apply writes exactly the declared tables, and each case above depends on it"
 });
 
 it("the digests have the values that 0.4.0 computes", async () => {
-  const source = await populate();
+  // A lease records the index of its entry, so the witness comes last here.
+  const source = await populate({}, false);
+  const { mvcc, membership } = source.state;
+  const txn = mvcc.begin({ ...mvcc.applied, index: (mvcc.applied.index + 1) as LogIndex });
+  membership.setWitness(txn, witness);
+  txn.commit();
   for (const path of [await save(source.state.mvcc.copy(etcdCopy)), await closed(source)]) {
     const file = openDatabaseFile(path);
     expect.soft(fingerprintOf(file)).toEqual({ digest: "d8660057898c84f28dc0fef814071c1e", revision: 2 });

@@ -65,7 +65,8 @@ export async function forceNewCluster(
   }
   const stored = recovered.entries.map(({ data }) => decodeEntry(data));
   const kept = stored.map((entry) => (entry.index > mvcc.applied.index ? withoutRemovalOf(member, entry) : entry));
-  const members = membersAfter(kept, mvcc, cluster);
+  const membership = membershipAfter(kept, mvcc, cluster);
+  const members = membership.list();
   const self = members.find(({ id }) => id === member);
   if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
   const others = members.filter(({ id }) => id !== member);
@@ -76,7 +77,7 @@ export async function forceNewCluster(
 
   const last = kept.at(-1) ?? mark ?? mvcc.applied;
   const forcedTerm = Math.max(last.term, term) as Term;
-  const added = changesToBeAlone(self, others, survivor.peerURLs).map((change, at): Entry => {
+  const added = changesToBeAlone(self, membership, survivor.peerURLs).map((change, at): Entry => {
     const encoded = encodeMemberChange(change);
     const index = (last.index + 1 + at) as LogIndex;
     return { index, term: forcedTerm, kind: entryKindOf(encoded), data: encodeConfChange(encoded) };
@@ -156,10 +157,10 @@ function withoutRemovalOf(member: MemberId, entry: Entry): Entry {
 }
 
 /** The members once these entries are applied. Changes that apply will refuse do not count. */
-function membersAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): readonly MemberRecord[] {
+function membershipAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): Membership {
   const membership = new Membership(cluster, mvcc);
   for (const entry of entries) if (entry.index > mvcc.applied.index) applyChanges(entry, membership);
-  return membership.list();
+  return membership;
 }
 
 /** Changes only the table in memory. @returns the changes that took effect. */
@@ -172,13 +173,14 @@ function applyChanges(entry: Entry, membership: Membership): readonly MemberChan
 
 function changesToBeAlone(
   self: MemberRecord,
-  others: readonly MemberRecord[],
+  membership: Membership,
   peerURLs: readonly string[] | undefined,
 ): readonly MemberChange[] {
   const changes: MemberChange[] = [];
+  if (membership.witness !== undefined) changes.push({ kind: "witness", witness: undefined });
   // There has to be a voter at each step.
   if (self.isLearner) changes.push({ kind: "promote", id: self.id });
-  for (const { id } of others) changes.push({ kind: "remove", id });
+  for (const { id } of membership.list()) if (id !== self.id) changes.push({ kind: "remove", id });
   // Last, because the new URL may be that of a removed member.
   if (peerURLs !== undefined && !hasPeerUrls(self, peerURLs)) {
     changes.push({ kind: "update", record: { ...self, peerURLs: peerURLs.toSorted() } });

@@ -48,6 +48,7 @@ export function applyConfChange(
 export function applyToTable(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
   if (change.kind === "add") return membership.put(writer, change.record);
   if (change.kind === "remove") return membership.remove(writer, change.id);
+  if (change.kind === "witness") return membership.setWitness(writer, change.witness);
   const known = membership.get("record" in change ? change.record.id : change.id);
   assert(known !== undefined, "a change without a fault concerns a member");
   if (change.kind === "promote") membership.put(writer, { ...known, isLearner: false });

@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { memberFromJson, type MemberRecord, memberToJson } from "@quorate/datadir";
 import type { ConfChange } from "@quorate/raft";
 import type { Fault } from "../public-errors.js";
-import type { Membership } from "./membership.js";
+import type { Membership, WitnessAddress } from "./membership.js";
 
 /** What a client asks to be changed. URLs are checked, and sorted as etcd sorts them. */
 export type MemberRequest =
@@ -18,8 +18,14 @@ export type MemberChange =
   | Readonly<{ kind: "add"; record: MemberRecord; learnersMax: number }>
   | Readonly<{ kind: "remove"; id: MemberId }>
   | Readonly<{ kind: "update"; record: MemberRecord }>
-  | Readonly<{ kind: "promote"; id: MemberId }>;
+  | Readonly<{ kind: "promote"; id: MemberId }>
+  /** Adds or removes the witness. It changes who is a quorum, so Raft must order it among the other changes. */
+  | Readonly<{ kind: "witness"; witness: WitnessAddress | undefined }>;
 
+type Context = Readonly<{ isPromote?: boolean; learnersMax?: number; etcd?: string; witness?: WitnessAddress | null }>;
+
+/** A witness travels as an update of this member. Raft ignores that, and version 0.5.0 refuses it without stopping. */
+const nobody: MemberRecord = { id: 0n as MemberId, name: "", peerURLs: [], clientURLs: [], isLearner: false };
 const nothing = new Uint8Array(0);
 /** Without a bound: the founders of a cluster, and what older entries hold. */
 const unbounded = Number.MAX_SAFE_INTEGER;
@@ -46,6 +52,10 @@ export function encodeMemberChange(change: MemberChange): ConfChange {
       const context = Buffer.from(JSON.stringify({ isPromote: true }));
       return { version: 1, change: { kind: "add-voter", member: change.id }, context };
     }
+    case "witness": {
+      const context = Buffer.from(JSON.stringify({ ...asJson(nobody), witness: change.witness ?? null }));
+      return { version: 1, change: { kind: "update", member: nobody.id }, context };
+    }
   }
 }
 
@@ -57,7 +67,8 @@ export function encodeMemberChange(change: MemberChange): ConfChange {
 export function decodeMemberChanges(change: ConfChange, etcdLearnersMax = 1): readonly MemberChange[] {
   const parts = change.version === 1 ? [change.change] : change.changes;
   const json = Buffer.from(change.context).toString();
-  const read = json === "" ? {} : (JSON.parse(json) as { isPromote?: boolean; learnersMax?: number; etcd?: string });
+  const read = json === "" ? {} : (JSON.parse(json) as Context);
+  if (read.witness !== undefined) return [{ kind: "witness", witness: read.witness ?? undefined }];
   const learnersMax = read.learnersMax ?? (read.etcd === undefined ? unbounded : etcdLearnersMax);
   return parts.flatMap(({ kind, member }): readonly MemberChange[] => {
     if (kind === "remove") return [{ kind: "remove", id: member }];
@@ -80,6 +91,7 @@ function asJson(record: MemberRecord): object {
  * @see etcd 3.7.1, RaftCluster.ValidateConfigurationChange.
  */
 export function findMemberFault(membership: Membership, change: MemberChange): Fault | undefined {
+  if (change.kind === "witness") return change.witness === undefined ? undefined : findWitnessFault(membership);
   const id = "record" in change ? change.record.id : change.id;
   if (membership.isRemoved(id)) return { code: "server/member-removed" };
   const known = membership.get(id);
@@ -88,7 +100,7 @@ export function findMemberFault(membership: Membership, change: MemberChange): F
       return findAddFault(membership, change, known);
     case "promote":
       if (known === undefined) return { code: "server/member-not-found" };
-      return known.isLearner ? undefined : { code: "server/member-not-learner" };
+      return known.isLearner ? findVoterFault(membership) : { code: "server/member-not-learner" };
     case "remove":
       return known === undefined ? { code: "server/member-not-found" } : undefined;
     case "update":
@@ -104,9 +116,26 @@ function findAddFault(
 ): Fault | undefined {
   if (known !== undefined) return { code: "server/member-exists" };
   if (isUrlTaken(membership, record)) return { code: "server/peer-url-exists" };
-  if (!record.isLearner) return undefined;
+  if (!record.isLearner) return findVoterFault(membership);
   const learners = membership.list().filter((member) => member.isLearner).length;
   return learners + 1 > learnersMax ? { code: "server/too-many-learners" } : undefined;
+}
+
+/** Why no witness can be added. */
+export function findWitnessFault(membership: Membership): Fault | undefined {
+  const code = "server/witness-refused";
+  if (membership.witness !== undefined)
+    return { code, reason: `the cluster has the witness ${membership.witness.url}; remove that first` };
+  const voters = membership.voters().length;
+  return voters === 2
+    ? undefined
+    : { code, reason: `a witness needs exactly two voters, and the cluster has ${voters}` };
+}
+
+/** Two of three voters would be a quorum without the one that serves alone. */
+function findVoterFault(membership: Membership): Fault | undefined {
+  const isThird = membership.witness !== undefined && membership.voters().length >= 2;
+  return isThird ? { code: "server/third-voter" } : undefined;
 }
 
 function isUrlTaken(membership: Membership, { id, peerURLs }: MemberRecord): boolean {

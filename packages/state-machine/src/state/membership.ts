@@ -6,11 +6,16 @@ import type { Member as WireMember } from "@quorate/proto";
 const membersBucket: SideTable = "members";
 const removedBucket: SideTable = "members_removed";
 const clusterBucket: SideTable = "cluster";
+const witnessBucket: SideTable = "witness";
+const witnessKey = "current";
 const versionKey = "clusterVersion";
 const downgradeKey = "downgrade";
 
 /** A cluster is being taken back to an older version: `target` is `major.minor.0`. */
 export type DowngradeJob = Readonly<{ target: string }>;
+
+/** The object store that lets one of two voters continue alone. Each addition draws a new `id`. */
+export type WitnessAddress = Readonly<{ url: string; id: string }>;
 
 const removedMark = Buffer.from("removed");
 
@@ -34,6 +39,7 @@ export class Membership {
   #expelled: readonly MemberId[] = [];
   #clusterVersion: string | undefined;
   #downgrade: DowngradeJob | undefined;
+  #witness: WitnessAddress | undefined;
 
   /** @param assumed members that a new member was told of before it had any of the log. */
   constructor(cluster: ClusterId, store: MembershipStore, assumed: readonly MemberRecord[] = []) {
@@ -55,6 +61,12 @@ export class Membership {
     this.#clusterVersion = version === undefined ? undefined : Buffer.from(version).toString();
     const downgrade = store.bucket(clusterBucket).get(downgradeKey);
     this.#downgrade = downgrade === undefined ? undefined : downgradeFromJson(Buffer.from(downgrade).toString());
+    const witness = store.bucket(witnessBucket).get(witnessKey);
+    this.#witness = witness === undefined ? undefined : (JSON.parse(Buffer.from(witness).toString()) as WitnessAddress);
+  }
+
+  get witness(): WitnessAddress | undefined {
+    return this.#witness;
   }
 
   /** `major.minor.0`, or undefined while the members have not agreed. */
@@ -142,6 +154,11 @@ export class Membership {
   setClusterVersion(writer: MembershipWriter, version: string): void {
     this.#clusterVersion = version;
     writer.setBucket(clusterBucket, versionKey, Buffer.from(version));
+  }
+
+  setWitness(writer: MembershipWriter, witness: WitnessAddress | undefined): void {
+    this.#witness = witness;
+    writer.setBucket(witnessBucket, witnessKey, witness && Buffer.from(JSON.stringify(witness)));
   }
 
   /** Begins a downgrade, or ends the one in progress. */

@@ -166,6 +166,9 @@ export class ChangeMembers implements RequestOwner {
         });
       case "promote":
         return logger.info("promote member", { ...local, "promoted-member-id": hex(change.id) });
+      case "witness":
+        if (change.witness === undefined) return logger.info("removed witness", local);
+        return logger.info("added witness", { ...local, "witness-url": change.witness.url });
     }
   }
 }

@@ -18,7 +18,7 @@ export function additionsOfSoleVoter(
     if (entry === undefined) return undefined;
     if (entry.kind === "normal") continue;
     const changes = decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change);
-    const ids = changes.map((change) => ("record" in change ? change.record.id : change.id));
+    const ids = changes.flatMap((change) => ("record" in change ? change.record.id : "id" in change ? change.id : []));
     const others = ids.filter((id) => id !== member && !membership.isGone(id));
     if (others.length > 0) return others;
   }

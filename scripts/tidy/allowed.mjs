@@ -122,6 +122,7 @@ export const floors = {
       "features/integrity",
       "features/migration",
       "features/usage",
+      "features/witness",
     ],
     "start/handshake",
     "front/concurrency",

@@ -36,6 +36,7 @@ import type { InstallSnapshot } from "./snapshot/install-snapshot.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
 import type { LogWrite, Stages } from "./tracing/stages.js";
+import type { ClaimKeeper } from "./witness/claim-keeper.js";
 
 type Proposal = Extract<RaftInput, { kind: "propose" }>;
 
@@ -75,6 +76,7 @@ type DriverParts = Readonly<{
   leaderLease: LeaderLease;
   voteDelay: VoteDelay;
   availability: Pick<Availability, "drops" | "stepped" | "noted">;
+  claims: Pick<ClaimKeeper, "drops" | "noted">;
   forwarded: ForwardedProposals;
   permissions: LeaderPermissions;
   deferred: DeferredProposals;
@@ -90,7 +92,7 @@ type DriverParts = Readonly<{
 /**
  * Moves the consensus core, which does no work itself: steps everything that has arrived in one
  * turn of the event loop, and has the results carried out by the other parts. Only this class takes
- * raft's `Ready`. A leader's own lease entries and applied changes of members are stepped elsewhere.
+ * raft's `Ready`. A leader's own lease entries, applied changes of members and claims at a witness are stepped elsewhere.
  */
 export class Driver {
   readonly #parts: DriverParts;
@@ -130,12 +132,18 @@ export class Driver {
 
   #stepAll(inputs: readonly RaftInput[]): void {
     if (inputs.length > 0) this.#parts.stages.turn();
-    const { spans, voteDelay, availability } = this.#parts;
+    const { spans, voteDelay, availability, claims } = this.#parts;
     spans.stepping(inputs);
     for (let i = 0; i < inputs.length; i++) {
       const input = inputs[i] as RaftInput;
       if (input.kind === "propose") i = this.#proposeBatch(inputs, i);
-      else if (voteDelay.delays(input) || availability.drops(input) || this.#isOverflowing(input)) continue;
+      else if (
+        voteDelay.delays(input) ||
+        availability.drops(input) ||
+        claims.drops(input) ||
+        this.#isOverflowing(input)
+      )
+        continue;
       else this.#step(input);
     }
     if (!this.#parts.deferred.isEmpty && inputs.some(({ kind }) => kind === "applied" || kind === "tick"))
@@ -282,6 +290,7 @@ export class Driver {
     }
     if (event.kind === "transfer-started") this.#parts.leaderLease.transferStarted();
     this.#parts.availability.noted(event);
+    this.#parts.claims.noted(event);
     this.#eventLog.write(event);
   }
 

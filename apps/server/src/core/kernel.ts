@@ -9,6 +9,7 @@ import type { Wal } from "@quorate/wal";
 import { Availability, settingsOf } from "./availability/availability.js";
 import type { DiskStall } from "./availability/disk-stall.js";
 import { AvailabilityMachine } from "./availability/machine.js";
+import { timingOf } from "./availability/timing.js";
 import { ChangeWitness } from "./condition/change-witness.js";
 import { MemberConditions } from "./condition/member-condition.js";
 import { AnswerHeaders } from "./contract/answer-headers.js";
@@ -24,6 +25,7 @@ import { Leadership } from "./lead/leadership.js";
 import { ReadGate } from "./lead/read-gate.js";
 import { openLeaseExpiry } from "./lease/lease-log.js";
 import { LeaseMemory } from "./lease/lease-memory.js";
+import { ChangeMembers } from "./members/change-members.js";
 import { DeletionGuard } from "./members/deletion-guard.js";
 import { PublishMember } from "./members/publish-member.js";
 import { Capabilities } from "./peers/capabilities.js";
@@ -42,6 +44,7 @@ import { ReadSpans } from "./tracing/read-spans.js";
 import { Stages } from "./tracing/stages.js";
 import type { Watch } from "./watch/watch-streams.js";
 import type { RequestIds } from "./wire/request-ids.js";
+import { ClaimKeeper } from "./witness/claim-keeper.js";
 
 /**
  * What a core is built on: the state, and the consensus core with its log, as a start has found
@@ -100,6 +103,8 @@ export type Kernel = CoreParts &
     witness: ChangeWitness;
     conditions: MemberConditions;
     availability: Availability;
+    claims: ClaimKeeper;
+    changeMembers: ChangeMembers;
     copies: Copies;
   }>;
 
@@ -183,9 +188,16 @@ export function openKernel(
     options,
     ports,
   );
+  const claimed = (term: number): void => conditions.leaders.claimed(term);
+  const releasing = (): void => leaderLease.forgetConfirmation();
+  const claims = new ClaimKeeper(
+    { state, raft, log, inbox, progress, voteDelay, machine, claimed, releasing },
+    timingOf(options),
+    ports,
+  );
   const stallChanged = (): void => leaseExpiry.stallChanged(stall);
   const availability = new Availability(
-    { machine, raft, log, inbox, progress, gate, leadership, voteDelay, others, conditions, stallChanged },
+    { machine, raft, log, inbox, progress, gate, leadership, voteDelay, claims, others, conditions, stallChanged },
     ports,
   );
 
@@ -227,6 +239,8 @@ export function openKernel(
     witness,
     conditions,
     availability,
+    claims,
+    changeMembers: new ChangeMembers({ state, proposals, requests, others }, options.bootstrap, ports),
     copies: internalsOf(state.mvcc),
   };
 }

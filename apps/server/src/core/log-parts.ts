@@ -31,8 +31,8 @@ export type LogParts = Readonly<{
 export function openLogParts(kernel: Kernel, served: RequestParts, roles: Features, features: FeatureSet): LogParts {
   const { state, raft, log, wal, hub, ids, markedIndex, options, ports, inbox, progress, requests, spans } = kernel;
   const { stages, report, gate, leadership, leaderLease, voteDelay, stall, heartbeats } = kernel;
-  const { proposals, forwarded, questions, publishMember, leaseExpiry, availability } = kernel;
-  const { responses, logins, spaceAlarm, watches, changeMembers, leaveCluster, clusterVersion } = served;
+  const { proposals, forwarded, questions, publishMember, leaseExpiry, availability, claims, changeMembers } = kernel;
+  const { responses, logins, spaceAlarm, watches, leaveCluster, clusterVersion } = served;
   const { origins, logGuard, changes } = roles;
 
   const compacted = new CompactedLog(kernel, { runBytes: options.memory?.logTailBytes }, ports);
@@ -79,6 +79,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       leadership,
       leaderLease,
       availability,
+      claims,
       heartbeats,
       report,
       proposals,
@@ -116,6 +117,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       spaceAlarm,
       logins,
       availability,
+      claims,
       peers,
       changeMembers,
       leaveCluster,
@@ -144,6 +146,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
       voteDelay,
       forwarded,
       availability,
+      claims,
       permissions: new LeaderPermissions({ raft, log }),
       deferred: new DeferredProposals(options.memory?.deferredBytes),
       stall,

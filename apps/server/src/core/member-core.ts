@@ -96,6 +96,10 @@ export class MemberCore implements CoreLink {
     return this.#kernel.availability;
   }
 
+  get claims(): Pick<Kernel["claims"], "report" | "totals"> {
+    return this.#kernel.claims;
+  }
+
   linkState(peer: MemberId): LinkState | undefined {
     return this.#kernel.availability.linkTo(peer)?.state;
   }
@@ -222,7 +226,7 @@ export class MemberCore implements CoreLink {
             message.trace,
           );
         }
-        return this.#served.changeMembers.request(message.serial, message.request, message.trace);
+        return this.#kernel.changeMembers.request(message.serial, message.request, message.trace);
       case "move-leader":
         return this.#moveLeader(message);
       case "raise-no-space":
@@ -246,6 +250,7 @@ export class MemberCore implements CoreLink {
    */
   async handOver(): Promise<void> {
     this.#features.prepareStop();
+    if (this.#kernel.claims.standing !== undefined) await this.#kernel.claims.prepareStop();
     if (!this.#isStopped) await this.#kernel.leadership.handOver();
   }
 
@@ -276,6 +281,7 @@ export class MemberCore implements CoreLink {
       parts.witness,
       parts.leaderLease,
       parts.availability,
+      parts.claims,
       parts.forwarded,
       parts.gate,
       parts.reads,
@@ -380,7 +386,8 @@ export class MemberCore implements CoreLink {
   /** A leader without peers sends no heartbeats, so it needs frequent ticks only to time work that waits, and to end refusals. */
   #tickIntervalMs(): number {
     const { raft, log, progress, scheduler, stall, options, ports } = this.#kernel;
-    const isAlone = raft.loneReadIndex !== undefined && raft.confState.learners.length === 0;
+    const { voters, learners } = raft.confState;
+    const isAlone = raft.loneReadIndex !== undefined && voters.length + learners.length === 1;
     const isIdle = progress.applied.index === log.lastIndex && scheduler.backlog === 0 && stall.longestWaitMs === 0;
     const hasMemory = (ports.memoryGauge?.pressure() ?? "none") === "none";
     const { heartbeatMs, electionTicks } = options.raft;

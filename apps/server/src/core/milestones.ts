@@ -21,6 +21,7 @@ import type { CatchUp } from "./snapshot/catch-up.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
 import type { LeaderWaits } from "./peers/leader-waits.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
+import type { ClaimKeeper } from "./witness/claim-keeper.js";
 
 type MilestoneParts = Readonly<{
   raft: RaftNode;
@@ -32,6 +33,7 @@ type MilestoneParts = Readonly<{
   leadership: Leadership;
   leaderLease: LeaderLease;
   availability: Availability;
+  claims: ClaimKeeper;
   heartbeats: HeartbeatWatch;
   report: FrontReport;
   proposals: Proposals;
@@ -62,6 +64,7 @@ export class Milestones {
   ticked(): boolean {
     const { availability, forwarded, leaderLease } = this.#parts;
     const isCounted = availability.ticked();
+    this.#parts.claims.ticked();
     forwarded.ticked();
     leaderLease.ticked();
     if (this.#isUpToDate()) this.#parts.features.upToDate();
@@ -116,6 +119,7 @@ export class Milestones {
   /** A snapshot has replaced the database: everything up to its entry counts as applied. */
   snapshotInstalled(): void {
     this.#parts.forwarded.snapshotInstalled();
+    this.#parts.claims.membersChanged();
     this.#goOn();
   }
 

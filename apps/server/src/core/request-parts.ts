@@ -7,7 +7,6 @@ import type { Kernel } from "./kernel.js";
 import { LeaseForwarding } from "./lease/lease-forwarding.js";
 import { LeaseKeyLists } from "./lease/lease-key-lists.js";
 import { LeaseRequests } from "./lease/lease-requests.js";
-import { ChangeMembers } from "./members/change-members.js";
 import { ClusterVersion } from "./members/cluster-version.js";
 import { Downgrade } from "./members/downgrade.js";
 import { LeaveCluster } from "./members/leave-cluster.js";
@@ -34,7 +33,6 @@ export type RequestParts = Readonly<{
   watches: WatchStreams;
   reads: Reads;
   writes: WriteQueue;
-  changeMembers: ChangeMembers;
   promoteLearner: PromoteLearner;
   leaveCluster: LeaveCluster;
   clusterVersion: ClusterVersion;
@@ -49,7 +47,7 @@ export function openRequestParts(
 ): RequestParts {
   const { state, raft, log, hub, ids, options, ports, emit, progress, requests, headers, readSpans, stages } = kernel;
   const { gate, leadership, proposals, forwarded, questions, leaseExpiry } = kernel;
-  const { scheduler, flows, waits } = kernel;
+  const { scheduler, flows, waits, changeMembers } = kernel;
   const { member } = state;
 
   const memory = new ResponseMemory(options, ports);
@@ -69,11 +67,6 @@ export function openRequestParts(
   );
   const spaceAlarm = new SpaceAlarm({ state, proposals }, { ...options.store, ...options.limits }, ports);
 
-  const changeMembers = new ChangeMembers(
-    { state, proposals, requests, others: kernel.others },
-    options.bootstrap,
-    ports,
-  );
   const promoteLearner = new PromoteLearner(
     {
       state,
@@ -142,7 +135,6 @@ export function openRequestParts(
     watches,
     reads,
     writes,
-    changeMembers,
     promoteLearner,
     leaveCluster,
     clusterVersion,

@@ -6,6 +6,7 @@ import { integrityRpcs } from "./integrity/rpcs.js";
 import { maintenanceRpcs } from "./maintenance/rpcs.js";
 import { migrationRpcs } from "./migration/rpcs.js";
 import { usageRpcs } from "./usage/rpcs.js";
+import { witnessRpcs } from "./witness/rpcs.js";
 
 const declared = {
   maintenance: maintenanceRpcs,
@@ -14,6 +15,7 @@ const declared = {
   migration: migrationRpcs,
   integrity: integrityRpcs,
   usage: usageRpcs,
+  witness: witnessRpcs,
 };
 
 /** The features that a member must open, so that every declared RPC has a handler. */

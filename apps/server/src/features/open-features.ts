@@ -14,6 +14,7 @@ import type { PeerHistory } from "../start/handshake/claim.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { Period } from "./usage/load-period.js";
+import { openWitnessFeature } from "./witness/feature.js";
 
 /** What the rest of the daemon uses of the features. */
 export type FeatureAccess = Readonly<{
@@ -54,7 +55,8 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   ]);
   const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
   const integrity = openIntegrity(kernel, given);
-  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage };
+  const witness = openWitnessFeature(kernel);
+  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
   const { origins, corruptionCheck } = maintenance;
   kernel.conditions.include(() => {
     const { generation = "", isMixed } = origins.history().claim;

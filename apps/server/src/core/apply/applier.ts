@@ -41,6 +41,7 @@ import { quotaUsage } from "../contract/quota-usage.js";
 import type { WatchStreams } from "../watch/watch-streams.js";
 import { readConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
+import type { ClaimKeeper } from "../witness/claim-keeper.js";
 import { whenCompacted } from "./answer-compaction.js";
 import { AlarmLog } from "./alarm-log.js";
 import { ApplyQueue } from "./apply-queue.js";
@@ -85,6 +86,7 @@ type ApplierParts = Readonly<{
   spaceAlarm: SpaceAlarm;
   logins: Logins;
   availability: Pick<Availability, "membersChanged">;
+  claims: Pick<ClaimKeeper, "membersChanged">;
   peers: Peers;
   changeMembers: ChangeMembers;
   leaveCluster: LeaveCluster;
@@ -203,6 +205,7 @@ export class Applier {
     const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, ruling);
     span?.end(outcome.kind === "refused" ? { fault: outcome.fault.code } : { committed: undefined });
     availability.membersChanged();
+    this.#parts.claims.membersChanged();
     peers.membersChanged();
     changeMembers.applied(change, outcome, isAwaited ? id.serial : undefined);
     leaveCluster.membersChanged();

@@ -8,7 +8,6 @@ import type { Inbox } from "../contract/inbox.js";
 import type { LinkSummary } from "../contract/link-state.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Progress } from "../contract/progress.js";
-import { currentVoters } from "../contract/quorum.js";
 import { type Service, ServiceLevel } from "../contract/service-level.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ReadGate } from "../lead/read-gate.js";
@@ -16,6 +15,7 @@ import type { LinkObserver, SendReport } from "../peers/link-observer.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
 import type { VoteDelay } from "../peers/vote-delay.js";
+import type { ClaimKeeper } from "../witness/claim-keeper.js";
 import type { Action, TimerName } from "./action.js";
 import type { Facts, Settings } from "./facts.js";
 import { decodeBypassReport, decodeReport, encodeBypassReport, encodeReport } from "./link-report.js";
@@ -31,6 +31,7 @@ type Parts = Readonly<{
   gate: Pick<ReadGate, "stalled">;
   leadership: Pick<Leadership, "move">;
   voteDelay: Pick<VoteDelay, "remainingMs">;
+  claims: Pick<ClaimKeeper, "voters" | "standing">;
   others: Pick<OtherMembers, "ask">;
   conditions: Pick<MemberConditions, "all" | "leaders">;
   stallChanged(): void;
@@ -199,7 +200,7 @@ export class Availability implements LinkObserver {
   }
 
   #facts(): Facts {
-    const { raft, progress, voteDelay } = this.#parts;
+    const { raft, progress, voteDelay, claims } = this.#parts;
     const { network, cpuLimit, hasRoom } = this.#ports;
     const { term, leader, confState } = raft;
     const { applied, steps, backlog, halt } = progress;
@@ -210,7 +211,8 @@ export class Availability implements LinkObserver {
       term,
       leader,
       confState,
-      voters: currentVoters(raft),
+      voters: claims.voters,
+      witness: claims.standing,
       lastEntry: this.#lastEntry(),
       replication: raft.isLeader && peers.length > 0 ? raft.status() : undefined,
       peers,

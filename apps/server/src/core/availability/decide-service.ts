@@ -74,7 +74,7 @@ function hasWorkingLeader(view: View): boolean {
 /** Members that reach a quorum keep their requests, because they are about to elect a leader. */
 function findCauseWithoutLeader(view: View): ServiceCause {
   const { leader, leaderlessMs, unavailableMs, lagMs, voters, links, timing } = view;
-  if (!toleratesFailure(voters)) return "none";
+  if (!toleratesFailure(voters) && voters.alone === undefined) return "none";
   // A member that is far behind serves reads later than the others do, even if they need it.
   const isBehind = lagMs > time.pause * timing.periodMs;
   // Once it has sent clients away, only current reports can show that the others are no better off.

@@ -36,6 +36,8 @@ export type Facts = Readonly<
     /** The other members, and those of them with which a connection is open. */
     peers: readonly MemberId[];
     connected: readonly MemberId[];
+    /** Present if the cluster has a witness. */
+    witness?: Readonly<{ namesOnlySelf: boolean }> | undefined;
     /** How long `VoteDelay` still withholds this member's vote. */
     voteDelayMs: number;
     /** `steps` counts the progress within large entries, and `backlog` the committed entries that wait. */

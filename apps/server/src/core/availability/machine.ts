@@ -3,8 +3,10 @@ import type { MemberCondition } from "@quorate/proto";
 import type { RaftEvent } from "@quorate/raft";
 import { fullService, type Service, ServiceLevel } from "../contract/service-level.js";
 import { thresholds } from "../contract/thresholds.js";
+import type { ClaimWish } from "../witness/claims.js";
 import type { Action, Emit, TimerName } from "./action.js";
 import { ApplyLag } from "./apply-lag.js";
+import { ClaimPolicy } from "./claim-policy.js";
 import { CpuShortage } from "./cpu-shortage.js";
 import { decideSuccessor, isLeaderUnusable } from "./decide-leader.js";
 import { canLead, decideService, isHealthy } from "./decide-service.js";
@@ -33,10 +35,12 @@ export class AvailabilityMachine {
   readonly #settings: Settings;
   readonly #cpu: CpuShortage;
   readonly #lag = new ApplyLag();
+  readonly #claims = new ClaimPolicy();
   readonly #emit: Emit = (action) => void this.#actions.push(action);
   #actions: Action[] = [];
   #service: Service = fullService;
   #peers: readonly LinkView[] = [];
+  #claimWish: ClaimWish = "rest";
   #isDiverting = false;
   /** The time that ticks have counted. The following times are on this clock. */
   #tickedMs = 0;
@@ -83,6 +87,11 @@ export class AvailabilityMachine {
     return this.#peers;
   }
 
+  /** What this member should do at its witness, as of the last tick. */
+  get claimWish(): ClaimWish {
+    return this.#claimWish;
+  }
+
   /** A stalled member delivers no events. Clients that require a leader are to leave it, as they leave a partitioned one. */
   get hidesLeader(): boolean {
     return this.stall.stage >= 2 && this.#peers.length > 0;
@@ -106,6 +115,7 @@ export class AvailabilityMachine {
     if (this.#service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
     this.#lead(view, facts);
     this.#follow(view, facts);
+    this.#claimWish = facts.witness === undefined ? "rest" : this.#claims.ticked(view, facts, facts.witness);
     this.links.publish(this.#status(view, facts), facts);
     return this.election.ticked(view, facts, { hasResigned: this.#ledTerm === facts.term && view.isBackingOff });
   }

@@ -13,6 +13,7 @@ export class LeaderHistory {
   changes: readonly LeaderChange[] = [];
   /** The last term in which this member campaigned at the leader's request. */
   #transferTerm = 0;
+  #claimTerm = 0;
   readonly #self: MemberId;
   readonly #clock: Clock;
   #last: { leader: MemberId; term: number; sinceMs: number; seenAtMs: number } | undefined;
@@ -28,6 +29,12 @@ export class LeaderHistory {
   noted(event: RaftEvent): void {
     if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
     if (event.kind === "quorum-lost") this.resigning("no-quorum");
+  }
+
+  /** This member has become a quorum by itself. That is listed also if it has led this term before. */
+  claimed(term: number): void {
+    if (this.#last?.term === term) this.#record(this.#self, term, this.#last, "witness-claim");
+    else this.#claimTerm = term;
   }
 
   /** This member is about to give up the leadership. */
@@ -60,11 +67,11 @@ export class LeaderHistory {
     this.#last.seenAtMs = nowMs;
     const [newest] = this.changes;
     if (newest !== undefined && nowMs - this.#last.sinceMs < explainsMs && isDown(newest.previousId as MemberId))
-      newest.reason = "stopped";
+      if (newest.reason !== "witness-claim") newest.reason = "stopped";
   }
 
-  #record(leader: MemberId, term: number, previous: { leader: MemberId }): void {
-    let reason = this.reasonForHandOver(leader) ?? "";
+  #record(leader: MemberId, term: number, previous: { leader: MemberId }, known?: string): void {
+    let reason = known ?? (term === this.#claimTerm ? "witness-claim" : (this.reasonForHandOver(leader) ?? ""));
     if (reason === "" && leader === this.#self) reason = term === this.#transferTerm ? "transfer" : "timeout";
     this.#resignation = undefined;
     this.#requests.clear();

@@ -5,11 +5,15 @@ import type { MemberCondition } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
 
 /** All that decides which members are a quorum. Get it from one of the three functions below. */
-export type Voters = Readonly<{ ids: readonly MemberId[] }>;
+export type Voters = Readonly<{
+  ids: readonly MemberId[];
+  /** One of two voters that a claim at their witness has made a quorum by itself. */
+  alone?: MemberId | undefined;
+}>;
 
 /** The voters as the running member's Raft counts them now. */
-export function currentVoters({ confState }: Pick<RaftNode, "confState">): Voters {
-  return { ids: confState.voters };
+export function currentVoters(raft: Pick<RaftNode, "id" | "confState" | "isActingAlone">): Voters {
+  return { ids: raft.confState.voters, alone: raft.isActingAlone ? raft.id : undefined };
 }
 
 /** The voters of a member list, whatever the state of Raft is. */
@@ -23,7 +27,8 @@ export function reportedVoters(members: readonly MemberCondition[]): Voters {
 }
 
 /** Whether these members can commit and elect without any other. Those that do not vote are ignored. */
-export function isQuorum({ ids }: Voters, members: readonly bigint[]): boolean {
+export function isQuorum({ ids, alone }: Voters, members: readonly bigint[]): boolean {
+  if (alone !== undefined && members.includes(alone)) return true;
   return ids.filter((id) => members.includes(id)).length >= quorumSize(ids.length);
 }
 

@@ -95,6 +95,11 @@ export class LeaderLease {
     this.#transferredAtMs = this.#clock.monotonicMs();
   }
 
+  /** A confirmation that this member has given itself, while it acted alone, binds no other member. */
+  forgetConfirmation(): void {
+    this.#confirmedAtMs = Number.NEGATIVE_INFINITY;
+  }
+
   /** Nothing that was known about an earlier term counts any more. */
   leaderChanged(): void {
     this.#confirmedAtMs = Number.NEGATIVE_INFINITY;

@@ -34,6 +34,8 @@ const table = {
     isDeclared: ({ store }) => (store.dataFormatMax ?? 2) >= 2,
     infer: (reply) => ("answer" in reply && (reply.answer[0] ?? 1) < 2 ? "no" : unlessRefused(reply, unknownQuestion)),
   },
+  /** It applies the addition and removal of a witness, and claims there. */
+  witness: {},
 } satisfies Record<string, Row>;
 
 export type Capability = keyof typeof table;

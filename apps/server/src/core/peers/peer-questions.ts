@@ -26,6 +26,7 @@ export const PeerQuestion = {
   loadFindings: 22,
   adminCheck: 23,
   electionSpan: 24,
+  witnessProbe: 25,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

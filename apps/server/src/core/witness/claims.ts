@@ -37,15 +37,15 @@ export type ClaimFacts = Readonly<{
 
 export type ClaimState = Readonly<
   | { stage: "together" }
-  /** It has begun a new term, and will create the record once that is on disk. */
+  /** It has begun a new term, and will create the record once that is on disk and the old leader's lease has ended. */
   | { stage: "campaigning"; record: WitnessRecord }
   | { stage: "creating"; record: WitnessRecord }
   | { stage: "alone"; term: number; witness: string }
 >;
 
 export type ClaimInput = Readonly<
-  /** `claim` names only this member, `release` both voters, and `detach` nobody. `latest` may be stale. */
-  | { kind: "claim" | "release" | "detach"; latest: WitnessRecord }
+  /** `claim` names only this member, and `release` both voters. `latest` may be stale. */
+  | { kind: "claim" | "release"; latest: WitnessRecord }
   /** The peer has nearly caught up. A release has to wait for the rest. */
   | { kind: "rejoin" }
   | { kind: "vote-stored" }
@@ -57,6 +57,11 @@ export type ClaimStep = Readonly<{
   state: ClaimState;
   action?: Readonly<{ kind: "campaign" } | { kind: "create"; record: WitnessRecord }>;
 }>;
+
+export type ClaimObstacle = "not-current" | "behind-record" | "pending-change";
+
+/** What the policy wants. `watch` reads the witness often, and `may-release` releases only before a stop. */
+export type ClaimWish = "rest" | "watch" | "claim" | "may-release" | "release";
 
 /** The state at each start. A claim is never read back from the witness, because a release may still be on its way. */
 export const together: ClaimState = { stage: "together" };
@@ -71,15 +76,14 @@ export function actsAlone(state: ClaimState, { self, role, term, voters, witness
 export function stepClaims(state: ClaimState, input: ClaimInput, facts: ClaimFacts): ClaimStep {
   switch (input.kind) {
     case "claim":
-    case "release":
-    case "detach": {
+    case "release": {
       const isIdle = state.stage === "together" || (state.stage === "alone" && !actsAlone(state, facts));
       return (
         (isIdle && isCurrent(input.latest, facts) ? begin(input.kind, input.latest, facts) : undefined) ?? { state }
       );
     }
     case "vote-stored": {
-      if (state.stage !== "campaigning" || !facts.isVoteStored) return { state };
+      if (state.stage !== "campaigning" || !facts.isVoteStored || facts.isBoundByLease) return { state };
       return facts.role !== "follower" && facts.term === state.record.term ? create(state.record) : { state: together };
     }
     case "created": {
@@ -99,31 +103,36 @@ function isCurrent(latest: WitnessRecord, { self, term, voters, witness }: Claim
   return latest.witness === witness && latest.term <= term && voters.length === 2 && voters.includes(self);
 }
 
-function begin(goal: "claim" | "release" | "detach", latest: WitnessRecord, facts: ClaimFacts): ClaimStep | undefined {
+function begin(goal: "claim" | "release", latest: WitnessRecord, facts: ClaimFacts): ClaimStep | undefined {
   const { self, role, term, stored, shared, voters } = facts;
   const next = { witness: latest.witness, number: latest.number + 1, term };
   if (goal === "claim") {
-    if (!mayClaim(latest, facts)) return undefined;
+    if (findObstacle(latest, facts) !== undefined) return undefined;
     const record = { ...next, position: stored, members: [self] };
     if (role === "leader") return create(record);
     return { state: { stage: "campaigning", record: { ...record, term: term + 1 } }, action: { kind: "campaign" } };
   }
   // A record that names nobody is final.
   if (role !== "leader" || latest.members.length === 0) return undefined;
-  if (goal === "detach") return create({ ...next, position: stored, members: [] });
   // A new leader's commit index may be behind. All that earlier leaders have committed precedes its own entries.
   const hasPeerAll = shared.term === term && shared.index >= facts.commit;
   return hasPeerAll ? create({ ...next, position: shared, members: voters }) : undefined;
 }
 
-function mayClaim({ members, position }: WitnessRecord, facts: ClaimFacts): boolean {
-  const { self, role, stored, pending, isBoundByLease } = facts;
+/** Why this member cannot claim after this record. */
+export function findObstacle({ members, term, position }: WitnessRecord, facts: ClaimFacts): ClaimObstacle | undefined {
+  const { self, role, stored, pending } = facts;
+  if (!members.includes(self)) return "not-current";
   const isBehind = stored.term < position.term || (stored.term === position.term && stored.index < position.index);
-  if (!members.includes(self) || isBehind) return false;
+  if (isBehind || term > facts.term) return "behind-record";
   // The peer may have applied a pending change, and need neither this member nor this witness any more. A leader has to be
   // able to commit its own last change, though, such as the removal of a dead peer.
-  if (role === "leader") return pending.count <= 1;
-  return pending.count === 0 && !isBoundByLease;
+  return pending.count > (role === "leader" ? 1 : 0) ? "pending-change" : undefined;
+}
+
+/** The record that follows the removal of a witness. Anybody may create it, because it only prevents claims. */
+export function finalRecord(latest: WitnessRecord): WitnessRecord | undefined {
+  return latest.members.length === 0 ? undefined : { ...latest, number: latest.number + 1, members: [] };
 }
 
 function create(record: WitnessRecord): ClaimStep {

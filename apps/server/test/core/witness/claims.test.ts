@@ -13,7 +13,7 @@ describe("no reachable state shows a harm", { timeout }, () => {
     [{ terms: 3, writes: 1, hasPromptWitness }, "B commits alone with V"],
     [{ terms: 2, writes: 1, hasDetails: true }, "the lease ends"],
     [{ terms: 2, writes: 1, restores: true }, "B is restored"],
-    [{ terms: 2, writes: 0, changes: ["-V"], restores: true, hasPromptWitness }, "A creates a record for 0"],
+    [{ terms: 2, writes: 0, changes: ["-V"], restores: true, hasPromptWitness }, "A writes the final record"],
     [{ terms: 2, writes: 0, changes: ["-V", "+W"], hasPromptWitness }, "B commits alone with W"],
     [{ terms: 2, writes: 1, changes: ["-A"], hasPromptWitness }, "A proposes -A"],
     [{ terms: 2, writes: 1, changes: ["-B"], hasPromptWitness }, "A proposes -B"],

@@ -4,6 +4,7 @@ import {
   actsAlone,
   type ClaimFacts,
   type ClaimInput,
+  finalRecord,
   stepClaims,
   together,
   type WitnessRecord,
@@ -91,7 +92,7 @@ export function witnessModel(bounds: Bounds, breach: Breach = {}): Model<World> 
       yield ["leads alone", leading(world, member)];
     const hasUnapplied = log.slice(applied, commit).some(({ change = "" }) => /[ABC]/.test(change));
     if (role !== "leader" && term < bounds.terms && voters.includes(name) && !hasUnapplied && !member.isRestored)
-      if (world.lease?.by !== name) yield ["campaigns", change(campaigning(member))];
+      yield ["campaigns", change(campaigning(member))];
     if (role === "leader") yield* leaderSteps(world, member);
 
     const givenUp = member.claims.stage === "creating" ? withLate(world, member.claims.record) : world;
@@ -200,11 +201,13 @@ export function witnessModel(bounds: Bounds, breach: Breach = {}): Model<World> 
     const offered: [string, World | undefined][] = [];
     const latest = world.latest[facts.witness ?? ""];
     if (latest !== undefined)
-      for (const kind of ["claim", "release", "detach"] as const) {
-        const isWanted = kind !== "detach" || bounds.changes?.[world.changes] === `-${latest.witness}`;
+      for (const kind of ["claim", "release"] as const) {
         const read = breach.record?.(latest, facts, kind) ?? latest;
-        if (isWanted) offered.push([`begins to ${kind}`, take(world, { kind, latest: read })]);
+        offered.push([`begins to ${kind}`, take(world, { kind, latest: read })]);
       }
+    const removed = facts.witness === "V" ? undefined : world.latest.V;
+    const final = removed && finalRecord(removed);
+    offered.push(["writes the final record", final && land(world, final)]);
     offered.push(["stops acting alone", take(world, { kind: "rejoin" })]);
     offered.push(["has stored its vote", take(world, { kind: "vote-stored" })]);
     if (claims.stage === "creating") {

@@ -1,0 +1,117 @@
+import { thresholds } from "../contract/thresholds.js";
+import type { ClaimWish } from "../witness/claims.js";
+import { ApplyLag } from "./apply-lag.js";
+import { canLead } from "./decide-service.js";
+import type { Facts } from "./facts.js";
+import type { LinkView } from "./link.js";
+import type { View } from "./view.js";
+
+const { leader: limits, link: linkLimits, service, time } = thresholds;
+
+/**
+ * Decides when one of two voters should claim at its witness, and when it should release. A claim costs the redundancy,
+ * so it needs a peer that holds up the writes. Times count ticks. A wrong decision never costs safety.
+ * @see docs/decisions/0078-witness-claims.md
+ */
+export class ClaimPolicy {
+  readonly #peerLag = new ApplyLag();
+  #nowMs = 0;
+  /** Grows while the peer fails, and fades at the same rate. */
+  #evidenceMs = 0;
+  /** The index that only the peer can advance, and since when entries have waited for that. */
+  #awaited = { index: 0, sinceMs: 0 };
+  /** Since when the peer has kept up, and since when it has also been healthy. */
+  #currentSinceMs = 0;
+  #healthySinceMs = 0;
+  #hasHeardPeer = false;
+  #wasAlone = false;
+  #rejoinedAtMs = Number.NEGATIVE_INFINITY;
+  #releaseDelayMs = 0;
+
+  /** @param namesOnlySelf by the last record read, the peer cannot continue alone anyway. */
+  ticked(view: View, facts: Facts, { namesOnlySelf }: { namesOnlySelf: boolean }): ClaimWish {
+    const { self, voters, timing, links } = view;
+    const { heartbeatMs, periodMs } = timing;
+    const [peer] = links;
+    this.#nowMs += heartbeatMs;
+    this.#noteClaims(view);
+    if (peer === undefined || voters.ids.length !== 2 || !voters.ids.includes(self)) return "rest";
+    this.#hasHeardPeer ||= peer.status !== undefined;
+
+    const { isBlocked, lagMs } = this.#measureReplication(view, facts, peer);
+    const isBehind = lagMs > limits.election * periodMs;
+    const isLeaderless = view.leaderlessMs > (namesOnlySelf ? 0 : service.outage * periodMs);
+    const isFailing = isBlocked || isLeaderless || hasUnusableLink(view, peer) || (namesOnlySelf && isBehind);
+    const dueMs = this.#claimDelayMs(view, facts, peer, namesOnlySelf);
+    this.#evidenceMs = Math.min(dueMs, Math.max(0, this.#evidenceMs + (isFailing ? heartbeatMs : -heartbeatMs)));
+    if (isFailing || isBehind) this.#currentSinceMs = this.#nowMs;
+    if (isFailing || isBehind || peer.status?.isHealthy !== true) this.#healthySinceMs = this.#nowMs;
+
+    if (isFailing && voters.alone === self) return "rest";
+    if (isFailing) return this.#evidenceMs >= dueMs && view.stall.cause !== "log" ? "claim" : "watch";
+    // A follower that lags or stalls must learn that its leader commits without it, to send its clients there.
+    if (view.leader !== self) return canLead(view) && view.starvation === "none" ? "rest" : "watch";
+    if (this.#currentSinceMs === this.#nowMs) return "rest";
+    const isHealthy = this.#nowMs - this.#healthySinceMs > this.#releaseDelayMs;
+    return isHealthy || this.#nowMs - this.#currentSinceMs > limits.backoffFactorMax * periodMs
+      ? "release"
+      : "may-release";
+  }
+
+  /** A peer that fails again soon after a release has to stay well for longer each time. */
+  #noteClaims({ voters, self, timing: { periodMs } }: View): void {
+    const isAlone = voters.alone === self;
+    if (this.#wasAlone && !isAlone) this.#rejoinedAtMs = this.#nowMs;
+    if (isAlone && !this.#wasAlone) {
+      const isRepeated = this.#nowMs - this.#rejoinedAtMs < limits.backoff * periodMs;
+      const doubledMs = Math.max(2 * this.#releaseDelayMs, time.window * periodMs);
+      this.#releaseDelayMs = isRepeated ? Math.min(doubledMs, limits.backoffFactorMax * periodMs) : 0;
+    }
+    this.#wasAlone = isAlone;
+  }
+
+  /** A peer that is merely slower keeps making progress. Leaving it behind would turn every overload into a claim. */
+  #measureReplication(view: View, facts: Facts, peer: LinkView): { isBlocked: boolean; lagMs: number } {
+    const { replication, apply, lastEntry } = facts;
+    const matchOf = (id: bigint): number => replication?.progress.find(({ member }) => member === id)?.match ?? 0;
+    const [stored, acknowledged] = [matchOf(view.self), matchOf(peer.id)];
+    const index = replication === undefined ? apply.index : acknowledged;
+    // A follower's entries wait for a leader that sends them, but cannot store them.
+    const isWaiting =
+      replication === undefined
+        ? peer.status?.canLead === false && apply.backlog === 0 && lastEntry.index > index && canLead(view)
+        : stored > acknowledged;
+    if (!isWaiting || index !== this.#awaited.index) this.#awaited = { index, sinceMs: this.#nowMs };
+    return {
+      isBlocked: this.#nowMs - this.#awaited.sinceMs > silenceMsMin(view),
+      lagMs: this.#peerLag.measure(
+        this.#nowMs,
+        replication === undefined ? Number.MAX_SAFE_INTEGER : acknowledged,
+        stored,
+      ),
+    };
+  }
+
+  /** The leader goes first, because its claim needs no new term. A member that is unwell itself lets its peer go first. */
+  #claimDelayMs(view: View, { apply }: Facts, peer: LinkView, namesOnlySelf: boolean): number {
+    const { periodMs } = view.timing;
+    if (namesOnlySelf) return limits.election * periodMs;
+    // Machines that start together do not come up at the same moment.
+    if (!this.#hasHeardPeer && this.#nowMs < time.window * periodMs) return time.window * periodMs;
+    if (peer.isRefusing) return 0;
+    const isUnwell = !canLead(view) || apply.isHalted || view.starvation !== "none" || view.wasPaused;
+    return (limits.election + (view.leader === view.self ? 0 : time.brief) + (isUnwell ? time.pause : 0)) * periodMs;
+  }
+}
+
+function hasUnusableLink(view: View, peer: LinkView): boolean {
+  if (peer.grade === "cut" || peer.isRefusing) return true;
+  // The link's grade excuses the pauses of a throttled peer, but the writes wait for them all the same.
+  if (peer.status?.isThrottled === true && peer.ageMs > silenceMsMin(view)) return true;
+  if (peer.grade !== "slow" || peer.isSlightlySlow) return false;
+  return peer.state === "lossy" || (peer.roundTripMs ?? 0) > linkLimits.cut * view.timing.periodMs;
+}
+
+function silenceMsMin({ timing }: View): number {
+  return timing.heartbeatMs + linkLimits.cut * timing.periodMs;
+}

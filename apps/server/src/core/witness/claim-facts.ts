@@ -1,0 +1,56 @@
+// Reads what the protocol needs to know from a running member.
+import type { LogIndex } from "@quorate/common";
+import { decodeConfChange, type MemoryLog, type RaftNode } from "@quorate/raft";
+import { decodeMemberChanges, type MemberChange, type MemberState } from "@quorate/state-machine";
+import type { Progress } from "../contract/progress.js";
+import type { VoteDelay } from "../peers/vote-delay.js";
+import { readConfChange } from "../wire/conf-change-id.js";
+import type { ClaimFacts } from "./claims.js";
+
+export type FactParts = Readonly<{
+  state: MemberState;
+  raft: RaftNode;
+  log: Pick<MemoryLog, "at" | "term" | "lastIndex">;
+  progress: Pick<Progress, "applied">;
+  voteDelay: Pick<VoteDelay, "remainingMs">;
+}>;
+
+/** Call it only between Raft's runs, when the log has all of Raft's entries. */
+export function claimFactsOf(parts: FactParts): ClaimFacts {
+  const { state, raft, log, voteDelay } = parts;
+  const { role, term, commit, confState, progress } = raft.status();
+  const matches = progress.filter(({ isLearner }) => !isLearner).map(({ match }) => match);
+  const shared = (matches.length === 0 ? 0 : Math.min(...matches)) as LogIndex;
+  return {
+    self: raft.id,
+    role: role === "pre-candidate" ? "follower" : role,
+    term,
+    isVoteStored: role !== "candidate" || raft.isOwnVoteStored,
+    isBoundByLease: voteDelay.remainingMs > 0,
+    stored: raft.lastStored ?? { term: 0, index: 0 },
+    voters: confState.voters,
+    witness: state.membership.witness?.id,
+    pending: pendingChanges(parts),
+    commit,
+    shared: { term: log.term(shared) ?? 0, index: shared },
+  };
+}
+
+function pendingChanges({ raft, log, progress }: FactParts): ClaimFacts["pending"] {
+  const changes: MemberChange[] = [];
+  for (let index = progress.applied.index + 1; index <= log.lastIndex; index++) {
+    const entry = log.at(index as LogIndex);
+    // A snapshot that is being installed may contain any change.
+    if (entry === undefined) return { count: Number.POSITIVE_INFINITY, removesSelf: true };
+    if (entry.kind === "normal") continue;
+    changes.push(...decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change));
+  }
+  return {
+    count: changes.filter(mayChangeQuorum).length,
+    removesSelf: changes.some((change) => change.kind === "remove" && change.id === raft.id),
+  };
+}
+
+function mayChangeQuorum(change: MemberChange): boolean {
+  return change.kind === "add" ? !change.record.isLearner : change.kind !== "update";
+}

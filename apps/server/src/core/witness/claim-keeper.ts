@@ -1,0 +1,278 @@
+import type { MemberId, Span, Term } from "@quorate/common";
+import type { RaftEvent, RaftInput } from "@quorate/raft";
+import type { CorePorts } from "../contract/core-options.js";
+import type { Inbox } from "../contract/inbox.js";
+import { currentVoters, type Voters } from "../contract/quorum.js";
+import { thresholds } from "../contract/thresholds.js";
+import { claimFactsOf, type FactParts } from "./claim-facts.js";
+import {
+  actsAlone,
+  type ClaimInput,
+  type ClaimObstacle,
+  type ClaimState,
+  type ClaimWish,
+  findObstacle,
+  stepClaims,
+  together,
+  type WitnessRecord,
+} from "./claims.js";
+import type { StoredRecord } from "./record-format.js";
+import { Retirement } from "./retirement.js";
+import { WitnessClient } from "./witness-client.js";
+import { WitnessLink } from "./witness-link.js";
+
+/** In periods. The leader renews the record this often, which limits the age of a restored disk that passes as current. */
+const renewEvery = 3600;
+/** In periods: the longest that a stop waits for a release. */
+const stopWaitMax = 3;
+
+export type WitnessReport = Readonly<{
+  url: string;
+  id: string;
+  /** The last one read. */
+  record: StoredRecord | undefined;
+  /** Why the last access failed, and the time since the last one that succeeded. */
+  problem: string | undefined;
+  checkedAgoMs: number | undefined;
+  /** This member is a quorum by itself. */
+  isAlone: boolean;
+  obstacle: ClaimObstacle | undefined;
+  lastIndex: number;
+}>;
+
+type Parts = FactParts &
+  Readonly<{
+    inbox: Pick<Inbox, "push" | "stepNow">;
+    /** What the availability machine has decided and observed at its last tick. */
+    machine: Readonly<{ claimWish: ClaimWish; peers: readonly Readonly<{ id: MemberId; grade: string }>[] }>;
+    claimed(term: number): void;
+    /** The peer may soon claim, without having confirmed this leader. */
+    releasing(): void;
+  }>;
+type Timing = Readonly<{ heartbeatMs: number; periodMs: number }>;
+
+/** Runs the protocol of `claims.ts` for a member: calls the witness, and tells Raft when this member is a quorum alone. */
+export class ClaimKeeper {
+  readonly totals = { claims: 0, releases: 0, failures: 0 };
+  readonly #parts: Parts;
+  readonly #timing: Timing;
+  readonly #ports: CorePorts;
+  #link: WitnessLink | undefined;
+  #retirement: Retirement | undefined;
+  #state: ClaimState = together;
+  #span: Span | undefined;
+  /** The number of the latest record, and when this member first saw it. */
+  #seen = { number: -1, atMs: 0 };
+  #stopping: Promise<void> | undefined;
+
+  constructor(parts: Parts, timing: Timing, ports: CorePorts) {
+    this.#parts = parts;
+    this.#timing = timing;
+    this.#ports = ports;
+    this.membersChanged();
+  }
+
+  /** The voters, and the one that is, or may be, a quorum by itself. */
+  get voters(): Voters {
+    const { raft } = this.#parts;
+    const voters = currentVoters(raft);
+    const peer = this.#peer;
+    if (peer === undefined || voters.alone !== undefined) return voters;
+    const isCutOff = this.#link?.problem !== undefined && !raft.isLeader && !this.#hears(peer);
+    return isCutOff || this.#namesOnly(peer) ? { ...voters, alone: peer } : voters;
+  }
+
+  /** What the policy needs to know. Undefined without a witness. */
+  get standing(): Readonly<{ namesOnlySelf: boolean }> | undefined {
+    return this.#link && { namesOnlySelf: this.#namesOnly(this.#parts.raft.id) };
+  }
+
+  /** Resolves to why the witness that was removed last has no final record. */
+  get retired(): Promise<string | undefined> {
+    return this.#retirement?.outcome ?? Promise.resolve(undefined);
+  }
+
+  /** Reads the witness now. It never rejects. */
+  async check(): Promise<void> {
+    await this.#read({ testsWrite: true });
+  }
+
+  report(): WitnessReport | undefined {
+    if (this.#link === undefined) return undefined;
+    const { client, problem, reachedAtMs } = this.#link;
+    const { raft, log } = this.#parts;
+    return {
+      ...client.address,
+      record: client.latest,
+      problem,
+      checkedAgoMs: reachedAtMs === undefined ? undefined : this.#nowMs - reachedAtMs,
+      isAlone: raft.isActingAlone,
+      obstacle: client.latest && findObstacle(client.latest, claimFactsOf(this.#parts)),
+      lastIndex: log.lastIndex,
+    };
+  }
+
+  /** A change of the members or a snapshot has been applied. */
+  membersChanged(): void {
+    const { state, inbox } = this.#parts;
+    const { witness } = state.membership;
+    if (witness?.id === this.#link?.client.address.id) return;
+    if (this.#link !== undefined) {
+      inbox.push({ kind: "stop-acting-alone" });
+      this.#enter(together);
+      this.#retirement?.stop();
+      this.#retirement = new Retirement(this.#link.client, this.#ports);
+    }
+    const { periodMs } = this.#timing;
+    const client = witness && new WitnessClient(witness, state, thresholds.time.pause * periodMs, this.#ports);
+    const failed = (): void => void this.totals.failures++;
+    this.#link = client && new WitnessLink(client, periodMs, { ...this.#ports, failed });
+    this.#seen = { number: -1, atMs: 0 };
+  }
+
+  ticked(): void {
+    this.#advance();
+  }
+
+  noted(event: RaftEvent): void {
+    if (event.kind === "vote-counted" && this.#state.stage === "campaigning") this.#ports.turn(() => this.#advance());
+  }
+
+  /** Whether Raft is not to get this input. Another campaign would void the claim that a candidate is waiting for. */
+  drops({ kind }: RaftInput): boolean {
+    if (!("record" in this.#state) || (kind !== "tick" && kind !== "campaign")) return false;
+    return this.#parts.raft.status().role === "candidate";
+  }
+
+  /** Ends all claiming, and waits a moment for a record that lets a running peer continue without this member. */
+  prepareStop(): Promise<void> {
+    this.#stopping ??= this.#awaitRelease();
+    return this.#stopping;
+  }
+
+  stop(): void {
+    this.#enter(together);
+    this.#link?.client.close();
+    this.#link = undefined;
+    this.#retirement?.stop();
+  }
+
+  async #awaitRelease(): Promise<void> {
+    const peer = this.#peer;
+    const untilMs = this.#nowMs + stopWaitMax * this.#timing.periodMs;
+    while (peer !== undefined && this.#hears(peer) && this.#nowMs < untilMs) {
+      await this.#read({ testsWrite: false });
+      const link = this.#link;
+      if (link === undefined || link.problem !== undefined) return;
+      if (this.#state.stage === "together" && link.client.latest?.members.includes(peer) === true) return;
+      await new Promise<void>((resolve) => this.#ports.clock.after(this.#timing.heartbeatMs, resolve));
+    }
+  }
+
+  async #read(options: { testsWrite: boolean }): Promise<void> {
+    await this.#link?.read(options);
+    this.#advance();
+  }
+
+  get #nowMs(): number {
+    return this.#ports.clock.monotonicMs();
+  }
+
+  /** The other voter, if there is a witness and this member is one of two voters. */
+  get #peer(): MemberId | undefined {
+    const { id, confState } = this.#parts.raft;
+    if (this.#link === undefined || confState.voters.length !== 2 || !confState.voters.includes(id)) return undefined;
+    return confState.voters.find((voter) => voter !== id);
+  }
+
+  #hears(peer: MemberId): boolean {
+    return this.#parts.machine.peers.some(({ id, grade }) => id === peer && grade !== "cut");
+  }
+
+  #namesOnly(member: MemberId): boolean {
+    const members = this.#link?.client.latest?.members;
+    return members?.length === 1 && members[0] === member;
+  }
+
+  #advance(): void {
+    const { raft, machine } = this.#parts;
+    const link = this.#link;
+    if (link === undefined) return;
+    if (this.#state.stage === "campaigning") return this.#step({ kind: "vote-stored" });
+    if (this.#state.stage === "alone" && !raft.isActingAlone) this.#enter(together);
+    if (link.isBusy || this.#state.stage === "creating") return;
+    const wish = machine.claimWish;
+    const goal = this.#goal(link, wish);
+    const latest = link.fresh;
+    // Writes wait for the rest of the peer's log, and a release that has timed out may still land.
+    if (goal === "release" && latest !== undefined && raft.isActingAlone) this.#step({ kind: "rejoin" });
+    if (goal !== undefined && latest !== undefined) this.#step({ kind: goal, latest });
+    if ("record" in this.#state) return;
+    const peer = this.#peer;
+    const trouble = goal ?? (wish === "watch" || (peer !== undefined && this.#namesOnly(peer)) ? "watch" : "");
+    if (link.isReadDue(trouble, raft.term)) void this.#read({ testsWrite: trouble === "" && link.isWriteTestDue });
+  }
+
+  #goal(link: WitnessLink, wish: ClaimWish): "claim" | "release" | undefined {
+    const { raft, progress } = this.#parts;
+    const isStopping = this.#stopping !== undefined;
+    if (wish === "claim") return isStopping || raft.isActingAlone ? undefined : "claim";
+    const { latest } = link.client;
+    if (latest === undefined || !(wish === "release" || (wish === "may-release" && isStopping))) return undefined;
+    if (latest.number !== this.#seen.number) this.#seen = { number: latest.number, atMs: this.#nowMs };
+    const isOld = this.#nowMs - this.#seen.atMs > renewEvery * this.#timing.periodMs;
+    const namesVoters = raft.confState.voters.every((id) => latest.members.includes(id));
+    const isDue = !namesVoters || (isOld && progress.applied.index > latest.position.index);
+    return isDue ? "release" : undefined;
+  }
+
+  /** Raft is stepped directly, so that no other input comes between the facts and what follows from them. */
+  #step(input: ClaimInput): void {
+    const { raft, inbox } = this.#parts;
+    const facts = claimFactsOf(this.#parts);
+    const { state, action } = stepClaims(this.#state, input, facts);
+    this.#enter(state, input.kind === "created" ? "created" : "failed");
+    if (actsAlone(state, facts) !== raft.isActingAlone)
+      raft.step(raft.isActingAlone ? { kind: "stop-acting-alone" } : { kind: "act-alone", term: facts.term as Term });
+    if (action?.kind === "campaign") raft.step({ kind: "campaign", skipsPreVote: true });
+    if (input.kind === "created") this.#created(input.record);
+    inbox.stepNow();
+    if (action?.kind === "create") void this.#create(action.record);
+  }
+
+  async #create(record: WitnessRecord): Promise<void> {
+    if (record.members.length > 1) this.#parts.releasing();
+    const isCreated = await this.#link?.append(record);
+    if (this.#link?.client.address.id === record.witness)
+      this.#step({ kind: isCreated ? "created" : "failed", record });
+  }
+
+  #created({ number, term, members }: WitnessRecord): void {
+    const fields = { "witness-record": number, "raft.term": term };
+    if (members.length > 1) {
+      this.totals.releases++;
+      this.#ports.logger.info("the witness names both voters; either may fail", fields);
+      return;
+    }
+    this.totals.claims++;
+    this.#ports.logger.warn("claimed at the witness; the other voter cannot continue without this member", fields);
+    if (this.#parts.raft.isActingAlone) this.#parts.claimed(term);
+  }
+
+  /** A span lasts from the decision to the witness's response. */
+  #enter(state: ClaimState, outcome = "failed"): void {
+    this.#state = state;
+    if ("record" in state) {
+      const { members, number, term } = state.record;
+      const attributes = { "witness.record": number, "raft.term": term };
+      const { tracer } = this.#ports;
+      this.#span ??=
+        members.length === 1
+          ? tracer?.startSpan("core.witness-claim", { root: true, attributes })
+          : tracer?.startSpan("core.witness-release", { root: true, attributes });
+      return;
+    }
+    this.#span?.setAttribute("outcome", outcome).end();
+    this.#span = undefined;
+  }
+}

@@ -1,0 +1,102 @@
+import { type Clock, formatGoDuration } from "@quorate/common";
+import type { WitnessAddress } from "@quorate/state-machine";
+import type { CorePorts } from "../contract/core-options.js";
+import type { WitnessStore } from "../contract/witness-store.js";
+import type { WitnessRecord } from "./claims.js";
+import { decodeRecord, encodeRecord, recordName, type StoredRecord, type Writer } from "./record-format.js";
+
+export type ClientPorts = Pick<CorePorts, "clock" | "openWitness">;
+
+/** One member's access to one witness. Every call ends within the timeout, and rejects with a message for people. */
+export class WitnessClient {
+  readonly address: WitnessAddress;
+  /** The newest record that this client has seen. */
+  latest: StoredRecord | undefined;
+  readonly #writer: Writer;
+  readonly #timeoutMs: number;
+  readonly #clock: Clock;
+  readonly #store: WitnessStore | undefined;
+
+  constructor(address: WitnessAddress, writer: Writer, timeoutMs: number, ports: ClientPorts) {
+    this.address = address;
+    this.#writer = writer;
+    this.#timeoutMs = timeoutMs;
+    this.#clock = ports.clock;
+    this.#store = ports.openWitness?.(address.url);
+  }
+
+  /**
+   * Finds the latest record in a number of reads that grows with the logarithm of the new ones. The result may be stale.
+   * The known record is read again, because in an emptied store two members could each create their own successor.
+   */
+  async refresh(): Promise<StoredRecord> {
+    const known = this.latest?.number ?? 0;
+    let [found, next] = await Promise.all([this.#readRecord(known), this.#readRecord(known + 1)]);
+    if (found === undefined) throw new Error(`its record ${recordName(this.address.id, known)} is missing`);
+    for (let step = 1; next !== undefined || step > 1; next = await this.#readRecord(found.number + step)) {
+      if (next === undefined) step /= 2;
+      else if (found.number > known) step *= 2;
+      found = next ?? found;
+    }
+    return this.#saw(found);
+  }
+
+  /** @returns false if another record has this number. After a rejection, the record may exist or still appear. */
+  async append(record: WitnessRecord): Promise<boolean> {
+    const stored = { ...record, timeMs: Math.round(this.#clock.wallMs()) };
+    const isCreated = await this.create(recordName(record.witness, record.number), encodeRecord(stored, this.#writer));
+    if (isCreated) this.#saw(stored);
+    return isCreated;
+  }
+
+  /** Shows that this member could still create a record, and that the store would refuse a second one. */
+  async testWrite(): Promise<void> {
+    const create = (): Promise<boolean> => this.create(`${this.address.id}/write-test`, Buffer.from("test\n"));
+    if ((await create()) && (await create())) throw new Error("it does not refuse a second creation of one name");
+  }
+
+  read(name: string): Promise<Uint8Array | undefined> {
+    return this.#call((store, signal) => store.read(name, signal));
+  }
+
+  create(name: string, bytes: Uint8Array): Promise<boolean> {
+    return this.#call((store, signal) => store.create(name, bytes, signal));
+  }
+
+  close(): void {
+    this.#store?.close();
+  }
+
+  #saw(record: StoredRecord): StoredRecord {
+    if (this.latest === undefined || record.number > this.latest.number) this.latest = record;
+    return this.latest;
+  }
+
+  async #readRecord(number: number): Promise<StoredRecord | undefined> {
+    const name = recordName(this.address.id, number);
+    const bytes = await this.read(name);
+    const record = bytes && decodeRecord(bytes, { cluster: this.#writer.cluster, witness: this.address.id, number });
+    if (bytes !== undefined && record === undefined) throw new Error(`its record ${name} is corrupt`);
+    return record;
+  }
+
+  #call<T>(request: (store: WitnessStore, signal: AbortSignal) => Promise<T>): Promise<T> {
+    const store = this.#store;
+    if (store === undefined) return Promise.reject(new Error("this program has no access to object stores"));
+    const controller = new AbortController();
+    return new Promise((resolve, reject) => {
+      const timer = this.#clock.after(this.#timeoutMs, () => {
+        const error = new Error(`it did not respond within ${formatGoDuration(this.#timeoutMs)}`);
+        reject(error);
+        controller.abort(error);
+      });
+      request(store, controller.signal)
+        .then(resolve, reject)
+        .finally(() => timer.cancel());
+    });
+  }
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,119 @@
+import type { Clock, Logger } from "@quorate/common";
+import type { WitnessRecord } from "./claims.js";
+import type { StoredRecord } from "./record-format.js";
+import { messageOf, type WitnessClient } from "./witness-client.js";
+
+/** In periods. The time between two reads grows within these bounds while nothing changes. */
+const readEvery = { min: 0.25, troubledMax: 5, calmMax: 60 };
+
+/** Makes one call to the witness at a time, decides when to read it, and remembers how the last call ended. */
+export class WitnessLink {
+  readonly client: WitnessClient;
+  /** Why the last call failed. */
+  problem: string | undefined;
+  /** When a call last succeeded. */
+  reachedAtMs: number | undefined;
+  readonly #periodMs: number;
+  readonly #ports: Readonly<{ clock: Clock; logger: Logger; failed(): void }>;
+  #call: Promise<unknown> | undefined;
+  #endedAtMs = Number.NEGATIVE_INFINITY;
+  #writtenAtMs = Number.NEGATIVE_INFINITY;
+  #isOutdated = true;
+  /** Successful reads do not show that a store which has refused a write works again. */
+  #hasWriteFailed = false;
+  #situation = { name: "", sinceMs: 0 };
+
+  constructor(
+    client: WitnessClient,
+    periodMs: number,
+    ports: Readonly<{ clock: Clock; logger: Logger; failed(): void }>,
+  ) {
+    this.client = client;
+    this.#periodMs = periodMs;
+    this.#ports = ports;
+  }
+
+  get isBusy(): boolean {
+    return this.#call !== undefined;
+  }
+
+  get isWriteTestDue(): boolean {
+    return this.#nowMs - this.#writtenAtMs >= readEvery.calmMax * this.#periodMs;
+  }
+
+  /** The latest record, if it has been read so recently that its successor is worth a try. */
+  get fresh(): StoredRecord | undefined {
+    const isRecent = this.#nowMs - this.#endedAtMs <= readEvery.min * this.#periodMs;
+    return isRecent && !this.#isOutdated ? this.client.latest : undefined;
+  }
+
+  /** @param trouble names what is wrong, and is empty if nothing is. Each change of it, or of the term, starts frequent reads. */
+  isReadDue(trouble: string, term: number): boolean {
+    const name = `${term} ${trouble}`;
+    if (name !== this.#situation.name) this.#situation = { name, sinceMs: this.#nowMs };
+    const { min, troubledMax, calmMax } = readEvery;
+    const elapsed = (this.#nowMs - this.#situation.sinceMs) / this.#periodMs;
+    // A creation that has timed out may land after the trouble has ended.
+    const isCalm = trouble === "" && this.problem === undefined;
+    const periods = isCalm ? Math.min(calmMax, elapsed / 2) : Math.min(troubledMax, elapsed / 10);
+    return this.#nowMs - this.#endedAtMs >= Math.max(min, periods) * this.#periodMs;
+  }
+
+  /** Never rejects. If a call is in progress, its result stands for this one. */
+  async read({ testsWrite }: { testsWrite: boolean }): Promise<void> {
+    await (this.#call ??
+      this.#run(async () => {
+        await this.client.refresh();
+        if (testsWrite || this.#hasWriteFailed) await this.#write(() => this.client.testWrite());
+        this.#isOutdated = false;
+      }));
+  }
+
+  /** @returns true if the record certainly exists, and is this member's. */
+  async append(record: WitnessRecord): Promise<boolean> {
+    let isCreated = false;
+    await this.#run(async () => {
+      isCreated = await this.#write(() => this.client.append(record));
+      this.#isOutdated = !isCreated;
+    });
+    return isCreated;
+  }
+
+  get #nowMs(): number {
+    return this.#ports.clock.monotonicMs();
+  }
+
+  async #write<T>(call: () => Promise<T>): Promise<T> {
+    this.#hasWriteFailed = true;
+    const result = await call();
+    this.#hasWriteFailed = false;
+    this.#writtenAtMs = this.#nowMs;
+    return result;
+  }
+
+  async #run(call: () => Promise<void>): Promise<void> {
+    // A read for a status may have begun while a candidate stored its vote.
+    const before = this.#call;
+    const running = (before === undefined ? call() : before.then(call)).then(
+      () => this.#ended(undefined),
+      (error: unknown) => this.#ended(messageOf(error)),
+    );
+    this.#call = running;
+    await running;
+    if (this.#call === running) this.#call = undefined;
+  }
+
+  #ended(error: string | undefined): void {
+    const { logger, failed } = this.#ports;
+    const fields = { "witness-url": this.client.address.url };
+    this.#endedAtMs = this.#nowMs;
+    if (error === undefined) this.reachedAtMs = this.#endedAtMs;
+    else {
+      this.#isOutdated = true;
+      failed();
+    }
+    if (error !== undefined && this.problem === undefined) logger.warn("cannot use the witness", { ...fields, error });
+    if (error === undefined && this.problem !== undefined) logger.info("the witness responds again", fields);
+    this.problem = error;
+  }
+}

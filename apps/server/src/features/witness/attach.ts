@@ -1,0 +1,151 @@
+import { type MemberId, formatGoDuration } from "@quorate/common";
+import { WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
+import { type Fault, findWitnessFault, type WitnessAddress } from "@quorate/state-machine";
+import type { RpcCall } from "../../core/contract/rpc.js";
+import type { KernelView } from "../../core/kernel.js";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { messageOf, WitnessClient } from "../../core/witness/witness-client.js";
+import { judgeProbes, type ProbeResult, probe } from "./probe.js";
+
+/** The first call loads the store's code, and no client waits for these. */
+const callTimeoutMs = 5000;
+/** A probe makes three calls in a row. */
+const probeTimeoutMs = 4 * callTimeoutMs;
+const urlLengthMax = 1024;
+
+export type AttachKernel = KernelView<
+  | "state"
+  | "progress"
+  | "requests"
+  | "headers"
+  | "witness"
+  | "claims"
+  | "changeMembers"
+  | "capabilities"
+  | "questions"
+  | "others"
+>;
+type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: Fault }>;
+
+const refuse = (reason: string): Plan => ({ fault: { code: "server/witness-refused", reason } });
+const toJson = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
+const fromJson = <T>(bytes: Uint8Array): T => JSON.parse(Buffer.from(bytes).toString()) as T;
+
+/** Adds and removes the witness. */
+export class AttachWitness {
+  readonly #kernel: AttachKernel;
+
+  constructor(kernel: AttachKernel) {
+    this.#kernel = kernel;
+    kernel.questions.register(PeerQuestion.witnessProbe, async (body) => {
+      const address = fromJson<WitnessAddress>(body);
+      if (!/^[0-9a-f]{32}$/.test(address.id)) throw new Error("the witness's ID is malformed");
+      return toJson(await this.#using(address, (client) => this.#probe(client)));
+    });
+  }
+
+  add(call: RpcCall<{ url: string }>): void {
+    this.#change(call, this.#planAddition(call.request.url), async () => WitnessAddResponse.encode({}));
+  }
+
+  remove(call: RpcCall<unknown>): void {
+    this.#change(call, this.#planRemoval(), async () => {
+      const error = await this.#kernel.claims.retired;
+      const warning =
+        error === undefined ? "" : `the witness is removed, but its final record is not written: ${error}`;
+      return WitnessRemoveResponse.encode({ warning });
+    });
+  }
+
+  #change({ serial, trace }: RpcCall<unknown>, planning: Promise<Plan>, respond: () => Promise<Uint8Array>): void {
+    const { requests, headers, changeMembers } = this.#kernel;
+    let isWanted = true;
+    const cancel = (): void => {
+      isWanted = false;
+      changeMembers.cancel(serial);
+    };
+    requests.enter(serial, { isAbandonable: true, cancel });
+    void planning.then((plan) => {
+      if (!isWanted) return;
+      if ("fault" in plan) return requests.fail(serial, plan.fault);
+      const applied = async (outcome: Readonly<{ kind: "done" } | { fault: Fault }>): Promise<void> => {
+        if ("fault" in outcome) return requests.fail(serial, outcome.fault);
+        const response = await respond();
+        if (isWanted) requests.reply(serial, [headers.now(), response]);
+      };
+      changeMembers.propose(serial, { kind: "witness", ...plan }, (outcome) => void applied(outcome), trace);
+    });
+  }
+
+  async #planAddition(url: string): Promise<Plan> {
+    const { state, progress, witness, others, ports } = this.#kernel;
+    if (url.length > urlLengthMax) return refuse(`its URL is longer than ${urlLengthMax} characters`);
+    if (state.compatibility.isMigrating) return refuse("the migration from etcd is not finished");
+    if (!(await witness.catchUp())) return refuse("the cluster has no quorum; both members must be running");
+    const fault = findWitnessFault(state.membership);
+    if (fault !== undefined) return { fault };
+    const unsupported = this.#whyUnsupported();
+    if (unsupported !== undefined) return refuse(unsupported);
+
+    const address = { url, id: Buffer.from(ports.random.bytes(16)).toString("hex") };
+    const members = state.membership.voters().map(({ id }) => id);
+    const position = progress.applied;
+    return this.#using(address, async (client) => {
+      const results = await Promise.all(
+        members.map(async (id) => ({
+          member: others.nameOf(id),
+          result: await (id === state.member ? this.#probe(client) : this.#probeAt(id, address)),
+        })),
+      );
+      const unfit = judgeProbes(results);
+      if (unfit !== undefined) return refuse(unfit);
+      // A creation that the store's client has repeated finds its own record. Nobody else knows this ID yet.
+      return client.append({ witness: address.id, number: 0, term: position.term, position, members }).then(
+        () => ({ witness: address }),
+        (error: unknown) => refuse(`cannot write its first record: ${messageOf(error)}`),
+      );
+    });
+  }
+
+  async #planRemoval(): Promise<Plan> {
+    const { state, witness, others } = this.#kernel;
+    if (!(await witness.catchUp())) return refuse("the cluster has no quorum");
+    if (state.membership.witness === undefined) return refuse("the cluster has no witness");
+    const members = state.membership.voters().flatMap(({ id }) => (id === state.member ? [] : [id]));
+    const answers = await others.ask(
+      PeerQuestion.serverVersion,
+      new Uint8Array(0),
+      { decode: () => true },
+      { members },
+    );
+    const absent = members.find((id) => !answers.some(({ member }) => member === id));
+    if (absent === undefined) return { witness: undefined };
+    return refuse(
+      `member ${others.nameOf(absent)} does not respond, and without the witness the cluster would have no quorum; start or remove that member first`,
+    );
+  }
+
+  #whyUnsupported(): string | undefined {
+    const { capabilities, others } = this.#kernel;
+    const { lacking, unknown } = capabilities.ofAll("witness");
+    if (lacking[0] !== undefined)
+      return `member ${others.nameOf(lacking[0])} runs a release that does not support a witness, or is being repaired; upgrade it first`;
+    return unknown[0] === undefined ? undefined : `member ${others.nameOf(unknown[0])} is not connected`;
+  }
+
+  #probe(client: WitnessClient): Promise<ProbeResult> {
+    return probe(client, this.#kernel.state.member.toString(16));
+  }
+
+  async #probeAt(member: MemberId, address: WitnessAddress): Promise<ProbeResult> {
+    const options = { members: [member], timeoutMs: probeTimeoutMs };
+    const decode = fromJson<ProbeResult>;
+    const [found] = await this.#kernel.others.ask(PeerQuestion.witnessProbe, toJson(address), { decode }, options);
+    return found?.answer ?? { error: `the member did not report within ${formatGoDuration(probeTimeoutMs)}` };
+  }
+
+  async #using<T>(address: WitnessAddress, work: (client: WitnessClient) => Promise<T>): Promise<T> {
+    const client = new WitnessClient(address, this.#kernel.state, callTimeoutMs, this.#kernel.ports);
+    return work(client).finally(() => client.close());
+  }
+}

@@ -1,0 +1,47 @@
+// Checks that a store can be a witness. Both voters race to create the same names, and compare what they saw.
+import { messageOf, type WitnessClient } from "../../core/witness/witness-client.js";
+
+const names = ["probe-1", "probe-2", "probe-3", "probe-4"];
+
+/** For each name: how many of one member's creations succeeded, and what it then read. */
+export type ProbeResult = Readonly<
+  { outcomes: readonly Readonly<{ created: readonly string[]; content: string }>[] } | { error: string }
+>;
+
+/** It never rejects. @param author differs between the members. */
+export async function probe(client: WitnessClient, author: string): Promise<ProbeResult> {
+  const race = async (name: string) => {
+    const path = `${client.address.id}/${name}`;
+    const create = async (text: string): Promise<string[]> =>
+      (await client.create(path, Buffer.from(text))) ? [text] : [];
+    // A store may fail one of two concurrent creations, and the last one then shows any lasting error.
+    const racing = [1, 2].map((attempt) => create(`${author} ${attempt}`).catch(() => []));
+    const created = [...(await Promise.all(racing)).flat(), ...(await create(`${author} 3`))];
+    return { created, content: Buffer.from((await client.read(path)) ?? []).toString() };
+  };
+  try {
+    return { outcomes: await Promise.all(names.map(race)) };
+  } catch (error) {
+    return { error: messageOf(error) };
+  }
+}
+
+/** @returns why the store is unfit. */
+export function judgeProbes(results: readonly Readonly<{ member: string; result: ProbeResult }>[]): string | undefined {
+  const views = [];
+  for (const { member, result } of results) {
+    if ("error" in result) return `member ${member} cannot use the witness: ${result.error}`;
+    views.push(result.outcomes);
+  }
+  const overwrites = "the store does not refuse a second creation of one name, so it cannot be a witness";
+  if (views.flat().some(({ created }) => created.length > 1)) return overwrites;
+  if (views.flat().some(({ content }) => content === ""))
+    return "the store does not return an object that was just created";
+  for (const at of names.keys()) {
+    const outcomes = views.map((view) => view[at]);
+    if (new Set(outcomes.map((one) => one?.content)).size > 1)
+      return "the two members do not see the same store at this URL";
+    if (outcomes.some((one) => one?.created.some((text) => text !== one.content))) return overwrites;
+  }
+  return undefined;
+}

@@ -1,0 +1,10 @@
+import { WitnessAddRequest, WitnessRemoveRequest } from "@quorate/proto";
+import type { Rpcs } from "../../core/contract/rpc.js";
+
+const service = "/quoratepb.Witness/";
+
+export const witnessRpcs = {
+  // Like other changes of the members, these wait for a quorum as long as their caller does.
+  add: { path: `${service}Add`, request: WitnessAddRequest, permission: "admin", duration: "long" },
+  remove: { path: `${service}Remove`, request: WitnessRemoveRequest, permission: "admin", duration: "long" },
+} as const satisfies Rpcs;

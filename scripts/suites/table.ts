@@ -151,6 +151,8 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "copies", 1, node("copies.ts"), ["**/testdata/**"], { needs: ["originals"] }],
   ["slow", "long-tests", 2160, "QUORATE_TESTS=long pnpm run test:packages --only --force", [], { skips: packageSkips }],
   ["slow", "sim", 790, `seeds=\${SIM_SEEDS:-200}; nice pnpm sim --from \${SEED:-1} --seeds $seeds $([ $seeds -lt 100 ] || echo --coverage)`, ["@tests-sim"]],
+  ["slow", "sim-witness", 600, `nice pnpm sim --witness --from \${SEED:-1} --seeds \${SIM_SEEDS:-100}`, ["tests/sim/src/witness/**", inServer("{core,features}/witness")]],
+  ["slow", "sim-witness-liveness", 300, `nice pnpm sim --witness --liveness --from \${SEED:-1} --seeds \${SIM_SEEDS:-60}`, ["tests/sim/src/witness/**", inServer("core/{witness,availability}")]],
   ["slow", "sim-masking", 900, `nice pnpm sim --masking --from \${SEED:-1} --seeds \${SIM_SEEDS:-500}`, ["tests/sim/src/liveness/**"]],
   ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
   ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],

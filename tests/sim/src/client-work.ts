@@ -114,6 +114,23 @@ export class ClientWork {
     return request.value;
   }
 
+  /** Creates a key with a lease, unless it exists. @param created runs only when it has been created. */
+  createAt(at: MemberId, key: string, lease: bigint, created: () => void): void {
+    const id = this.#log.nextId();
+    const request = {
+      kind: "txn",
+      guards: [{ key, relation: "equal", target: { kind: "mod", number: 0 } }],
+      success: [{ kind: "put", key, value: `v${id}`, lease }],
+      failure: [],
+    } as const;
+    const read = (message: Uint8Array): Answer => {
+      const { header, succeeded, responses } = TxnResponse.decode(message);
+      if (succeeded) created();
+      return { revision: revisionOf(header), result: { kind: "txn", succeeded, results: responses.map(resultOf) } };
+    };
+    this.#ask(at, { id, path: "/etcdserverpb.KV/Txn", message: encodeTxn(request), request, read });
+  }
+
   /** A linearizable read. @param served runs only when it succeeds. */
   readAt(at: MemberId, key: string, served: () => void): void {
     const request = { kind: "range", key } as const;

@@ -43,6 +43,8 @@ export class Corruptions {
     const store = member === undefined ? undefined : world.cluster.find(member)?.member.state.mvcc;
     // Records get their checksums in the first moments of a cluster.
     if (member === undefined || store?.isConverted !== true) return;
+    // One of two voters may have the only log with the last writes.
+    if (action.target === "wal" && world.witness !== undefined) return;
     if (action.target === "wal" && (this.#withCorruptWal ?? member) !== member) return;
     if (!this.#hit.has(member)) this.#dismissOnceRemoved(member);
     this.#hit.add(member);
@@ -67,7 +69,7 @@ export class Corruptions {
 
   /** A member that may be hit: the wanted one while the minority has room, else one that was hit before. */
   #choose(wanted: MemberId | undefined): MemberId | undefined {
-    const hasRoom = 2 * (this.#hit.size + 1) < this.#world.setting.members;
+    const hasRoom = 2 * (this.#hit.size + 1) < this.#world.setting.members + (this.#world.witness ? 1 : 0);
     if (wanted === undefined || hasRoom || this.#hit.has(wanted)) return wanted;
     return [...this.#hit].find((member) => this.#world.isThere(member));
   }

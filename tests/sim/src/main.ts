@@ -15,6 +15,7 @@ pnpm sim --plan FILE [--trace]  lives through a plan that a failure has left beh
   --coverage                    fails unless the runs reach enough lines of the store and the features
   --liveness                    only the liveness run of each seed
   --masking                     only compares drawn clients with and without fault masking
+  --witness                     with two voters and a witness; with --liveness, only their liveness runs
   --no-members                  without changes of the members
   --no-shrink                   leaves a failing run as long as it is`;
 
@@ -29,6 +30,7 @@ const { values } = parseArgs({
     coverage: { type: "boolean" },
     liveness: { type: "boolean" },
     masking: { type: "boolean" },
+    witness: { type: "boolean" },
     trace: { type: "boolean" },
     "no-members": { type: "boolean" },
     "no-shrink": { type: "boolean" },
@@ -55,6 +57,7 @@ async function main(): Promise<number> {
   const { volumeRule, withVolumeFaults } = await import("./starts/volume-faults.js");
   const { livenessPlan, withLiveness } = await import("./liveness/liveness-plan.js");
   const { compareMasking } = await import("./liveness/compare-masking.js");
+  const { witnessLivenessPlan, witnessPlan } = await import("./witness/witness-plan.js");
   if (isPlanted?.() === false) {
     say(`the code that ${values.plant} is planted into has changed`);
     return 2;
@@ -72,6 +75,8 @@ async function main(): Promise<number> {
   const run: typeof runPlan = async (plan, keep) => {
     if (values.masking === true || plants[values.plant ?? ""]?.needsComparison === true)
       return compareMasking(plan.seed, keep);
+    if ((values.witness === true || plants[values.plant ?? ""]?.needsWitness === true) && values.plan === undefined)
+      return runPlan(isOnlyLiveness ? witnessLivenessPlan(plan.seed) : witnessPlan(plan.seed, options), keep);
     if (isOnlyLiveness) return runPlan(livenessPlan(plan.seed), keep);
     const result = await runPlan(plan, keep);
     if (!hasVolumes) return result;
@@ -134,7 +139,8 @@ async function report(failed: RunResult, runPlan: (plan: Plan) => Promise<RunRes
   const { plan, failure } = failed;
   say(`\nFAILED: seed ${plan.seed} after ${failure?.atMs.toFixed(0)} ms: ${failure?.text}`);
   const liveness = plan.setting.livenessEpisodes === undefined ? "" : " --liveness";
-  const part = plan.setting.clientsSeed === undefined ? liveness : " --masking";
+  const witness = plan.setting.hasWitness === true ? " --witness" : "";
+  const part = plan.setting.clientsSeed === undefined ? witness + liveness : " --masking";
   say(`pnpm sim --seed ${plan.seed}${part}${values.plant === undefined ? "" : ` --plant ${values.plant}`}`);
   if (values["no-shrink"] === true) return;
   const endMs = performance.now() + 90_000;

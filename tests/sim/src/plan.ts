@@ -1,4 +1,5 @@
 import type { MixedAction } from "./mixed-plan.js";
+import type { WitnessAction } from "./witness/witness-work.js";
 
 /** One thing that a client does. Members and keys are picks: numbers that are taken modulo what there is when it happens. */
 export type ClientAction = Readonly<
@@ -91,6 +92,7 @@ export type Step = Readonly<
     | { who: "rooms"; at: number; action: RoomAction }
     | { who: "operator"; at: number; action: OperatorAction }
     | { who: "mixed"; at: number; action: MixedAction }
+    | { who: "witness"; at: number; action: WitnessAction }
     | { who: "world"; action: WorldAction }
   )
 >;
@@ -133,6 +135,8 @@ export type Setting = Readonly<{
   hasMaintenance?: boolean | undefined;
   /** Members come under memory pressure while the faults last. */
   hasMemoryPressure?: boolean | undefined;
+  /** The two voters have a witness: see `witness/`. */
+  hasWitness?: boolean | undefined;
   /** The members upload a continuous backup. */
   hasBackup?: boolean | undefined;
   /** The first member accepts only data format 1 until it is restarted, so the records are converted during the run. */

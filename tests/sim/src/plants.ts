@@ -10,6 +10,7 @@ export type Plant = Readonly<{
   firstSeed?: number;
   needsVolumeFaults?: boolean;
   needsLiveness?: boolean;
+  needsWitness?: true;
   /** Only the comparison with and without fault masking finds it. */
   needsComparison?: true;
 }>;
@@ -21,6 +22,27 @@ export const plants: Readonly<Record<string, Plant>> = {
     to: `if (snapshot === undefined) { wal.append(batch, () => {}); this.#written(write); }
         else wal.append(batch, () => {`,
     why: "votes and acknowledgements leave before the log is on disk",
+  },
+  "claim-when-not-named": {
+    file: "/apps/server/dist/core/witness/claims.js",
+    from: "!members.includes(self)",
+    to: "false",
+    why: "a member claims although its peer has committed entries without it",
+    needsWitness: true,
+  },
+  "claim-after-lost-race": {
+    file: "/apps/server/dist/core/witness/claim-keeper.js",
+    from: 'isCreated ? "created" : "failed"',
+    to: '"created"',
+    why: "a member acts alone although its record was not created",
+    needsWitness: true,
+  },
+  "release-too-early": {
+    file: "/apps/server/dist/core/witness/claim-keeper.js",
+    from: 'this.#step({ kind: "rejoin" });',
+    to: "void link.append({ ...latest, number: latest.number + 1, members: raft.confState.voters });",
+    why: "a leader keeps acting alone after the witness names both voters again",
+    needsWitness: true,
   },
   "vote-with-new-log": {
     file: "/apps/server/dist/start/handshake/claim.js",

@@ -21,6 +21,9 @@ import { RoomWork } from "./room-work.js";
 import { SimWorld } from "./sim-world.js";
 import { Trace } from "./trace.js";
 import { WatchClient } from "./watch-client.js";
+import { LockWork } from "./witness/lock-work.js";
+import { PairLiveness } from "./witness/pair-liveness.js";
+import { WitnessWork } from "./witness/witness-work.js";
 
 /** What happened in a run, in numbers. */
 export type RunCounts = Readonly<typeof noOverlaps> &
@@ -70,6 +73,14 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     clientsBehindSnapshot?: number;
     /** Clients that were worse off in one pair of runs, and not in all its repetitions. */
     unrepeatedHarms?: number;
+    /** Records at a witness, creations that found their number taken or landed after their timeout, and what else such runs do. */
+    claims?: number;
+    releases?: number;
+    lostRaces?: number;
+    lateRecords?: number;
+    replacedWitnesses?: number;
+    replacedMachines?: number;
+    locks?: number;
     /** Decisions that members made under memory pressure. */
     highPressure?: number;
     criticalPressure?: number;
@@ -109,7 +120,9 @@ class Run {
   readonly #maintenance: MaintenanceWork;
   readonly #flood: Flood;
   readonly #nemesis: Nemesis;
-  #liveness: Liveness | undefined;
+  readonly #witness: WitnessWork | undefined;
+  readonly #locks: LockWork | undefined;
+  #liveness: Liveness | PairLiveness | undefined;
   generated: GeneratedRun | undefined;
   readonly #restored = { restoredSnapshots: 0, restoredBackups: 0 };
   #rejected: unknown;
@@ -128,6 +141,8 @@ class Run {
     this.#maintenance = new MaintenanceWork(world);
     this.#flood = new Flood(world, seed + 9_000_011);
     this.#nemesis = new Nemesis(world, (at) => this.#work.run(at, { kind: "add-member", isLearner: true }));
+    this.#witness = world.witness && new WitnessWork(world, world.witness, this.#work);
+    this.#locks = world.witness && new LockWork(world, this.#work);
     this.#watchers = Array.from({ length: setting.watchers }, (_, at) => {
       const range = at === 0 ? { key: "a", end: "z" } : { key: keyName(at), end: keyName(at + 3) };
       return new WatchClient({ world, log: this.#log, range });
@@ -148,6 +163,7 @@ class Run {
     let failure: RunResult["failure"];
     try {
       await this.#world.found();
+      await this.#witness?.begin();
       if (this.#plan.setting.hasGuests === true) await this.#rooms.begin((ms) => this.#advance(ms));
       this.#world.runtimes.isFaulty = true;
       await this.#suffer();
@@ -179,14 +195,17 @@ class Run {
     const { clientsSeed } = this.#plan.setting;
     if (clientsSeed !== undefined) this.generated = await runGeneratedClients(parts, clientsSeed);
     if (this.#plan.setting.livenessEpisodes !== undefined) {
-      this.#liveness = new Liveness(parts);
+      const { witness } = this.#world;
+      this.#liveness = witness && this.#witness ? new PairLiveness(parts, witness, this.#witness) : new Liveness(parts);
       await this.#liveness.run(this.#plan.setting.livenessEpisodes);
     }
+    if (this.#plan.steps.length > 0) this.#locks?.run(beganMs + this.#plan.faultsMs);
     for (const step of this.#plan.steps) {
       await this.#advance(Math.max(0, beganMs + step.atMs - this.#world.nowMs()));
       if (step.who === "world") this.#nemesis.run(step.action);
       else if (step.who === "rooms") this.#rooms.run(this.#world.pick(step.at), step.action);
       else if (step.who === "mixed") this.#mixed.run(this.#world.pick(step.at), step.action);
+      else if (step.who === "witness") this.#witness?.run(this.#world.pick(step.at), step.action);
       else if (step.who === "operator") this.#maintenance.run(this.#world.pick(step.at), step.action);
       else this.#work.run(this.#world.pick(step.at), step.action);
     }
@@ -210,6 +229,7 @@ class Run {
     const { cluster } = this.#world;
     this.#world.note("the troubles are over");
     if (this.#world.archive !== undefined) this.#world.archive.isFailing = false;
+    this.#witness?.end();
     await this.#nemesis.end();
     let limitMs = this.#world.nowMs() + convergenceMs;
     const within = async (what: string, isSo: () => boolean): Promise<void> => {
@@ -241,6 +261,10 @@ class Run {
       await within("maintenance does not end", () => this.#maintenance.isIdle());
       const openSpans = () => cluster.running.flatMap((id) => [...(cluster.get(id).tracer?.open.values() ?? [])]);
       await within("a span of the store does not end", () => !openSpans().some((name) => name.startsWith("mvcc.")));
+    }
+    if (this.#witness !== undefined) {
+      limitMs += 3 * convergenceMs; // A peer that has failed repeatedly has to stay well for a minute.
+      await within("the witness does not name both voters", () => this.#witness?.isRedundant() === true);
     }
     const isLevel = (): boolean =>
       new Set(cluster.running.map((id) => this.#member(id).state.mvcc.applied.index)).size === 1;
@@ -313,6 +337,7 @@ class Run {
 
   #checkEnd(): void {
     this.#log.close();
+    this.#locks?.check();
     const { revisions } = this.#world.truth;
     const past = new PastStates(revisions);
     for (const watcher of this.#watchers) watcher.check(revisions, past);
@@ -394,6 +419,9 @@ class Run {
       ...this.#restored,
       ...this.#world.runtimes.counts,
       ...this.#liveness?.counts,
+      ...this.#world.witness?.counts,
+      ...this.#witness?.counts,
+      ...this.#locks?.counts,
     };
   }
 }

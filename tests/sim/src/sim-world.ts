@@ -14,6 +14,7 @@ import { SimTracer } from "./sim-tracer.js";
 import { type Pace, SlowReader } from "./slow-reader.js";
 import type { Trace } from "./trace.js";
 import { type LeaseJudge, Truth } from "./truth.js";
+import { SimWitness } from "./witness/sim-witness.js";
 
 /** How a unary call of a client ended: as the server said, or without a word from it. `unsent` says that no server ever saw it. */
 export type CallEnd = Ending | Readonly<{ silence: "lost" | "timeout" | "unsent" }>;
@@ -45,6 +46,7 @@ export class SimWorld {
   readonly trace: Trace;
   readonly setting: Setting;
   readonly archive: SimArchive | undefined;
+  readonly witness: SimWitness | undefined;
   readonly runtimes = new SimRuntimes();
   /** For what clients draw while the run goes on. */
   readonly random: SimulatedRandom;
@@ -70,6 +72,9 @@ export class SimWorld {
     const { open = SimMember.open } = options;
     this.setting = options.setting;
     this.archive = options.setting.hasBackup === true ? new SimArchive(options.seed) : undefined;
+    const after = (ms: number, run: () => void): void => void this.cluster.clock.after(ms, run);
+    const time = { after, note: (text: string) => this.note(text) };
+    this.witness = options.setting.hasWitness === true ? new SimWitness(options.seed, time) : undefined;
     this.trace = options.trace;
     this.truth = new Truth(options.leases);
     const witness = {
@@ -96,6 +101,7 @@ export class SimWorld {
           ...(this.setting.clientsSeed !== undefined && { tokens: new SimpleTokens({ ttlMs: 4000 }, world) }),
           memory: this.setting.hasMemoryPressure ? this.runtimes.start(world.clock, this.random.fork()) : undefined,
           ...this.archive?.portsOf(world),
+          ...this.witness?.portsOf(world),
         });
       },
       onDark: (member) => {

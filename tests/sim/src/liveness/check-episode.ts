@@ -31,7 +31,7 @@ export function checkEpisode(episode: Episode): Violation | undefined {
   return undefined;
 }
 
-function isGradual({ fault }: FaultyLink): boolean {
+export function isGradual({ fault }: FaultyLink): boolean {
   return fault !== "reset" && (fault.lossChance !== undefined || fault.bytesPerSecond !== undefined);
 }
 
@@ -42,7 +42,8 @@ function mayFail({ at, beganMs, error }: Outcome, { faults, snapshotAtMs }: Epis
 }
 
 /** The share of requests that fail or are slow, times the duration. A paused process cannot send its clients away. */
-function downtimeOf({ balanced, faults, beganMs, endedMs }: Episode): number {
+export function downtimeOf(episode: Pick<Episode, "balanced" | "faults" | "beganMs" | "endedMs">): number {
+  const { balanced, faults, beganMs, endedMs } = episode;
   const counted = balanced.filter((one) => one.beganMs >= beganMs && faults.members.get(one.at) !== "paused");
   const bad = counted.filter(({ error, tookMs }) => error !== undefined || tookMs > slowMs);
   return Math.round((bad.length / counted.length) * (endedMs - beganMs));

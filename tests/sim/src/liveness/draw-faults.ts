@@ -31,7 +31,7 @@ export function drawFaults({ leader, voters, learners }: Roles, random: Simulate
 }
 
 /** One link, all links alike, or each in its own way. */
-function drawLinks(member: MemberId, peers: readonly MemberId[], random: SimulatedRandom): FaultyLink[] {
+export function drawLinks(member: MemberId, peers: readonly MemberId[], random: SimulatedRandom): FaultyLink[] {
   const draw = () => ({ fault: drawLinkFault(random), way: random.pick(["both", "both", "in", "out"] as const) });
   const common = random.chance(0.6) ? draw() : undefined;
   return (random.chance(0.25) ? [random.pick(peers)] : peers).flatMap((peer) => {

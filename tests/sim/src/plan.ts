@@ -1,5 +1,5 @@
 import type { MixedAction } from "./mixed-plan.js";
-import type { WitnessAction } from "./witness/witness-work.js";
+import type { WitnessFault } from "./witness/sim-witness.js";
 
 /** One thing that a client does. Members and keys are picks: numbers that are taken modulo what there is when it happens. */
 export type ClientAction = Readonly<
@@ -145,6 +145,14 @@ export type Setting = Readonly<{
 
 /** A run: a seed for all that chance decides while it goes on, and what is to happen. */
 export type Plan = Readonly<{ seed: number; setting: Setting; faultsMs: number; steps: readonly Step[] }>;
+
+export type WitnessAction = Readonly<
+  | { kind: "impair"; isBoth: boolean; fault: WitnessFault; forMs: number }
+  /** Removes the witness, and adds another. */
+  | { kind: "replace-witness" }
+  /** Removes a voter, whatever its state, and adds a new machine. */
+  | { kind: "replace-machine"; member: number; isLearner: boolean }
+>;
 
 export type OperatorAction = Readonly<{
   kind: "snapshot" | "copy" | "scrub" | "usage" | "inspect" | "mirror" | "search";

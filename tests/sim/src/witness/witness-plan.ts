@@ -1,8 +1,7 @@
 import { SimulatedRandom } from "@quorate/testkit";
 import { livenessPlan } from "../liveness/liveness-plan.js";
 import { makePlan, type PlanOptions } from "../make-plan.js";
-import type { Plan, Step } from "../plan.js";
-import type { WitnessAction } from "./witness-work.js";
+import type { Plan, Step, WitnessAction } from "../plan.js";
 
 /** The run of this seed for two voters with a witness, with faults of the witness and of their link added. */
 export function witnessPlan(seed: number, options: PlanOptions = {}): Plan {

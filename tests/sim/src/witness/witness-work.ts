@@ -1,17 +1,10 @@
 import type { MemberId } from "@quorate/common";
 import { MemberRemoveRequest, WitnessAddRequest, WitnessRemoveRequest } from "@quorate/proto";
 import type { ClientWork } from "../client-work.js";
+import type { WitnessAction } from "../plan.js";
 import { SimFailure } from "../sim-failure.js";
 import type { SimWorld } from "../sim-world.js";
-import type { SimWitness, WitnessFault } from "./sim-witness.js";
-
-export type WitnessAction = Readonly<
-  | { kind: "impair"; isBoth: boolean; fault: WitnessFault; forMs: number }
-  /** Removes the witness, and adds another. */
-  | { kind: "replace-witness" }
-  /** Removes a voter, whatever its state, and adds a new machine. */
-  | { kind: "replace-machine"; member: number; isLearner: boolean }
->;
+import type { SimWitness } from "./sim-witness.js";
 
 const service = "/quoratepb.Witness/";
 const request = WitnessAddRequest.encode({ url: "s3://bucket/witness" });

@@ -49,9 +49,7 @@ export class ClaimPolicy {
 
     if (isFailing && voters.alone === self) return "rest";
     if (isFailing) return this.#evidenceMs >= dueMs && view.stall.cause !== "log" ? "claim" : "watch";
-    // A follower that lags or stalls must learn that its leader commits without it, to send its clients there.
-    if (view.leader !== self) return canLead(view) && view.starvation === "none" ? "rest" : "watch";
-    if (this.#currentSinceMs === this.#nowMs) return "rest";
+    if (view.leader !== self || this.#currentSinceMs === this.#nowMs) return "rest";
     const isHealthy = this.#nowMs - this.#healthySinceMs > this.#releaseDelayMs;
     return isHealthy || this.#nowMs - this.#currentSinceMs > limits.backoffFactorMax * periodMs
       ? "release"

@@ -21,6 +21,8 @@ export type MemberStatus = Readonly<{
   /** It gets the CPU time that it asks for, and has no limit on that. Release 0.5 states neither. */
   hasSpareCpu: boolean;
   isUnlimited: boolean;
+  /** It commits without the other voter, after a claim at their witness. */
+  isAlone?: boolean;
   appliedIndex: number;
   /** The last term whose leader it knows to have stepped down, or has given up; 0 if none. */
   endedTerm: number;
@@ -65,6 +67,8 @@ const flag = {
   spareCpu: 64,
   unlimited: 128,
 };
+/** The flags are full, so this one is set in the grade of each link. Release 0.5 then reads the grade as unknown. */
+const aloneBit = 128;
 const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
 const numberBytes = 6;
 const linkBytes = 9;
@@ -88,8 +92,9 @@ export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }:
   out.writeUIntBE(status.appliedIndex % 2 ** 48, at.applied, numberBytes);
   out.writeUIntBE(status.endedTerm % 2 ** 48, at.ended, numberBytes);
   let next = at.links;
+  const alone = status.isAlone === true ? aloneBit : 0;
   for (const [member, grade] of status.links)
-    next = out.writeUInt8(linkGrades.indexOf(grade), out.writeBigUInt64BE(member, next));
+    next = out.writeUInt8(linkGrades.indexOf(grade) | alone, out.writeBigUInt64BE(member, next));
   return out;
 }
 
@@ -120,7 +125,7 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
   if (bytes.length < end) return undefined;
   const links = new Map<MemberId, LinkGrade>();
   for (let next = at.links; next < end; next += linkBytes)
-    links.set(bytes.readBigUInt64BE(next) as MemberId, linkGrades[bytes.readUInt8(next + 8)] ?? "unknown");
+    links.set(bytes.readBigUInt64BE(next) as MemberId, linkGrades[bytes.readUInt8(next + 8) & ~aloneBit] ?? "unknown");
   const flags = bytes.readUInt8(at.flags);
   return {
     echo: {
@@ -135,6 +140,7 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
       isThrottled: (flags & flag.throttled) !== 0,
       hasSpareCpu: (flags & flag.spareCpu) !== 0,
       isUnlimited: (flags & flag.unlimited) !== 0,
+      isAlone: links.size > 0 && (bytes.readUInt8(at.links + 8) & aloneBit) !== 0,
       appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
       endedTerm: bytes.readUIntBE(at.ended, numberBytes),
       links,

@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { downtimeOf, isGradual } from "../liveness/check-episode.js";
 import { describeFaults, drawLinks, type Faults } from "../liveness/draw-faults.js";
 import { findRoles, injectFaults, type Parts } from "../liveness/liveness.js";
-import { RetryingClient, timeoutMs } from "../liveness/retrying-client.js";
+import { type Outcome, RetryingClient, timeoutMs } from "../liveness/retrying-client.js";
 import { SimFailure } from "../sim-failure.js";
 import type { SimWitness } from "./sim-witness.js";
 import type { WitnessWork } from "./witness-work.js";
@@ -76,8 +76,10 @@ export class PairLiveness {
     const sides = pinned.filter((_, at) => faults.healthy.includes(voters[at] as MemberId));
     const survivor = sides.toSorted((one, other) => downtime(one) - downtime(other))[0] as RetryingClient;
     if (kind === "witness" || kind === "restarts") {
-      // A request that a stopping member has taken ends with its connection, as in any cluster.
-      const failed = balanced.outcomes.find(({ error }) => error !== undefined && !/lost|stopped/.test(error));
+      // As in any cluster, a request ends with the member that has taken it, and a snapshot hides the outcome of a write.
+      const isExcused = ({ at, beganMs, error = "" }: Outcome): boolean =>
+        kind === "restarts" && (/lost|stopped/.test(error) || (world.truth.snapshotAtMs.get(at) ?? 0) >= beganMs);
+      const failed = balanced.outcomes.find((one) => one.error !== undefined && !isExcused(one));
       if (failed !== undefined) fail("no request fails", JSON.stringify({ ...failed, at: `${failed.at}` }));
       if (kind === "witness" && (downtime(balanced) > 0 || this.#store.counts.claims > claimsBefore))
         fail("losing the witness costs nothing", `${downtime(balanced)} ms of downtime`);

@@ -161,7 +161,9 @@ export class AvailabilityMachine {
       self,
       timing,
       isMasking,
-      voters: this.#peers.some(({ id, status }) => id === leader && status?.isAlone) ? { ...voters, alone: leader } : voters,
+      voters: this.#peers.some(({ id, status }) => id === leader && status?.isAlone)
+        ? { ...voters, alone: leader }
+        : voters,
       links: this.#peers.filter(({ id }) => voters.ids.includes(id)),
       leader,
       leaderlessMs: this.#leaderlessMs,

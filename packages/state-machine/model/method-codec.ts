@@ -10,7 +10,7 @@ const codecs = new Map<string, { request: MessageCodec<unknown>; response: Messa
 export const pathOf = (method: string): string =>
   method.startsWith("Lock/")
     ? `/v3lockpb.${method}`
-    : /^(Insight|Migration)\//.test(method)
+    : /^(Insight|Migration|Witness)\//.test(method)
       ? `/quoratepb.${method}`
       : `/etcdserverpb.${method}`;
 

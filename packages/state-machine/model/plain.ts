@@ -24,6 +24,7 @@ export function plainOf(value: unknown): Plain {
 const textFields: ReadonlySet<string> = new Set([
   "kind",
   "peerURLs",
+  "url",
   "name",
   "password",
   "hashedPassword",

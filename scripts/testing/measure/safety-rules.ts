@@ -187,6 +187,18 @@ export const safetyRules: readonly SafetyRule[] = [
     breach: ["revision === this.#seenRevision", "true"],
     test: "core/access/access",
   },
+  {
+    rule: "Only a member that the witness's last record names may claim.",
+    file: "apps/server/src/core/witness/claims.ts",
+    breach: ["!members.includes(self)", "false"],
+    test: "cluster/witness",
+  },
+  {
+    rule: "A leader that acts alone commits only what is on its own disk.",
+    file: "packages/raft/src/act-alone.ts",
+    breach: ["voters: [raft.id]", "voters: raft.confState.voters.slice(-1)"],
+    test: "act-alone",
+  },
 ];
 
 export const packageOf = ({ file }: SafetyRule): string => file.slice(0, file.indexOf("/src/"));

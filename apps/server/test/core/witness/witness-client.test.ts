@@ -1,0 +1,66 @@
+import type { ClusterId, MemberId } from "@quorate/common";
+import { SimulatedClock } from "@quorate/testkit";
+import { expect, it } from "vitest";
+import { recordName } from "../../../src/core/witness/record-format.js";
+import { WitnessClient } from "../../../src/core/witness/witness-client.js";
+import { MemoryWitness } from "../../support/memory-witness.js";
+
+const member = 1n as MemberId;
+const address = { url: "s3://bucket", id: "5f".repeat(16) };
+const record = (number: number) => {
+  return { witness: address.id, number, term: 2, position: { term: 2, index: number }, members: [member] };
+};
+
+function build() {
+  const [store, clock] = [new MemoryWitness(), new SimulatedClock()];
+  const open = (cluster = 7n) =>
+    new WitnessClient(address, { cluster: cluster as ClusterId, member }, 2000, {
+      clock,
+      openWitness: () => store.open(member),
+    });
+  return { store, clock, open };
+}
+
+it("finds the latest record from any known one, in few reads", async () => {
+  const { store, open } = build();
+  const [writer, follower] = [open(), open()];
+  for (let number = 0; number <= 600; number++) {
+    expect(await writer.append(record(number))).toBe(true);
+    store.reads = 0;
+    expect(await open().refresh()).toMatchObject(record(number));
+    expect(store.reads).toBeLessThanOrEqual(3 + 4 * Math.log2(1 + number));
+    if (number % 7 === 0) expect((await follower.refresh()).number).toBe(number);
+  }
+  expect(await open().append(record(600))).toBe(false);
+});
+
+it("refuses a store that has lost the record that it knows", async () => {
+  const { store, open } = build();
+  const client = open();
+  for (const number of [0, 1]) await client.append(record(number));
+  store.objects.delete(recordName(address.id, 1));
+  await expect(client.refresh()).rejects.toThrow("000000000001.json is missing");
+});
+
+it("refuses a record that is cut short, misplaced or of another cluster", async () => {
+  const { store, open } = build();
+  await open().append(record(0));
+  await expect(open(8n).refresh()).rejects.toThrow("is corrupt");
+  const first = store.objects.get(recordName(address.id, 0)) as Uint8Array;
+  for (const bytes of [first, first.subarray(0, 40), new Uint8Array(0)]) {
+    store.objects.set(recordName(address.id, 1), bytes);
+    await expect(open().refresh()).rejects.toThrow("000000000001.json is corrupt");
+  }
+});
+
+it("gives up a call that hangs, and aborts it", async () => {
+  const clock = new SimulatedClock();
+  const signals: AbortSignal[] = [];
+  const hang = (_: string, signal: AbortSignal) => new Promise<never>(() => void signals.push(signal));
+  const openWitness = () => ({ read: hang, create: () => Promise.resolve(true), close: () => {} });
+  const client = new WitnessClient(address, { cluster: 7n as ClusterId, member }, 2000, { clock, openWitness });
+  const outcome = expect(client.refresh()).rejects.toThrow("it did not respond within 2s");
+  await clock.advance(2000);
+  await outcome;
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
+});

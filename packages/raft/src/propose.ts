@@ -111,8 +111,7 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
     const reason = refusalOfConfChange(raft, leader, entry);
     if (reason === undefined) {
       leader.pendingConfIndex = index;
-      // The others may be a quorum without this member as soon as they have applied its removal.
-      if (leader.alone !== undefined && mayEndOwnVote(raft, entry)) leader.alone = undefined;
+      if (leader.alone !== undefined && mayOutvote(raft, entry)) leader.alone = undefined;
       continue;
     }
     entries = entries.with(i, { kind: "normal", data: emptyData });
@@ -132,9 +131,12 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
   return refusal;
 }
 
-function mayEndOwnVote({ id }: RaftState, entry: ProposedEntry): boolean {
+/** Whether the others may be a quorum without this member, as soon as they have applied this change. */
+function mayOutvote({ id, confState: { voters } }: RaftState, entry: ProposedEntry): boolean {
   const change = decodeConfChange(entry.kind, entry.data);
   const parts = change.version === 1 ? [change.change] : change.changes;
+  const added = parts.filter(({ kind, member }) => kind === "add-voter" && !voters.includes(member));
+  if (voters.length + added.length > 2) return true;
   return parts.some(({ kind, member }) => member === id && (kind === "remove" || kind === "add-learner"));
 }
 

@@ -32,7 +32,7 @@ export type RaftInput =
   /**
    * The leader of `term`, or its candidate whose own vote is stored, becomes a quorum by itself. This is safe only if
    * it has every committed entry, and no other member can be elected without its vote. It ends with the leadership,
-   * with "stop-acting-alone", or when the member's own removal enters the log.
+   * with "stop-acting-alone", or when the member's own removal or a third voter enters the log.
    */
   | { kind: "act-alone"; term: Term }
   | { kind: "stop-acting-alone" }

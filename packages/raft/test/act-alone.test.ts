@@ -58,6 +58,9 @@ describe("a leader that acts alone", () => {
   it.each([
     ["remove", 1, false],
     ["add-learner", 1, false],
+    ["add-voter", 3, false],
+    ["add-voter", 2, true],
+    ["add-learner", 3, true],
     ["update", 1, true],
     ["remove", 2, true],
   ] as const)("after the change %s of member %i: %s", (kind, member, isAlone) => {

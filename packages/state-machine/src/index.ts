@@ -37,6 +37,7 @@ export {
   decodeMemberChanges,
   encodeMemberChange,
   findMemberFault,
+  addsThirdVoter,
   findWitnessFault,
   type MemberChange,
   type MemberRequest,

@@ -240,7 +240,11 @@ export function openKernel(
     conditions,
     availability,
     claims,
-    changeMembers: new ChangeMembers({ state, proposals, requests, others }, options.bootstrap, ports),
+    changeMembers: new ChangeMembers(
+      { state, proposals, requests, others, voters: () => claims.voters },
+      options.bootstrap,
+      ports,
+    ),
     copies: internalsOf(state.mvcc),
   };
 }

@@ -8,8 +8,8 @@ import { MemoryWitness } from "../support/memory-witness.js";
 const mustStart = clusters();
 const url = "s3://bucket/prefix";
 
-async function build({ members = 2 } = {}) {
-  const options: Partial<MemberOptions> = {};
+async function build({ members = 2, isReconfigStrict = true } = {}) {
+  const options: Partial<MemberOptions> = { isReconfigStrict };
   const store = new MemoryWitness();
   const storeOf = new Map<MemberId, MemoryWitness>();
   const harness = await mustStart({
@@ -26,8 +26,8 @@ async function build({ members = 2 } = {}) {
   return { harness, cluster: harness.cluster, store, storeOf, leader, follower, errorOf, options };
 }
 
-async function witnessed() {
-  const built = await build();
+async function witnessed({ isReconfigStrict = true } = {}) {
+  const built = await build({ isReconfigStrict });
   const { harness, cluster, follower } = built;
   await cluster.advance(5000);
   await harness.must(follower, "Witness/Add", { url });
@@ -97,6 +97,45 @@ describe("two voters with a witness", () => {
     await put(leader);
     cluster.crash(follower, "power");
     expect(await errorOf(leader, "KV/Put", { key: "a" })).toContain("timed out");
+  });
+
+  it("elect a leader when the one with the shorter log claims at a slow store", async () => {
+    const { harness, cluster, store, leader, follower, put } = await witnessed();
+    for (const id of [leader, follower]) store.cutOff.add(id);
+    cluster.network.partition([[leader]]);
+    harness.begin(leader, "KV/Put", { key: "b" });
+    await cluster.advance(4000);
+    store.delay = () => new Promise((resolve) => cluster.clock.after(50, resolve));
+    store.cutOff.delete(follower);
+    await cluster.until(() => harness.member(follower).core.claims.report()?.problem === undefined);
+    cluster.network.heal();
+    expect(await put(follower)).toBeLessThan(500);
+    expect(store.records.slice(0, 2)).toEqual(["1,2", `${follower}`]);
+  });
+
+  it("leave the claim to the follower while the leader's own removal is pending", async () => {
+    const { harness, cluster, store, leader, follower, put } = await witnessed({ isReconfigStrict: false });
+    cluster.network.impair(leader, follower, { isCut: true });
+    harness.begin(leader, "Cluster/MemberRemove", { ID: `${leader}` });
+    await cluster.advance(1500);
+    await put(follower);
+    expect(store.records).toEqual(["1,2", `${follower}`]);
+  });
+
+  it("refuse to remove the member that serves alone, although its peer seems connected", async () => {
+    const { cluster, leader, follower, put, errorOf } = await witnessed();
+    cluster.network.impair(leader, follower, { isCut: true });
+    expect(await errorOf(leader, "Cluster/MemberRemove", { ID: `${leader}` })).toContain("unhealthy cluster");
+    await put(leader);
+  });
+
+  it("refuse a third voter, also through the follower, but no learner", async () => {
+    const { harness, follower, errorOf } = await witnessed();
+    const refusal = "cannot have a third voter";
+    expect(await errorOf(follower, "Cluster/MemberAdd", { peerURLs: ["http://10.0.0.9:2380"] })).toContain(refusal);
+    const learner = await harness.join(follower, { isLearner: true });
+    await harness.level();
+    expect(await errorOf(follower, "Cluster/MemberPromote", { ID: `${learner}` })).toContain(refusal);
   });
 
   it("keep a follower that is slow but makes progress", async () => {

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { WitnessStore } from "../../src/core/contract/witness-store.js";
 
-/** An object store in memory that responds at once. */
+/** An object store in memory. */
 export class MemoryWitness {
   readonly objects = new Map<string, Uint8Array>();
   /** The members that cannot reach it, and those that may only read. */
@@ -9,6 +9,8 @@ export class MemoryWitness {
   readonly readOnly = new Set<MemberId>();
   overwrites = false;
   reads = 0;
+  /** Precedes each creation. */
+  delay = (): Promise<void> => Promise.resolve();
 
   /** The members that each record names, oldest first. */
   get records(): string[] {
@@ -29,6 +31,7 @@ export class MemoryWitness {
       },
       create: async (name, bytes) => {
         check();
+        await this.delay();
         if (this.readOnly.has(member)) throw new Error("access was denied");
         if (this.objects.has(name) && !this.overwrites) return false;
         this.objects.set(name, bytes);

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, link, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { invalidArgument } from "@quorate/common";
+import { invalidArgument, withCode } from "@quorate/common";
 import { inheritOwnerInBackground } from "@quorate/common/internal";
 import { CallSlots } from "./call-slots.js";
 import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
@@ -30,6 +30,16 @@ function unlessExists(error: unknown): false {
   return false;
 }
 
+/** Each attempt to add a witness opens a store. They share the slot of their directory for as long as any is in use. */
+const witnessSlots = new Map<string, WeakRef<CallSlots>>();
+
+function witnessSlotsOf(root: string): CallSlots {
+  for (const [path, slots] of witnessSlots) if (slots.deref() === undefined) witnessSlots.delete(path);
+  const slots = witnessSlots.get(root)?.deref() ?? new CallSlots(callsMax.witness);
+  witnessSlots.set(root, new WeakRef(slots));
+  return slots;
+}
+
 /** Stores each object as a file that only its owner can read. */
 export class DirectoryStore implements ObjectStore {
   readonly #root: string;
@@ -39,7 +49,7 @@ export class DirectoryStore implements ObjectStore {
 
   constructor(root: string, purpose: StorePurpose) {
     this.#root = root;
-    this.#slots = new CallSlots(callsMax[purpose]);
+    this.#slots = purpose === "witness" ? witnessSlotsOf(root) : new CallSlots(callsMax[purpose]);
     this.#createsRoot = purpose === "backup";
   }
 
@@ -54,7 +64,11 @@ export class DirectoryStore implements ObjectStore {
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const path = join(this.#root, name);
     const call = this.#caller("read", path, signal);
-    const opening = call(() => open(path, "r").catch(unlessMissing));
+    const opening = call(async () => {
+      // NFS remembers for up to a minute that a file is missing. Opening its folder makes it ask again.
+      if (!this.#createsRoot) await (await open(dirname(path), "r").catch(unlessMissing))?.close();
+      return open(path, "r").catch(unlessMissing);
+    });
     try {
       const file = await untilAborted(opening, signal);
       if (file === undefined) {
@@ -213,7 +227,8 @@ async function write(file: FileHandle, chunks: Iterable<Uint8Array> | AsyncItera
 async function linkOnce(temporary: string, path: string): Promise<boolean> {
   if (await link(temporary, path).then(() => true, unlessExists)) return true;
   // NFS repeats a request whose response was lost, and may then find the link that it has made itself.
-  if ((await stat(temporary)).nlink > 1) throw new Error("the file system reports both success and failure");
+  if ((await stat(temporary)).nlink > 1)
+    throw withCode("store/ambiguous", new Error("the file system reports both success and failure"));
   return false;
 }
 

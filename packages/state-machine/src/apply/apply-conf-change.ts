@@ -2,7 +2,7 @@ import { assert } from "@quorate/common";
 import { MemberAddResponse, MemberListResponse } from "@quorate/proto";
 import type { ConfChange, RaftNode } from "@quorate/raft";
 import { saveConfState } from "../state/conf-state-json.js";
-import { decodeMemberChanges, findMemberFault, type MemberChange } from "../state/member-change.js";
+import { addsThirdVoter, decodeMemberChanges, findMemberFault, type MemberChange } from "../state/member-change.js";
 import { type Membership, type MembershipWriter, memberToWire } from "../state/membership.js";
 import {
   type ApplyContext,
@@ -46,6 +46,9 @@ export function applyConfChange(
 
 /** Makes a change for which `findMemberFault` has found no fault. */
 export function applyToTable(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
+  // Only a race or version 0.5.0 proposes a third voter beside a witness. That version applies it, so this one must too.
+  if (membership.witness !== undefined && (addsThirdVoter(membership, change) || membership.voters().length > 2))
+    membership.setWitness(writer, undefined);
   if (change.kind === "add") return membership.put(writer, change.record);
   if (change.kind === "remove") return membership.remove(writer, change.id);
   if (change.kind === "witness") return membership.setWitness(writer, change.witness);

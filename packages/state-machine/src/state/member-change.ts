@@ -100,7 +100,7 @@ export function findMemberFault(membership: Membership, change: MemberChange): F
       return findAddFault(membership, change, known);
     case "promote":
       if (known === undefined) return { code: "server/member-not-found" };
-      return known.isLearner ? findVoterFault(membership) : { code: "server/member-not-learner" };
+      return known.isLearner ? undefined : { code: "server/member-not-learner" };
     case "remove":
       return known === undefined ? { code: "server/member-not-found" } : undefined;
     case "update":
@@ -116,7 +116,7 @@ function findAddFault(
 ): Fault | undefined {
   if (known !== undefined) return { code: "server/member-exists" };
   if (isUrlTaken(membership, record)) return { code: "server/peer-url-exists" };
-  if (!record.isLearner) return findVoterFault(membership);
+  if (!record.isLearner) return undefined;
   const learners = membership.list().filter((member) => member.isLearner).length;
   return learners + 1 > learnersMax ? { code: "server/too-many-learners" } : undefined;
 }
@@ -132,10 +132,10 @@ export function findWitnessFault(membership: Membership): Fault | undefined {
     : { code, reason: `a witness needs exactly two voters, and the cluster has ${voters}` };
 }
 
-/** Two of three voters would be a quorum without the one that serves alone. */
-function findVoterFault(membership: Membership): Fault | undefined {
-  const isThird = membership.witness !== undefined && membership.voters().length >= 2;
-  return isThird ? { code: "server/third-voter" } : undefined;
+/** A witness serves two voters only: two of three would be a quorum without the one that acts alone. */
+export function addsThirdVoter(membership: Membership, change: MemberChange): boolean {
+  const addsVoter = change.kind === "promote" || (change.kind === "add" && !change.record.isLearner);
+  return addsVoter && membership.voters().length >= 2;
 }
 
 function isUrlTaken(membership: Membership, { id, peerURLs }: MemberRecord): boolean {

@@ -25,15 +25,13 @@ it("adds a witness only to two voters that have none", () => {
   expect(machine.raft.confState.voters).toEqual([a, b]);
 });
 
-it("refuses a third voter, but no learner, until the witness is removed", () => {
+it("drops the witness for a third voter, which version 0.5.0 would add too", () => {
   const machine = withVoters(a, b);
   machine.change({ kind: "witness", witness });
-  expect(machine.add(memberRecord(c))).toBe("server/third-voter");
   expect(machine.add(memberRecord(c, true))).toBe("done");
-  expect(machine.change({ kind: "promote", id: c })).toBe("server/third-voter");
-  expect(machine.change({ kind: "witness", witness: undefined })).toBe("done");
-  expect(machine.state.membership.witness).toBeUndefined();
+  expect(machine.state.membership.witness).toEqual(witness);
   expect(machine.change({ kind: "promote", id: c })).toBe("done");
+  expect(machine.state.membership.witness).toBeUndefined();
 });
 
 it("keeps the witness while a voter is replaced", () => {

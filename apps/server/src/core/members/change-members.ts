@@ -3,8 +3,10 @@ import { type MemberRecord, memberIdOf } from "@quorate/datadir";
 import { MemberCondition } from "@quorate/proto";
 import type { ConfChange } from "@quorate/raft";
 import {
+  addsThirdVoter,
   decodeMemberChanges,
   encodeMemberChange,
+  findMemberFault,
   type MemberChange,
   type MemberRequest,
   type MemberState,
@@ -12,6 +14,7 @@ import {
 } from "@quorate/state-machine";
 import type { ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
+import type { Voters } from "../contract/quorum.js";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
@@ -33,13 +36,14 @@ export class ChangeMembers implements RequestOwner {
   readonly #proposals: Proposals;
   readonly #requests: Requests;
   readonly #others: OtherMembers;
+  readonly #voters: () => Voters;
   readonly #options: ReconfigOptions;
   readonly #ports: Ports;
   /** Callbacks that are told the outcome of a change, by the serial of its request. */
   readonly #waiting = new Map<number, (outcome: Outcome) => void>();
 
   constructor(
-    parts: { state: MemberState; proposals: Proposals; requests: Requests; others: OtherMembers },
+    parts: { state: MemberState; proposals: Proposals; requests: Requests; others: OtherMembers; voters(): Voters },
     options: ReconfigOptions,
     ports: Ports,
   ) {
@@ -47,6 +51,7 @@ export class ChangeMembers implements RequestOwner {
     this.#proposals = parts.proposals;
     this.#requests = parts.requests;
     this.#others = parts.others;
+    this.#voters = parts.voters;
     this.#options = options;
     this.#ports = ports;
   }
@@ -89,6 +94,9 @@ export class ChangeMembers implements RequestOwner {
    * @param tell gets the outcome when the change is applied.
    */
   propose(serial: number, change: MemberChange, tell: (outcome: Outcome) => void, trace?: SpanContext): void {
+    const { membership } = this.#state;
+    if (membership.witness !== undefined && addsThirdVoter(membership, change))
+      return tell({ kind: "refused", fault: findMemberFault(membership, change) ?? { code: "server/third-voter" } });
     this.#waiting.set(serial, tell);
     this.#proposals.proposeConfChange(serial, encodeMemberChange(change), trace);
   }
@@ -140,6 +148,7 @@ export class ChangeMembers implements RequestOwner {
     const healthyBeforeMs = clock.monotonicMs() - healthyAfterMs;
     return {
       members: membership.list(),
+      alone: this.#voters().alone,
       isConnected: (id) => sinceMs(id) !== undefined,
       isHealthy: (id) => (sinceMs(id) ?? Number.POSITIVE_INFINITY) < healthyBeforeMs,
     };

@@ -223,6 +223,7 @@ export const promotionRefused = "refused: ";
  * that travels.
  */
 const finalFaults = [
+  "server/third-voter",
   "server/member-not-found",
   "server/member-removed",
   "server/member-not-learner",

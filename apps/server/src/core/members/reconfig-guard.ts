@@ -10,6 +10,8 @@ export type ClusterHealth = Readonly<{
   isConnected(id: MemberId): boolean;
   /** True for this member itself, and for those that it has been connected to for a while. */
   isHealthy(id: MemberId): boolean;
+  /** The voter that serves without the other, after a claim at their witness. */
+  alone?: MemberId | undefined;
 }>;
 
 /** Why a change is refused, and the line for the log. */
@@ -51,6 +53,7 @@ function findAddObstacle({ isLearner }: MemberRecord, { members, isHealthy }: Cl
 function findRemoveObstacle(id: MemberId, health: ClusterHealth): Obstacle | undefined {
   const { members, isConnected, isHealthy } = health;
   if (members.some((member) => member.id === id && member.isLearner)) return undefined;
+  if (id === health.alone) return unhealthy("remove", { "requested-member-remove": id.toString(16) });
   const voters = votersOf(members);
   const staying = voters.filter((voter) => voter.id !== id);
   const started = startedOf(staying);

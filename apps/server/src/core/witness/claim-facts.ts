@@ -1,7 +1,7 @@
 // Reads what the protocol needs to know from a running member.
 import type { LogIndex } from "@quorate/common";
 import { decodeConfChange, type MemoryLog, type RaftNode } from "@quorate/raft";
-import { decodeMemberChanges, type MemberChange, type MemberState } from "@quorate/state-machine";
+import { addsThirdVoter, decodeMemberChanges, type MemberChange, type MemberState } from "@quorate/state-machine";
 import type { Progress } from "../contract/progress.js";
 import type { VoteDelay } from "../peers/vote-delay.js";
 import { readConfChange } from "../wire/conf-change-id.js";
@@ -36,18 +36,20 @@ export function claimFactsOf(parts: FactParts): ClaimFacts {
   };
 }
 
-function pendingChanges({ raft, log, progress }: FactParts): ClaimFacts["pending"] {
+function pendingChanges({ state, raft, log, progress }: FactParts): ClaimFacts["pending"] {
   const changes: MemberChange[] = [];
   for (let index = progress.applied.index + 1; index <= log.lastIndex; index++) {
     const entry = log.at(index as LogIndex);
     // A snapshot that is being installed may contain any change.
-    if (entry === undefined) return { count: Number.POSITIVE_INFINITY, removesSelf: true };
+    if (entry === undefined) return { count: Number.POSITIVE_INFINITY, outvotesSelf: true };
     if (entry.kind === "normal") continue;
     changes.push(...decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change));
   }
   return {
     count: changes.filter(mayChangeQuorum).length,
-    removesSelf: changes.some((change) => change.kind === "remove" && change.id === raft.id),
+    outvotesSelf: changes.some((change) =>
+      change.kind === "remove" ? change.id === raft.id : addsThirdVoter(state.membership, change),
+    ),
   };
 }
 

@@ -138,9 +138,11 @@ export class ClaimKeeper {
     if (event.kind === "vote-counted" && this.#state.stage === "campaigning") this.#ports.turn(() => this.#advance());
   }
 
-  /** Whether Raft is not to get this input. Another campaign would void the claim that a candidate is waiting for. */
-  drops({ kind }: RaftInput): boolean {
-    if (!("record" in this.#state) || (kind !== "tick" && kind !== "campaign")) return false;
+  /** Whether Raft is not to get this input. A refusal or another campaign would void the claim that a candidate awaits. */
+  drops(input: RaftInput): boolean {
+    if (!("record" in this.#state)) return false;
+    const isRefusal = input.kind === "message" && input.message.kind === "vote-response" && !input.message.isGranted;
+    if (!isRefusal && input.kind !== "tick" && input.kind !== "campaign") return false;
     return this.#parts.raft.status().role === "candidate";
   }
 
@@ -198,6 +200,7 @@ export class ClaimKeeper {
     const { raft, machine } = this.#parts;
     const link = this.#link;
     if (link === undefined) return;
+    if (this.#state.stage === "campaigning" && this.#stopping !== undefined) this.#enter(together);
     if (this.#state.stage === "campaigning") return this.#step({ kind: "vote-stored" });
     if (this.#state.stage === "alone" && !raft.isActingAlone) this.#enter(together);
     if (link.isBusy || this.#state.stage === "creating") return;

@@ -28,8 +28,8 @@ export type ClaimFacts = Readonly<{
   /** These two are as of the last applied entry. */
   voters: readonly MemberId[];
   witness: string | undefined;
-  /** The changes of the voters or the witness that are in its log and not applied. */
-  pending: Readonly<{ count: number; removesSelf: boolean }>;
+  /** The changes of the voters or the witness that are in its log and not applied, and whether one removes it or adds a third voter. */
+  pending: Readonly<{ count: number; outvotesSelf: boolean }>;
   /** Of a leader: its commit index, and the last entry that both voters have stored. */
   commit: number;
   shared: Position;
@@ -68,8 +68,8 @@ export const together: ClaimState = { stage: "together" };
 
 /** Whether this member's own vote, disk and word are a quorum. */
 export function actsAlone(state: ClaimState, { self, role, term, voters, witness, pending }: ClaimFacts): boolean {
-  // Once the peer has applied this member's removal or a second change, it may be a quorum without this member.
-  if (pending.count > 1 || pending.removesSelf || !voters.includes(self)) return false;
+  // Once the peer has applied such a change, or a second one, there may be a quorum without this member.
+  if (pending.count > 1 || pending.outvotesSelf || !voters.includes(self)) return false;
   return state.stage === "alone" && state.term === term && state.witness === witness && role !== "follower";
 }
 
@@ -127,7 +127,7 @@ export function findObstacle({ members, term, position }: WitnessRecord, facts: 
   if (isBehind || term > facts.term) return "behind-record";
   // The peer may have applied a pending change, and need neither this member nor this witness any more. A leader has to be
   // able to commit its own last change, though, such as the removal of a dead peer.
-  return pending.count > (role === "leader" ? 1 : 0) ? "pending-change" : undefined;
+  return pending.outvotesSelf || pending.count > (role === "leader" ? 1 : 0) ? "pending-change" : undefined;
 }
 
 /** The record that follows the removal of a witness. Anybody may create it, because it only prevents claims. */

@@ -74,7 +74,8 @@ export class WitnessLink {
     let isCreated = false;
     await this.#run(async () => {
       isCreated = await this.#write(() => this.client.append(record));
-      this.#isOutdated = !isCreated;
+      // Whatever has become of this record, the next one waits for a read, which limits their rate.
+      this.#isOutdated = true;
     });
     return isCreated;
   }

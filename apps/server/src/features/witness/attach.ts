@@ -9,8 +9,8 @@ import { judgeProbes, type ProbeResult, probe } from "./probe.js";
 
 /** The first call loads the store's code, and no client waits for these. */
 const callTimeoutMs = 5000;
-/** A probe makes three calls in a row. */
-const probeTimeoutMs = 4 * callTimeoutMs;
+/** A probe makes four calls in a row. */
+const probeTimeoutMs = 5 * callTimeoutMs;
 const urlLengthMax = 1024;
 
 export type AttachKernel = KernelView<
@@ -40,6 +40,9 @@ export class AttachWitness {
     kernel.questions.register(PeerQuestion.witnessProbe, async (body) => {
       const address = fromJson<WitnessAddress>(body);
       if (!/^[0-9a-f]{32}$/.test(address.id)) throw new Error("the witness's ID is malformed");
+      // The two can differ if one has run a release without witnesses meanwhile.
+      if ((await kernel.witness.catchUp()) && kernel.state.membership.witness !== undefined)
+        return toJson({ error: "it still has another one; send the removal to that member" });
       return toJson(await this.#using(address, (client) => this.#probe(client)));
     });
   }
@@ -119,6 +122,9 @@ export class AttachWitness {
       { members },
     );
     const absent = members.find((id) => !answers.some(({ member }) => member === id));
+    const [older] = this.#kernel.capabilities.ofAll("witness").lacking;
+    // It would keep the witness, and find it again after its upgrade.
+    if (older !== undefined) return refuse(this.#whyLacking(older));
     if (absent === undefined) return { witness: undefined };
     return refuse(
       `member ${others.nameOf(absent)} does not respond, and without the witness the cluster would have no quorum; start or remove that member first`,
@@ -128,9 +134,12 @@ export class AttachWitness {
   #whyUnsupported(): string | undefined {
     const { capabilities, others } = this.#kernel;
     const { lacking, unknown } = capabilities.ofAll("witness");
-    if (lacking[0] !== undefined)
-      return `member ${others.nameOf(lacking[0])} runs a release that does not support a witness, or is being repaired; upgrade it first`;
+    if (lacking[0] !== undefined) return this.#whyLacking(lacking[0]);
     return unknown[0] === undefined ? undefined : `member ${others.nameOf(unknown[0])} is not connected`;
+  }
+
+  #whyLacking(member: MemberId): string {
+    return `member ${this.#kernel.others.nameOf(member)} runs a release that does not support a witness, or is being repaired; upgrade it first`;
   }
 
   #probe(client: WitnessClient): Promise<ProbeResult> {

@@ -20,6 +20,8 @@ export async function probe(client: WitnessClient, author: string): Promise<Prob
     return { created, content: Buffer.from((await client.read(path)) ?? []).toString() };
   };
   try {
+    // Without the permission to list, S3 reports a missing object as an error.
+    await client.read(`${client.address.id}/absent`);
     return { outcomes: await Promise.all(names.map(race)) };
   } catch (error) {
     return { error: messageOf(error) };

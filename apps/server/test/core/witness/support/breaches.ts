@@ -6,7 +6,7 @@ const plain = { terms: 2, writes: 1 };
 const longer = { terms: 3, writes: 0 };
 const detailed = { terms: 2, writes: 0, hasDetails: true };
 const restores = { ...plain, restores: true };
-const noChanges = { count: 0, removesSelf: false };
+const noChanges = { count: 0, outvotesSelf: false };
 const told = (wrong: (facts: ClaimFacts) => Partial<ClaimFacts>): Breach => ({
   facts: (facts) => ({ ...facts, ...wrong(facts) }),
 });
@@ -76,9 +76,9 @@ export const breaches: Readonly<Record<string, readonly [Bounds, Breach]>> = {
     { terms: 3, writes: 0, changes: ["-V", "+W"], hasPromptWitness: true },
     { ...told(({ role }) => (role === "leader" ? { pending: noChanges } : {})), ...aloneDespiteChanges },
   ],
-  "a third voter joins beside the witness": [
-    { terms: 2, writes: 1, changes: ["+C", "-C"], hasPromptWitness: true },
-    { addsThirdVoter: true },
+  "a leader acts alone while a third voter is pending": [
+    { terms: 2, writes: 1, changes: ["+C"], hasPromptWitness: true },
+    aloneDespiteChanges,
   ],
   "the witness is removed without a record that names nobody": [
     { terms: 2, writes: 0, changes: ["-V"], restores: true },

@@ -48,7 +48,6 @@ export type Breach = Readonly<{
   actsAlone?(member: Member, facts: ClaimFacts, world: World): boolean;
   countsPeerDisk?: boolean;
   storeOverwrites?: boolean;
-  addsThirdVoter?: boolean;
 }>;
 
 type Steps = Generator<readonly [string, World]>;
@@ -146,7 +145,7 @@ export function witnessModel(bounds: Bounds, breach: Breach = {}): Model<World> 
   function isAllowed([sign, name = ""]: Change, voters: readonly string[], witness: string | undefined): boolean {
     if (name === "V" || name === "W") return sign === "-" ? witness === name : !witness && voters.length === 2;
     if (sign === "-") return voters.includes(name) && voters.length > 1;
-    return !voters.includes(name) && (voters.length < 2 || witness === undefined || breach.addsThirdVoter === true);
+    return !voters.includes(name);
   }
 
   /** What `from` can make `to` do with a message. A learner may get entries at any time. */

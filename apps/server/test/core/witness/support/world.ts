@@ -80,6 +80,7 @@ export function configurationOf({ log, applied }: Member): { voters: string[]; w
     const [sign, name] = log[index]?.change ?? "";
     if (name === "V" || name === "W") witness = sign === "+" ? name : undefined;
     else if (name !== undefined) voters = sign === "+" ? [...voters, name] : voters.filter((one) => one !== name);
+    if (voters.length > 2) witness = undefined;
   }
   return { voters, witness };
 }
@@ -89,6 +90,7 @@ export function factsOf(world: World, member: Member): ClaimFacts {
   const { voters, witness } = configurationOf(member);
   const at = (index: number) => ({ index, term: log[index - 1]?.term ?? 0 });
   const pending = log.slice(applied).flatMap(({ change }) => change ?? []);
+  const addsThird = voters.length >= 2 && pending.some((change) => /\+[ABC]/.test(change));
   return {
     self: idOf(name),
     role,
@@ -98,7 +100,7 @@ export function factsOf(world: World, member: Member): ClaimFacts {
     stored: at(stored),
     voters: voters.map(idOf),
     witness,
-    pending: { count: pending.length, removesSelf: pending.includes(`-${name}` as Change) },
+    pending: { count: pending.length, outvotesSelf: pending.includes(`-${name}` as Change) || addsThird },
     commit,
     shared: at(Math.min(...voters.map((voter) => (voter === name ? stored : (match[placeOf(voter)] ?? 0))))),
   };

@@ -115,8 +115,9 @@ describe("two voters with a witness", () => {
 
   it("leave the claim to the follower while the leader's own removal is pending", async () => {
     const { harness, cluster, store, leader, follower, put } = await witnessed({ isReconfigStrict: false });
-    cluster.network.impair(leader, follower, { isCut: true });
     harness.begin(leader, "Cluster/MemberRemove", { ID: `${leader}` });
+    await cluster.until(() => harness.member(leader).core.claims.report()?.obstacle === "pending-change");
+    cluster.network.partition([[leader]]);
     await cluster.advance(1500);
     await put(follower);
     expect(store.records).toEqual(["1,2", `${follower}`]);

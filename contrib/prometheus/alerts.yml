@@ -158,3 +158,10 @@ groups:
         annotations:
           summary: "No member of {{ $labels.job }} uploads backups."
           description: "Only the leader uploads. Check that there is one, and that all members have --backup-url."
+      - alert: QuorateWitnessNotRedundant
+        expr: min by (job) (quorate_witness_redundant) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} may not survive the next failure of a member."
+          description: "A member serves alone, or cannot use the witness. Run quoratectl witness status, and restart no member meanwhile."

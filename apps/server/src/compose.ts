@@ -30,6 +30,7 @@ import { collectLoad } from "./metrics/collect-load.js";
 import { collectMember } from "./metrics/collect-member.js";
 import { collectMemory } from "./metrics/collect-memory.js";
 import { collectClientLoad, sumOfLoads } from "./metrics/collect-traffic.js";
+import { collectWitness } from "./metrics/collect-witness.js";
 import { observeCore } from "./metrics/observe-core.js";
 import { WatchedPrefixes } from "./metrics/watched-prefixes.js";
 import { watchCpuLimit } from "./ports/cpu-limit.js";
@@ -191,6 +192,7 @@ class ServingMember implements RunningMember {
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
     collectMember(metrics, { member, quotaBytes: shownQuota(config) });
     collectLoad(metrics, member);
+    collectWitness(metrics, member.core);
     if (member.core.backup !== undefined) collectBackup(metrics, member.core.backup);
     metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list(), { isExporting: config.tracing !== undefined }));
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));

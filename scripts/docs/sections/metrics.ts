@@ -5,6 +5,7 @@ import { collectIntegrity } from "../../../apps/server/dist/metrics/collect-inte
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
+import { collectWitness } from "../../../apps/server/dist/metrics/collect-witness.js";
 import { observeCore } from "../../../apps/server/dist/metrics/observe-core.js";
 import { WatchedPrefixes } from "../../../apps/server/dist/metrics/watched-prefixes.js";
 import { MvccTelemetry } from "../../../packages/mvcc/dist/jobs/telemetry.js";
@@ -62,6 +63,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   collectBackup(metrics, unused);
   collectCertificates(metrics, unused);
   collectIntegrity(metrics, unused);
+  collectWitness(metrics, unused);
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });
   collectClientLoad(metrics, () => sumOfLoads([]));
   collectTraffic(metrics, { listeners: [], services: new GrpcServices() });

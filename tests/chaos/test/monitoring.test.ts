@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { createClient } from "@quorate/client";
@@ -62,6 +62,9 @@ describe("what contrib/ has for Prometheus and Grafana", () => {
       flags: ["--metrics-prefixes=/a/", `--backup-url=file://${archive}`, "--auto-tls"],
     });
     const [first] = cluster.members.map(({ process }) => process.clientUrl);
+    mkdirSync(`${archive}/.witness`);
+    const witness = JSON.stringify({ url: `file://${archive}/.witness` });
+    expect((await fetch(`${first}/quorate/v1/witness/add`, { method: "POST", body: witness })).status).toBe(200);
     for (const alarm of ["NOSPACE", "CORRUPT"]) {
       const body = JSON.stringify({ action: "ACTIVATE", memberID: "1", alarm });
       expect((await fetch(`${first}/v3/maintenance/alarm`, { method: "POST", body })).status).toBe(200);

@@ -15,6 +15,7 @@ import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { Period } from "./usage/load-period.js";
 import { openWitnessFeature } from "./witness/feature.js";
+import type { WitnessStatus } from "./witness/status.js";
 
 /** What the rest of the daemon uses of the features. */
 export type FeatureAccess = Readonly<{
@@ -32,6 +33,7 @@ export type FeatureAccess = Readonly<{
   backup: MemberBackup | undefined;
   /** Scrubs, and the response to corruption. */
   integrity: Integrity;
+  witnessStatus: Pick<WitnessStatus, "isRedundant">;
   /** Counts the reads that an API thread has served itself. */
   addLoad(period: Period): void;
 }>;
@@ -49,13 +51,14 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const maintenance = openMaintenance(kernel, given.origin);
   const migration = new Migration(kernel, given.openMigration);
   const usage = openUsage(kernel);
+  const witness = openWitnessFeature(kernel);
   const diagnosis = openDiagnosis(kernel, async (members) => [
     ...maintenance.findings(),
+    ...witness.status.findings(members),
     ...(await usage.findings(members)),
   ]);
   const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
   const integrity = openIntegrity(kernel, given);
-  const witness = openWitnessFeature(kernel);
   const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
   const { origins, corruptionCheck } = maintenance;
   kernel.conditions.include(() => {
@@ -73,6 +76,7 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
       traces,
       backup: backup.backup,
       integrity,
+      witnessStatus: witness.status,
       addLoad: usage.addLoad,
     },
   };

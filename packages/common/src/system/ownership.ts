@@ -33,7 +33,8 @@ export function inheritOwner(path: string, directory: string = dirname(path)): v
 export async function inheritOwnerInBackground(path: string): Promise<void> {
   if (!isRoot()) return;
   try {
-    const [created, owner] = await Promise.all([lstat(path), stat(dirname(path))]);
+    // One call at a time, because callers limit how many threads a stalled file system can hold.
+    const [created, owner] = [await lstat(path), await stat(dirname(path))];
     if (!shouldInherit(created, owner)) return;
     await lchown(path, owner.uid, owner.gid);
     await access(path, readAndWrite).catch(() => lchown(path, created.uid, created.gid));

@@ -37,6 +37,10 @@ export const findingKinds = [
   "slow-link",
   "slow-request",
   "slow-watcher",
+  "witness-alone",
+  "witness-unreachable",
+  "witness-unusable",
+  "witness-waiting",
 ] as const;
 
 export type FindingKind = (typeof findingKinds)[number];

@@ -3,6 +3,7 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberCondition } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
+import { reportedAlone } from "./reported-witness.js";
 
 /** All that decides which members are a quorum. Get it from one of the three functions below. */
 export type Voters = Readonly<{
@@ -23,7 +24,8 @@ export function listedVoters(members: readonly Readonly<{ id: MemberId; isLearne
 
 /** The voters of the cluster that a diagnosis describes. */
 export function reportedVoters(members: readonly MemberCondition[]): Voters {
-  return { ids: members.filter(({ learner }) => !learner).map(({ memberId }) => memberId as MemberId) };
+  const ids = members.filter(({ learner }) => !learner).map(({ memberId }) => memberId as MemberId);
+  return { ids, alone: reportedAlone(members)?.memberId as MemberId | undefined };
 }
 
 /** Whether these members can commit and elect without any other. Those that do not vote are ignored. */

@@ -27,6 +27,7 @@ export const PeerQuestion = {
   adminCheck: 23,
   electionSpan: 24,
   witnessProbe: 25,
+  witnessCheck: 26,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

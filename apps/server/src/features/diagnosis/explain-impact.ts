@@ -2,6 +2,7 @@ import type { ClusterLink, ClusterNetwork, Finding, LeaderChange, MemberConditio
 import type { Cause, FindingKind } from "../../core/condition/finding.js";
 import { isLinkFault } from "../../core/contract/link-state.js";
 import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
+import { canClaim } from "../../core/contract/reported-witness.js";
 import type { ServiceCause } from "../../core/contract/service-level.js";
 import { isAway, nameOf } from "./find-absent.js";
 import type { Evidence } from "./find-troubles.js";
@@ -41,6 +42,7 @@ const changeTriggers = new Map<string, readonly FindingKind[]>([
   ["slow-disk", disk],
   ["no-quorum", delays],
   ["timeout", delays],
+  ["witness-claim", delays],
   ["stopped", ["member-away"]],
 ]);
 
@@ -104,6 +106,7 @@ function describeRisk(links: readonly ClusterLink[], members: Members): string {
   const running = members
     .filter((member) => !member.learner && !isAway(member, members))
     .map(({ memberId }) => memberId);
+  const claimants = members.filter((member) => !member.learner && canClaim(member, members));
   const passable = links.filter(({ state }) => state !== "cut" && state !== "drops-large-packets");
   /** A leader needs its own link to each member of a quorum. */
   const hasQuorum = (over: readonly ClusterLink[], without?: bigint): boolean => {
@@ -115,7 +118,7 @@ function describeRisk(links: readonly ClusterLink[], members: Members): string {
   };
   const essential = (over: readonly ClusterLink[]): string =>
     running
-      .filter((id) => !hasQuorum(over, id))
+      .filter((id) => !hasQuorum(over, id) && !claimants.some(({ memberId }) => memberId !== id))
       .map((id) => nameOf(id, members))
       .sort()
       .join(" or ");

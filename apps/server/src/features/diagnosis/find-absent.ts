@@ -9,6 +9,7 @@ import {
 } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
+import { reportedWitness } from "../../core/contract/reported-witness.js";
 
 /** All members, the one that was asked first. */
 type Members = readonly MemberCondition[];
@@ -53,7 +54,10 @@ function describeMinority(members: Members): Finding {
 function recoveryAdvice(members: Members): string {
   const voters = members.filter(({ learner }) => !learner);
   const away = voters.filter((member) => isAway(member, members));
-  const start = `Start ${listed(away)} again: a majority of the ${voters.length} voting members is required.`;
+  const required = reportedWitness(members)
+    ? "both voting members, or a claim at the witness, are"
+    : `a majority of the ${voters.length} voting members is`;
+  const start = `Start ${listed(away)} again: ${required} required.`;
   return `${start} A firewall that rejects connections looks the same, so repeat this with the endpoints of all members. If too many are permanently lost to form that majority, follow docs/recovery.md.`;
 }
 

@@ -8,7 +8,7 @@ import type { WaitKind } from "./wait-cause.js";
 
 type Known = Pick<Evidence, "members" | "slowRequests">;
 
-const lag: FindingKind[] = ["member-behind", "slow-request", "no-leader"];
+const lag: FindingKind[] = ["member-behind", "slow-request", "no-leader", "witness-alone"];
 const ofCpu: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watcher", ...lag];
 
 /**
@@ -16,6 +16,7 @@ const ofCpu: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watc
  * come first among causes of the same severity.
  */
 const effects = new Map<string, readonly FindingKind[]>([
+  ["witness-waiting", ["no-leader"]],
   ["repairing", ["member-away", "cut-link", "different-data", ...lag]],
   ["corrupt-database", ["different-data", "disk-stalled", ...lag]],
   ["probable-bug", lag],
@@ -83,6 +84,7 @@ function explains(cause: Finding, symptom: Finding, { members, slowRequests }: K
   if (cause.kind === "certificate-expired" && !hasDisconnected(cause, members)) return false;
   switch (symptom.kind) {
     case "no-leader":
+      if (cause.kind === "witness-waiting") return true;
       // Without a quorum, its advice on recovery comes before everything else.
       if (isQuorumLost(members)) return false;
       if (symptom.memberIds.length > 0) return shares(symptom.memberIds);

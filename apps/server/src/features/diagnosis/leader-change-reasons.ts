@@ -8,5 +8,6 @@ export const leaderChangeReasons: ReadonlyMap<string, string> = new Map([
   ["slow-disk", "had a slow disk"],
   ["no-quorum", "reached no quorum"],
   ["timeout", "did not respond"],
+  ["witness-claim", "was unavailable, and the witness accepted a claim"],
   ["stopped", "stopped"],
 ]);

@@ -65,10 +65,15 @@ export function mergeLeaderChanges(members: Members): LeaderChange[] {
     (service?.leaderChanges ?? []).map((change) => ({ by: memberId, change })),
   );
   records.sort((a, b) => Number(b.change.term - a.change.term) || Number(a.change.timeUs - b.change.timeUs));
-  return [...Map.groupBy(records, ({ change }) => change.term).values()].flatMap((group) => {
+  return [...Map.groupBy(records, ({ change }) => change.term).values()].flatMap((all) => {
+    // A leader can claim at the witness several times in its term. Only the claimant knows of a claim.
+    const claims = all.map(({ change }) => change).filter(({ reason }) => reason === "witness-claim");
+    const group = all.filter(({ change }) => !claims.some(({ previousId }) => previousId === change.previousId));
     const base = (group.find(({ by, change }) => by === change.leaderId) ?? group[0])?.change;
-    if (base === undefined) return [];
-    const own = group.find(({ by, change }) => by === base.previousId && by === change.previousId);
-    return [{ ...base, reason: own?.change.reason || base.reason }];
+    const own = group.find(({ by, change }) => by === base?.previousId && by === change.previousId);
+    return [
+      ...claims.reverse(),
+      ...(base === undefined ? [] : [{ ...base, reason: own?.change.reason || base.reason }]),
+    ];
   });
 }

@@ -1,15 +1,22 @@
+import { WitnessStatusResponse } from "@quorate/proto";
 import type { Feature } from "../../core/contract/feature.js";
-import { routesOf } from "../../core/contract/rpc.js";
+import { responding, routesOf } from "../../core/contract/rpc.js";
 import { type AttachKernel, AttachWitness } from "./attach.js";
 import { witnessRpcs } from "./rpcs.js";
+import { type StatusKernel, WitnessStatus } from "./status.js";
 
 /** What an operator does with a witness. The claims themselves are the kernel's, in `core/witness`. */
-export function openWitnessFeature(kernel: AttachKernel): Feature<keyof typeof witnessRpcs> {
+export function openWitnessFeature(
+  kernel: AttachKernel & StatusKernel,
+): Feature<keyof typeof witnessRpcs> & Readonly<{ status: WitnessStatus }> {
   const attach = new AttachWitness(kernel);
+  const status = new WitnessStatus(kernel);
   return {
+    status,
     routes: routesOf(witnessRpcs, {
       add: (call) => attach.add(call),
       remove: (call) => attach.remove(call),
+      status: responding(kernel, WitnessStatusResponse, async () => ({ answer: await status.check() })),
     }),
     start: () => {},
   };

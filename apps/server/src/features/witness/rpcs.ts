@@ -1,4 +1,4 @@
-import { WitnessAddRequest, WitnessRemoveRequest } from "@quorate/proto";
+import { WitnessAddRequest, WitnessRemoveRequest, WitnessStatusRequest } from "@quorate/proto";
 import type { Rpcs } from "../../core/contract/rpc.js";
 
 const service = "/quoratepb.Witness/";
@@ -7,4 +7,5 @@ export const witnessRpcs = {
   // Like other changes of the members, these wait for a quorum as long as their caller does.
   add: { path: `${service}Add`, request: WitnessAddRequest, permission: "admin", duration: "long" },
   remove: { path: `${service}Remove`, request: WitnessRemoveRequest, permission: "admin", duration: "long" },
+  status: { path: `${service}Status`, request: WitnessStatusRequest, permission: "admin" },
 } as const satisfies Rpcs;

@@ -10,6 +10,7 @@ import { LoadCounter } from "../../../src/features/usage/load-counter.js";
 import { watchCpuLimit } from "../../../src/ports/cpu-limit.js";
 import { backedUpCluster, FakeTarget } from "../../features/backup/backed-up-cluster.js";
 import * as support from "../../features/integrity/support.js";
+import { witnessedCluster } from "../../features/witness/witnessed-cluster.js";
 import { ClusterHarness, type ClusterHarnessOptions } from "../../support/cluster-harness.js";
 import { memoryWith } from "../../support/drawn-limits.js";
 import { encodeRequest, pathOf } from "../../support/method-codec.js";
@@ -169,6 +170,33 @@ async function corrupted(): Promise<Site> {
 }
 
 export const simulatedRemedies: Remedies = {
+  "witness-alone": async (kind) => {
+    const { harness, cluster } = await witnessedCluster();
+    cluster.crash(m2, "power");
+    await harness.must(m1, "KV/Put", { key: "alone" });
+    await new Site(harness).remedy(kind, "Bring member m2 back", () => harness.start(m2));
+  },
+  "witness-waiting": async (kind) => {
+    const { harness, cluster } = await witnessedCluster();
+    cluster.crash(m1, "power");
+    await harness.must(m2, "KV/Put", { key: "alone" });
+    cluster.crash(m2, "power");
+    await cluster.finished(cluster.start(m1));
+    await new Site(harness).remedy(kind, "Bring member m2 back", () => harness.start(m2));
+  },
+  "witness-unreachable": async (kind) => {
+    const { harness, cutOff } = await witnessedCluster();
+    cutOff.add(m2);
+    await new Site(harness).remedy(kind, "Restore its access", () => cutOff.clear());
+  },
+  "witness-unusable": async (kind) => {
+    const { harness, appendRecord, add } = await witnessedCluster();
+    appendRecord({ members: [] });
+    await new Site(harness).remedy(kind, "witness remove, then witness add", async () => {
+      await harness.must(m1, "Witness/Remove", {});
+      await add();
+    });
+  },
   "slow-disk": inBoth(async (site, kind) => {
     site.setSyncMs(m2, 300);
     await site.remedy(kind, "faster disk", () => site.setSyncMs(m2, 1));

@@ -1,0 +1,143 @@
+import { formatGoDuration } from "@quorate/common";
+import {
+  type Finding,
+  type MemberCondition,
+  Finding_Severity as Severity,
+  type WitnessRecord,
+  WitnessStatusResponse,
+} from "@quorate/proto";
+import { type FindingKind, finding } from "../../core/condition/finding.js";
+import { canClaim, newestRecord, reportedWitness, supportsWitness } from "../../core/contract/reported-witness.js";
+
+type Members = readonly MemberCondition[];
+
+const replace = "replace the witness while both members run: witness remove, then witness add";
+
+/**
+ * Says whether a cluster with a witness would survive the loss of either voter, and if not, why.
+ * @param members the one that was asked first.
+ * @param hasLeader whether that one knows a leader.
+ */
+export function assessWitness(members: Members, { hasLeader }: { hasLeader: boolean }): WitnessStatusResponse {
+  const witness = reportedWitness(members);
+  if (witness === undefined) return WitnessStatusResponse.create();
+  const voters = members.filter(({ learner }) => !learner);
+  const record = newestRecord(members);
+  const waiting = hasLeader ? [] : findWaiting(voters, record);
+  const findings =
+    waiting.length > 0
+      ? waiting
+      : [...voters.flatMap((voter) => findUnusable(voter, witness.id)), ...findAlone(voters, record)];
+  return WitnessStatusResponse.create({
+    url: witness.url,
+    redundant: findings.length === 0,
+    findings: findings.sort((a, b) => b.severity - a.severity),
+    ...(record && { record }),
+    members: [...members],
+  });
+}
+
+function about(
+  member: MemberCondition,
+  kind: FindingKind,
+  severity: number,
+  sentence: string,
+  advice: string,
+): Finding[] {
+  return [finding({ severity, kind, sentence, advice, about: [member.memberId] }, { member: member.memberName })];
+}
+
+/** A member that is being repaired reports nothing else. */
+function isAbsent({ silent, witness, integrity }: MemberCondition): boolean {
+  return silent || (witness === undefined && (integrity?.repairState ?? "") !== "");
+}
+
+function timeOf(record: WitnessRecord): string {
+  return new Date(Number(record.timeUs / 1000n)).toUTCString();
+}
+
+/** What keeps a running voter from using the witness. */
+function findUnusable(voter: MemberCondition, id: string): Finding[] {
+  const { memberName: name, witness, version } = voter;
+  if (isAbsent(voter)) return [];
+  const wait = (until: string): Finding[] => {
+    const sentence = `Member ${name} could not continue alone until it has ${until}.`;
+    return about(voter, "witness-unusable", Severity.NOTE, sentence, "Wait a moment before you stop a member.");
+  };
+  if (!supportsWitness(voter)) {
+    const sentence = `Member ${name} could not continue alone: its release (${version || "unknown"}) does not support a witness.`;
+    return about(voter, "witness-unusable", Severity.WARNING, sentence, `Upgrade it. Then ${replace}.`);
+  }
+  if (witness?.id !== id) {
+    const sentence = `Member ${name} could not continue alone: it has not applied the addition of the witness.`;
+    return about(voter, "witness-unusable", Severity.WARNING, sentence, `If this persists, ${replace}.`);
+  }
+  if (witness.problem !== "") {
+    const sentence = `Member ${name} cannot use the witness ${witness.url}, so it could not claim if its peer failed: ${witness.problem}.`;
+    const advice = `Restore its access, and restart no member meanwhile. If the store is lost, ${replace}.`;
+    return about(voter, "witness-unreachable", Severity.WARNING, sentence, advice);
+  }
+  if (witness.obstacle === "behind-record") {
+    const sentence = `The witness is ahead of member ${name}, which therefore could not continue alone: its disk was restored, or a copy of a member has used the witness.`;
+    const advice = `Find and stop such a copy, which may have accepted writes. If this persists, ${replace}.`;
+    return about(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
+  }
+  if (witness.record === undefined) return wait("read the witness");
+  return witness.obstacle === "pending-change" ? wait("applied a membership change") : [];
+}
+
+/** Why the cluster depends on one voter. The finding is about the other, whose fault is usually the cause. */
+function findAlone(voters: Members, record: WitnessRecord | undefined): Finding[] {
+  const isNamed = ({ memberId }: MemberCondition): boolean => record?.memberIds.includes(memberId) !== false;
+  const rank = (one: MemberCondition): number => (one.witness?.alone ? 3 : !isNamed(one) ? 0 : isAbsent(one) ? 1 : 2);
+  const [first, other] = voters.toSorted((a, b) => rank(b) - rank(a));
+  if (first === undefined) return [];
+  if (other === undefined) {
+    const sentence = `Member ${first.memberName} is the only voter: the witness is of no use without a second one.`;
+    return about(first, "witness-alone", Severity.WARNING, sentence, "Add a second member, or promote a learner.");
+  }
+  if (!isNamed(first)) {
+    const sentence =
+      "The witness names neither member, so neither could continue alone: one of them, or a copy of it, has removed the witness or was forced into a new cluster.";
+    const advice = `Make sure that no such cluster is running. Then ${replace}.`;
+    return about(first, "witness-unusable", Severity.CRITICAL, sentence, advice);
+  }
+  const [one, peer] = [first.memberName, other.memberName];
+  const advice = `Keep member ${one} running. Bring member ${peer} back, or repair its link; redundancy returns once it has caught up.`;
+  const warn = (sentence: string): Finding[] => about(other, "witness-alone", Severity.WARNING, sentence, advice);
+  if (first.witness?.alone === true)
+    return warn(`Member ${one} serves alone: new writes may have only one copy, and member ${peer} cannot take over.`);
+  if (!isNamed(other)) return warn(`The witness names only member ${one}, so member ${peer} could not take over.`);
+  return isAbsent(other) ? warn(`It is unknown whether member ${peer} could take over: it does not respond.`) : [];
+}
+
+/** A voter without a leader, whose peer is absent, and which cannot claim. */
+function findWaiting(voters: Members, record: WitnessRecord | undefined): Finding[] {
+  const [voter, peer] = [voters.find((one) => !isAbsent(one)), voters.find(isAbsent)];
+  if (voter?.witness === undefined || peer === undefined || voter.leader || canClaim(voter, voters)) return [];
+  const { problem, obstacle, lastIndex, checkedAgeUs } = voter.witness;
+  const name = `member ${peer.memberName}`;
+  const wait = (reason: string, loss: string, alternative = ""): Finding[] =>
+    about(
+      voter,
+      "witness-waiting",
+      Severity.CRITICAL,
+      `Member ${voter.memberName} must wait for ${name}: ${reason}. Forcing it to continue would lose ${loss}.`,
+      `Bring ${name} back${alternative}. It may be serving behind a network partition, so repeat this with the endpoints of both members. Only if it is permanently lost, follow docs/recovery.md.`,
+    );
+  const unreachable = problem === "" ? "it has not read the witness yet" : `it cannot use the witness (${problem})`;
+  const restore = ", or restore the access to the witness";
+  if (record === undefined) return wait(unreachable, `any writes that ${name} has acknowledged alone`, restore);
+  if (obstacle === "behind-record" || !record.memberIds.includes(voter.memberId)) {
+    // A peer that restarts claims again, so the last record can be younger than the first write that is missing here.
+    const earlier =
+      record.logIndex > lastIndex ? `, and at least ${record.logIndex - lastIndex} earlier log entries` : "";
+    const reason = obstacle === "behind-record" ? "the witness is ahead of its log" : "the witness does not name it";
+    return wait(reason, `the writes that ${name} has acknowledged since ${timeOf(record)}${earlier}`);
+  }
+  if (problem === "") {
+    return wait("a membership change is not applied", `nothing, unless ${name} has applied that change and continued`);
+  }
+  const age = formatGoDuration(Math.round(Number(checkedAgeUs) / 1e6) * 1000);
+  return wait(unreachable, `nothing, unless ${name} has claimed since the witness was last read, ${age} ago`, restore);
+}

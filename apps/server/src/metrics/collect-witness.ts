@@ -1,0 +1,40 @@
+import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
+import type { WitnessReport } from "../core/witness/claim-keeper.js";
+import type { Member } from "../member/member.js";
+
+type Core = Pick<Member["core"], "claims" | "witnessStatus">;
+type Read = (now: WitnessReport & Core["claims"]["totals"] & Readonly<{ isRedundant: boolean }>) => number | boolean;
+
+const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {
+  quorate_witness_redundant: [
+    "Whether the cluster would survive the loss of either voter (1) or not (0).",
+    ({ isRedundant }) => isRedundant,
+  ],
+  quorate_witness_alone: ["Whether this member is a quorum by itself (1) or not (0).", ({ isAlone }) => isAlone],
+  quorate_witness_failing: [
+    "Whether this member's last access to the witness failed (1) or not (0).",
+    ({ problem }) => problem !== undefined,
+  ],
+  quorate_witness_claims_total: ["Claims that let this member continue alone.", ({ claims }) => claims],
+  quorate_witness_releases_total: ["Records of this member that name both voters.", ({ releases }) => releases],
+  quorate_witness_failures_total: ["Failed accesses to the witness.", ({ failures }) => failures],
+};
+
+/** The series exist only while the cluster has a witness. */
+export function collectWitness(metrics: Metrics, core: Core): void {
+  const all = Object.entries(families).map(([name, [help, read]]) => {
+    const type = name.endsWith("_total") ? "counter" : "gauge";
+    return { family: metrics.own(name, { type, help, labels: ["url"] }) as Family<GaugeCell | CounterCell>, read };
+  });
+  metrics.onCollect(async () => {
+    const isRedundant = core.claims.report() !== undefined && (await core.witnessStatus.isRedundant());
+    const report = core.claims.report();
+    for (const { family, read } of all) {
+      family.reset();
+      if (report === undefined) continue;
+      const [cell, value] = [family.with(report.url), Number(read({ ...report, ...core.claims.totals, isRedundant }))];
+      if ("set" in cell) cell.set(value);
+      else cell.add(value);
+    }
+  });
+}

@@ -1,3 +1,1 @@
-export {
-  type StorePurpose,
-} from "@quorate/backup";
+export type { StorePurpose } from "@quorate/backup";

@@ -5,7 +5,7 @@
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
 // maintenance beside 300 pod updates and 300 small puts a second. Quorate runs first, then the peer, if there is one.
 // --rate changes both numbers. --limit-mib is the memory of Quorate, and with --limited that of each member's cgroup.
-// The figures of a repeated compaction are numbered: compact2Seconds.
+// The figures of a repeated phase are numbered: compact2Seconds.
 // With --alternate, they take turns at each phase instead, so that a drift of the machine's speed affects both.
 // --offline-load writes the data into the stopped member's database. It needs --random, one member and no peer.
 // With --volume, or one of its limits, each member has a modelled cloud volume, and is rebooted before the list.

@@ -51,7 +51,8 @@ export class PodsRun {
   readonly #groups: ControlGroup[] = [];
   readonly #volumes = new Map<Member, Volume>();
   #client: ChildProcess | undefined;
-  #compactions = 0;
+  /** How often each phase has run. */
+  readonly #runs = new Map<string, number>();
 
   constructor(side: string, binary: string, shape: Shape, program: string) {
     const environment = versionOf(binary).startsWith("Quorate") ? { ETCD_MEMORY_LIMIT: String(shape.memoryBytes) } : {};
@@ -180,8 +181,9 @@ export class PodsRun {
     let usedBefore = this.#resourceUse(first);
     for await (const line of createInterface({ input: client.stdout })) {
       const reported = JSON.parse(line) as Phase;
-      const isRepeated = reported.phase === "compact" && ++this.#compactions > 1;
-      const result = isRepeated ? { ...reported, phase: `compact${this.#compactions}` } : reported;
+      const runs = (this.#runs.get(reported.phase) ?? 0) + 1;
+      this.#runs.set(reported.phase, runs);
+      const result = runs > 1 ? { ...reported, phase: `${reported.phase}${runs}` } : reported;
       this.#note(result, first);
       const used = this.#resourceUse(first);
       for (const [name, value] of Object.entries(used))

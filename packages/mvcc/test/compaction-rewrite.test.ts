@@ -228,3 +228,49 @@ describe("a compaction", () => {
     await store.close();
   });
 });
+
+describe("a defragmentation after a compaction's rewrite", () => {
+  /** @returns for each of two defragmentations whether it has written a new file. */
+  async function defragmentAfter(change: (store: Mvcc) => unknown): Promise<boolean[]> {
+    const { path, store, compact, isReplaced } = await overwritten();
+    await compact();
+    expect(isReplaced()).toBe(true);
+    await change(store);
+    const content = await contentOf(store);
+    const replacements: boolean[] = [];
+    for (const _ of [1, 2]) {
+      const { ino } = statSync(path);
+      await store.defragment();
+      replacements.push(statSync(path).ino !== ino);
+    }
+    expect(await contentOf(store)).toEqual(content);
+    await store.close();
+    return replacements;
+  }
+
+  it("keeps the file once, if little has been written since", async () => {
+    expect(await defragmentAfter((store) => putAll(store, entries.slice(1, 4)))).toEqual([false, true]);
+  });
+
+  const changes: Record<string, (store: Mvcc) => unknown> = {
+    "many rows": (store) => removeAll(store, entries.slice(10, 40)),
+    "many bytes": (store) =>
+      putAll(
+        store,
+        entriesOf(1, (data) => ({ value: data.bytes(100_000) })),
+      ),
+    "a compaction in place": (store) => {
+      putAll(store, entries.slice(11, 12));
+      return compactFully(store, store.revision);
+    },
+    "a change of a side table": (store) => {
+      const write = store.begin({ index: store.applied.index + 1, term: 1 });
+      write.setBucket("users", "root", bytes("a new password"));
+      write.commit();
+    },
+  };
+
+  it.each(Object.entries(changes))("writes a new file after %s", async (_, change) => {
+    expect(await defragmentAfter(change)).toEqual([true, true]);
+  });
+});

@@ -13,6 +13,7 @@ import { Hasher } from "./read/hasher.js";
 import type { BodyJob, BodyOpened, BodyResult, HashRequest, RewriteState } from "./jobs.js";
 import { packHistory } from "./write/pack.js";
 import { rewriteLog } from "./rewrite/rewrite-log.js";
+import { FreshFile } from "./rewrite/fresh-file.js";
 import { Rewriter } from "./rewrite/rewriter.js";
 import { type Connection, openForWriting, type WriterSettings } from "./format/schema.js";
 import { type Content, SizeEstimate } from "./rewrite/size-estimate.js";
@@ -37,6 +38,7 @@ export class BodyExecutor {
   readonly #path: string;
   readonly #freeBytes: (path: string) => number;
   readonly #rewriter: Rewriter;
+  readonly #fresh = new FreshFile();
   readonly #usageScans = new Map<number, UsageScan>();
   #db: Connection;
   #writeBack: WriteBack | undefined;
@@ -81,6 +83,7 @@ export class BodyExecutor {
     const start = performance.now();
     checkIdentities(this.files);
     if (job.kind !== "gather" || job.spans.length === 0) this.#endGathering();
+    this.#fresh.noteJob(job);
     try {
       const outcome = this.#execute(job);
       return { ...outcome, size: this.#writer.size(), workMs: performance.now() - start };
@@ -211,7 +214,8 @@ export class BodyExecutor {
   #rewrite({ begins }: BodyJob & { kind: "rewrite" }): RewriteState {
     const size = this.#writer.size();
     if (begins === undefined) return this.#rewriter.advance(size);
-    if (begins.compactedTo === undefined) return this.#rewriter.begin(this.#db, size, undefined);
+    if (begins.compactedTo === undefined)
+      return this.#fresh.take(size) ? { kind: "unneeded" } : this.#rewriter.begin(this.#db, size, undefined);
     const omitted = this.#compactor.rowsToRemove(begins.compactedTo);
     if (omitted !== undefined) return this.#rewriter.begin(this.#db, size, omitted);
     return { kind: "failed", fault: { code: "mvcc/io", path: this.#path, reason: "a failed job has interrupted it" } };
@@ -303,7 +307,9 @@ export class BodyExecutor {
       this.#estimate = new SizeEstimate(this.#writer.size(), this.#content(), rows);
       this.files = identifyDatabase(this.#path);
       guard.noteReplaced();
-      return { rewrite, removed: size.historyRows - this.#writer.state.historyRows };
+      const removed = size.historyRows - this.#writer.state.historyRows;
+      if (removed > 0) this.#fresh.rewritten(this.#writer.size());
+      return { rewrite, removed };
     } catch (cause) {
       this.#db.close();
       // Without a code the error stops the store, which cannot go back to the old file. Either file is whole.

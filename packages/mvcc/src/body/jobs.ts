@@ -61,12 +61,13 @@ export function inUseBytesOf({ pages, freePages, slackPages = 0, pageBytes }: Bo
 /**
  * Where the rewrite of the file stands. `copied`: only newer changes are missing. `busy`: nothing is, but a
  * reader has held the checkpoint back. After `no-space` and `failed` the new file is gone.
- * `mount-point`: the file cannot be replaced, so nothing was begun.
+ * `mount-point`: the file cannot be replaced, so nothing was begun. `unneeded`: a compaction has just rewritten it.
  */
 export type RewriteState = Readonly<
   | { kind: "copying" | "copied" | "busy" | "complete" }
   | { kind: "no-space"; neededBytes: number }
   | { kind: "mount-point" }
+  | { kind: "unneeded" }
   | { kind: "failed"; fault: MvccFault }
 >;
 

@@ -73,7 +73,7 @@ export class FileRewrite {
 
   /** @returns the outcome, after the last job. */
   take({ rewrite }: BodyResult): RewriteState | undefined {
-    if (rewrite === undefined || ["no-space", "mount-point", "failed"].includes(rewrite.kind)) {
+    if (rewrite === undefined || ["no-space", "mount-point", "unneeded", "failed"].includes(rewrite.kind)) {
       this.#release();
       return rewrite ?? this.#outcome;
     }

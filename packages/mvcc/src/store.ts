@@ -84,6 +84,7 @@ import { RecordMemory } from "./record/record-memory.js";
 import { Scheduler } from "./jobs/scheduler.js";
 import type { TransactionSpan } from "./jobs/request-spans.js";
 import type { MvccTelemetry } from "./jobs/telemetry.js";
+import { OldFiles } from "./jobs/old-files.js";
 import { Defragmentations } from "./jobs/defragmentations.js";
 import { SizeSurveys } from "./jobs/size-surveys.js";
 import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
@@ -153,7 +154,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #buckets: Buckets;
   readonly #news: NewsDesk;
   #file: DatabaseFile;
-  #oldFileFreed: Promise<void> | undefined;
+  readonly #oldFiles = new OldFiles();
   #revision: Revision;
   #compacted: Revision | undefined;
   #applied: EntryId;
@@ -648,10 +649,13 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   async defragment(parent?: SpanContext): Promise<void> {
     const compacted = this.#compacted;
+    const { ports, runtime, path } = this.#parts;
+    const { measureFreeBytes = () => runtime.files.freeBytes(path) } = ports;
     await this.flush();
+    await this.#oldFiles.waitIfNeeded(measureFreeBytes);
     if (this.#failure !== undefined) throw this.#failure;
     await this.#defragmentations.request(compacted, parent);
-    await this.#oldFileFreed;
+    await this.#oldFiles.waitIfNeeded(measureFreeBytes);
   }
 
   /** @see MvccOptions.preloadBytes */
@@ -835,25 +839,26 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (this.#failing.delete(kind) && this.#failing.size === 0) {
       this.#parts.ports.logger.info("the database is written again", { path: this.#parts.path });
     }
+    const before = this.#size;
     this.#setSize(result.size);
     this.#telemetry.countJob(result, kind);
     this.#live.noteSize(result.size);
     this.#flusher.noteSize(result.size, kind);
     if (result.isShortOfSpace === true) this.#flusher.noteLogFull();
     if (result.rewrite?.kind === "copied") this.#file.hold();
-    if (result.rewrite?.kind === "complete") this.#reconnect();
+    if (result.rewrite?.kind === "complete") this.#reconnect(before);
     else this.#parts.reader.refresh();
     if (result.rewrite?.kind === "failed") this.#reportIfCorrupt(new MvccError(result.rewrite.fault), kind);
   }
 
-  #reconnect(): void {
+  #reconnect(old: BodySize): void {
     this.readPool.endThreads();
     try {
       this.#parts.reader.reconnect(this.#parts.connect());
     } catch (error) {
       this.#parts.fatal(error as Error);
     }
-    this.#oldFileFreed = this.#file.close(this.#parts.ports);
+    this.#oldFiles.add(old.pages * old.pageBytes, this.#file.close(this.#parts.ports));
     this.#file = new DatabaseFile(this.#parts.path, this.#parts.runtime.files);
   }
 

@@ -5,7 +5,8 @@ import { conditionsOf } from "./runs.ts";
 
 export type GrayClientsRun = GrayRun & { peer?: string | undefined };
 
-export function grayClientsText({ rows, version, machine, date, peer }: GrayClientsRun): string {
+export function grayClientsText(run: GrayClientsRun): string {
+  const { rows, peer } = run;
   const lines = [...Map.groupBy(rows, ({ side }) => side)].flatMap(([side, group]) =>
     (["library", "proxied"] as const).map((kind) => {
       const seen = group.flatMap(({ median }) => median[kind] ?? []);
@@ -20,7 +21,7 @@ export function grayClientsText({ rows, version, machine, date, peer }: GrayClie
   return [
     "### Through Quorate's client and gRPC proxy",
     "",
-    `The worst of [all scenarios](../bench/results/gray-clients.json), in one run with \`--clients library,proxied --warm-up 5s --fault 20s\` (${conditionsOf({ version, machine, date, peer })}).`,
+    `The worst of [all scenarios](../bench/results/gray-clients.json), in one run with \`--clients library,proxied --warm-up 5s --fault 20s\` (${conditionsOf(run)}).`,
     "",
     markdownTable(["client", "downtime, s", "failed writes", "failed reads"], lines),
   ].join("\n");

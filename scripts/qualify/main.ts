@@ -100,11 +100,11 @@ async function qualify({
         throw new Error(`the executable is not the one in ${reportFile}; delete that to start again`);
     };
     requireSameFile();
-    const tools = pending.flatMap(({ suite }) => (suite ? needsOf(suite) : []));
+    const tools = pending.flatMap((stage) => (stage.suite ? needsOf(stage.suite) : (stage.needs ?? [])));
     const missing = install(tools, { cwd: clone, env });
     if (missing.length > 0) throw new Error(`could not install ${missing.join(", ")}`);
     // A suite would skip the tests that need these, and still pass.
-    const required = new Set(pending.flatMap(({ suite }) => suite?.needs ?? []));
+    const required = new Set(pending.flatMap((stage) => (stage.suite ?? stage).needs ?? []));
     const lacking = [...required].filter((need) => !isMet(need, { cwd: clone, env }));
     if (lacking.length > 0) throw new Error(`this machine lacks ${lacking.join(", ")}; see scripts/suites/needs.ts`);
     const jobs = pending.map((stage) => ({ stage, ...(stage.suite ?? { lock: "machine" as const }) }));

@@ -1,4 +1,5 @@
 // The stages of a qualification, in the order in which they run.
+import type { Need } from "../suites/needs.ts";
 import type { Suite } from "../suites/suite.ts";
 import { everything } from "../suites/table.ts";
 
@@ -10,6 +11,8 @@ export type Stage = Readonly<{
   short?: string;
   /** The file in bench/results that keeps $RESULT. */
   results?: string;
+  /** What a stage without a suite needs from the machine. */
+  needs?: readonly Need[];
   suite?: Suite;
 }>;
 
@@ -46,7 +49,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   scheduling: "scheduling",
 };
 
-function measurement(name: string, words: string, more: Pick<Stage, "short" | "results">): Stage {
+function measurement(name: string, words: string, more: Pick<Stage, "short" | "results" | "needs">): Stage {
   return { name, command: `node bench/main.ts ${words} --json "$RESULT"`, ...more };
 }
 
@@ -57,6 +60,8 @@ export const stages: readonly Stage[] = [
   measurement("soak", 'soak --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
   // Unlike a benchmark, it fails when a goal is missed. Its 48 runs take about 40 minutes.
   measurement("gray-failures", `gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
+  // It fails when a client is worse off than on etcd. A seed takes half a minute, or three times that if it shows a harm.
+  measurement("random-faults", `gray-failures ${peer} --seeds 1-30`, { needs: ["nginx", "haproxy"] }),
   // `copies` checks test data against files outside the repository.
   ...everything
     .filter(({ name }) => name !== "copies")
@@ -74,7 +79,6 @@ export function omittedStages(
   const affected = findAffected();
   const isNeeded = (suite: Suite) =>
     suite.tier === "default" || suite.name === "long-tests" || affected.includes(suite);
-  return stages
-    .filter(({ name, suite }) => (suite ? !isNeeded(suite) : name.startsWith("bench/") || name === "gray-failures"))
-    .map(({ name }) => name);
+  const isComparison = (name: string) => name.startsWith("bench/") || ["gray-failures", "random-faults"].includes(name);
+  return stages.filter(({ name, suite }) => (suite ? !isNeeded(suite) : isComparison(name))).map(({ name }) => name);
 }

@@ -22,6 +22,8 @@ const sources = {
   ip: { apt: "iproute2" },
   iptables: { apt: "iptables" },
   openssl: { apt: "openssl" },
+  nginx: { apt: "nginx" },
+  haproxy: { apt: "haproxy" },
   promtool: { apt: "prometheus" },
   shells: { probe: "has zsh fish", apt: "zsh fish" },
   protoc: { probe: "has protoc && ls /usr/include/google/protobuf", apt: "protobuf-compiler libprotobuf-dev" },

@@ -115,6 +115,7 @@ it("a patch release omits the benchmarks and the slow suites that it cannot brea
   const names = [
     "soak",
     "gray-failures",
+    "random-faults",
     "previous/requests",
     "ci/chaos",
     "ci/long-tests",
@@ -124,7 +125,7 @@ it("a patch release omits the benchmarks and the slow suites that it cannot brea
   ];
   assert.deepEqual(
     names.filter((name) => omitted.includes(name)),
-    ["gray-failures", "ci/kubelet", "bench/pods"],
+    ["gray-failures", "random-faults", "ci/kubelet", "bench/pods"],
   );
   const { report, release } = qualified(test);
   report.omitted = omitted;
@@ -170,7 +171,7 @@ it("the stages renew the published results and include the slow sections, and de
     files.filter((file) => !stages.some(({ results }) => `${results}.json` === file)),
     [],
   );
-  for (const name of ["ci/npm-test", "ci/sim", "ci/kubelet"])
+  for (const name of ["ci/npm-test", "ci/sim", "ci/kubelet", "ci/rollback", "random-faults"])
     assert.ok(
       stages.some((stage) => stage.name === name),
       name,

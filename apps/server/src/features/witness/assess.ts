@@ -132,7 +132,8 @@ function findWaiting(voters: Members, record: WitnessRecord | undefined): Findin
     // A peer that restarts claims again, so the last record can be younger than the first write that is missing here.
     const earlier =
       record.logIndex > lastIndex ? `, and at least ${record.logIndex - lastIndex} earlier log entries` : "";
-    const reason = obstacle === "behind-record" ? "the witness is ahead of its log" : "the witness does not name it";
+    const reason =
+      obstacle === "behind-record" ? "the witness is ahead of its log" : "according to the witness, it may lack writes";
     return wait(reason, `the writes that ${name} has acknowledged since ${timeOf(record)}${earlier}`);
   }
   if (problem === "") {

@@ -98,7 +98,7 @@ export class ClaimPolicy {
     if (!this.#hasHeardPeer && this.#nowMs < time.window * periodMs) return time.window * periodMs;
     if (peer.isRefusing) return 0;
     const isUnwell = !canLead(view) || apply.isHalted || view.starvation !== "none" || view.wasPaused;
-    return (limits.election + (view.leader === view.self ? 0 : time.brief) + (isUnwell ? time.pause : 0)) * periodMs;
+    return (limits.election + (view.leader === view.self ? 0 : time.brief) + (isUnwell ? 1 : 0)) * periodMs;
   }
 }
 

@@ -32,7 +32,7 @@ export class WitnessClient {
   async refresh(): Promise<StoredRecord> {
     const known = this.latest?.number ?? 0;
     let [found, next] = await Promise.all([this.#readRecord(known), this.#readRecord(known + 1)]);
-    if (found === undefined) throw new Error(`its record ${recordName(this.address.id, known)} is missing`);
+    if (found === undefined) throw this.#missing(known);
     for (let step = 1; next !== undefined || step > 1; next = await this.#readRecord(found.number + step)) {
       if (next === undefined) step /= 2;
       else if (found.number > known) step *= 2;
@@ -45,8 +45,12 @@ export class WitnessClient {
   async append(record: WitnessRecord): Promise<boolean> {
     const stored = { ...record, timeMs: Math.round(this.#clock.wallMs()) };
     const isCreated = await this.create(recordName(record.witness, record.number), encodeRecord(stored, this.#writer));
-    if (isCreated) this.#saw(stored);
-    return isCreated;
+    if (!isCreated) return false;
+    // A share that was unmounted since the last read accepts any name, in a directory that the peer does not see.
+    const isClaim = record.members.length === 1;
+    if (isClaim && (await this.#readRecord(record.number - 1)) === undefined) throw this.#missing(record.number - 1);
+    this.#saw(stored);
+    return true;
   }
 
   /** Shows that this member could still create a record, and that the store would refuse a second one. */
@@ -65,6 +69,10 @@ export class WitnessClient {
 
   close(): void {
     this.#store?.close();
+  }
+
+  #missing(number: number): Error {
+    return new Error(`its record ${recordName(this.address.id, number)} is missing`);
   }
 
   #saw(record: StoredRecord): StoredRecord {

@@ -8,7 +8,13 @@ import { MemoryWitness } from "../../support/memory-witness.js";
 const member = 1n as MemberId;
 const address = { url: "s3://bucket", id: "5f".repeat(16) };
 const record = (number: number) => {
-  return { witness: address.id, number, term: 2, position: { term: 2, index: number }, members: [member] };
+  return {
+    witness: address.id,
+    number,
+    term: 2,
+    position: { term: 2, index: number },
+    members: [member, 2n as MemberId],
+  };
 };
 
 function build() {
@@ -40,6 +46,14 @@ it("refuses a store that has lost the record that it knows", async () => {
   for (const number of [0, 1]) await client.append(record(number));
   store.objects.delete(recordName(address.id, 1));
   await expect(client.refresh()).rejects.toThrow("000000000001.json is missing");
+});
+
+it("does not count a claim in a store that was emptied after the last read", async () => {
+  const { store, open } = build();
+  const client = open();
+  await client.append(record(0));
+  store.objects.clear();
+  await expect(client.append({ ...record(1), members: [member] })).rejects.toThrow("000000000000.json is missing");
 });
 
 it("refuses a record that is cut short, misplaced or of another cluster", async () => {

@@ -36,7 +36,7 @@ jobs:
       - if: github.event_name == 'push'
         run: RAFT_TESTDATA="$RUNNER_TEMP/raft" npm test -- heavy
 
-  # Hosted runners have cgroup v2, so the suites that need v1 (kubelet, systemd) cannot run here.
+  # Hosted runners have cgroup v2, so the suites that need v1 (kubelet, managers, systemd) cannot run here.
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
@@ -99,6 +99,10 @@ jobs:
           tar -czf "$files/$name.tar.gz" --owner=0 --group=0 -C "$RUNNER_TEMP" "$name"
           QUORATE_BUILT=true sh scripts/release/archive.sh "$files"
           QUORATE_BUILT=true sh scripts/release/command-line.sh "$files"
+          for variant in "" --root --etcd; do QUORATE_DIST="$RUNNER_TEMP/$name" sh scripts/release/container.sh "$variant"; done
+          images=$files/${name%executable}images.tar
+          docker save --output "$images" quorate "quorate-etcd-${GITHUB_REF_NAME#v}"
+          gzip "$images"
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.runner }}

@@ -10,7 +10,7 @@ const places: readonly Readonly<{ files: string; before: string; after?: string 
   { files: "packages/common/src/product-version.ts", before: ' = "' },
   { files: "contrib/helm/*/Chart.yaml", before: '^(?:version: |appVersion: ")' },
   // The names of release files and images in the manual's commands.
-  { files: "docs/*.md", before: String.raw`quorate[\w{},-]*-`, after: String.raw`\.tgz|-linux` },
+  { files: "docs/*.md", before: String.raw`quorate[\w{},-]*-`, after: String.raw`\.tgz|-linux|:v\d` },
   { files: "docs/*.md", before: "quorate:" },
 ];
 

@@ -73,7 +73,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
   ],
   console: ["console binary", webConsole],
   packaging: ["binary installed single-file packs programs", "scripts/release/**", "apps/*/scripts/**"],
-  deployment: ["systemd chart programs kubeadm kube-bench kubelet", "contrib/{container,helm,systemd}/**"],
+  deployment: ["systemd chart programs kubeadm kube-bench kubelet managers", "contrib/{container,helm,systemd}/**"],
   manual: ["guides", `docs/{${guides}}.md`],
 };
 
@@ -228,7 +228,9 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
     { ...alone, needs: [...toolchains, "kubernetes", "postgres", "ip", "namespaces", "iptables", "connection-marks"] }],
   ["slow", "benchmarks", 600, "node bench/test/short-runs.ts", ["bench/{*,!(report|test)/**/*}.{ts,mjs,go}", "bench/test/short-runs.ts"],
     { ...alone, needs: ["go", "etcd", "kubernetes", "openssl", "ip", "namespaces", "tun", "cgroups"] }],
-  ["release", "kubelet", 400, node("kubelet.ts"), [sandbox, "tests/system/{kubelet/**,podman.ts}", "scripts/{guides/extract.ts,release/container.sh}", "docs/{kubeadm,kubernetes}.md"],
+  ["slow", "managers", 420, node("managers.ts"), [sandbox, "tests/system/{managers.ts,managers/**,kubelet/**,podman.ts}", "scripts/release/container.sh", "docs/kubernetes.md"],
+    { ...alone, ...deployed("kubernetes", "kubeadm", "containerd", "podman", "coredns", "etcd", "cgroup-v1"), skips: { "new-etcd": /needs etcd 3\.6/ } }],
+  ["release", "kubelet", 400, node("kubelet.ts"), [sandbox, "tests/system/{kubelet/**,podman.ts}", "scripts/{guides/{extract.ts,chart-prerequisites.sh},release/container.sh}", "docs/{kubeadm,kubernetes}.md"],
     { ...alone, ...deployed("kubernetes", "kubeadm", "containerd", "podman", "helm", "coredns", "cgroup-v1"), skips: { "new-etcd": /needs etcd 3\.6/ } }],
   ["release", "etcd-releases", 2080, node("etcd-releases.ts"), ["tests/chaos/src/migration/**", "docs/migration.md"], { ...alone, needs: ["go", "etcd", "ip", "openssl"] }],
 ];

@@ -80,6 +80,15 @@ const checks = {
     expectEqual("user", await ask("run", "--rm", `${await imageOfChart()}-root`, "id", "-un"), "root\n");
   },
 
+  "has a variant with the user, directory and command of etcd's image": async () => {
+    await build("--etcd", "replacement");
+    await ask("run", "--detach", "--name=replacement", "replacement");
+    await untilHealthy("replacement");
+    const owner = await ask("exec", "replacement", "stat", "--format=%U", "/var/lib/etcd/default.etcd/member");
+    expectEqual("owner", owner, "root\n");
+    await ask("stop", "--time=50", "replacement");
+  },
+
   "keeps its data in the volume, and ends well on SIGTERM": async () => {
     await ask("run", "--detach", "--name=first", "--volume=kept:/var/lib/quorate", "quorate");
     await untilHealthy("first");

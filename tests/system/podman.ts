@@ -44,5 +44,5 @@ export async function makeBaseArchive(path: string): Promise<void> {
 /** The name under which the Dockerfile finds its base. */
 export async function baseImage(): Promise<string> {
   const dockerfile = await readFile(join(import.meta.dirname, "../../contrib/container/Dockerfile"), "utf8");
-  return `localhost/${/^FROM (\S+)$/m.exec(dockerfile)?.[1]}`;
+  return `localhost/${/^FROM (\S+)/m.exec(dockerfile)?.[1]}`;
 }

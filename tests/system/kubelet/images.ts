@@ -35,13 +35,13 @@ async function buildImages(env: Record<string, string>, baseArchive: string, etc
   const base = await baseImage();
   await podman("import", baseArchive, base);
 
-  for (const variant of [[], ["--root"]]) {
+  for (const variant of [[], ["--root"], ["--etcd"]]) {
     const options = { cwd: root, env: { ...env, DOCKER: program, QUORATE_DIST: "dist" } };
     await run(["sh", "scripts/release/container.sh", ...variant], options);
   }
   // A kubelet looks for a short name under docker.io.
-  const tags = (await podman("images", "--format={{.Tag}}", "localhost/quorate")).trim().split("\n");
-  for (const tag of tags) await podman("tag", `localhost/quorate:${tag}`, `docker.io/library/quorate:${tag}`);
+  const built = (await podman("images", "--format={{.Repository}}:{{.Tag}}")).match(/(?<=^localhost\/)quorate.*/gm) ?? [];
+  for (const name of built) await podman("tag", `localhost/${name}`, `docker.io/library/${name}`);
 
   const context = join(directory, "context");
   mkdirSync(context);
@@ -57,6 +57,6 @@ async function buildImages(env: Record<string, string>, baseArchive: string, etc
   }
 
   rmSync(archive, { force: true });
-  const names = [...Object.keys(steps), ...tags.map((tag) => `docker.io/library/quorate:${tag}`)];
+  const names = [...Object.keys(steps), ...built.map((name) => `docker.io/library/${name}`)];
   await podman("save", "--multi-image-archive", "--output", archive, ...names);
 }

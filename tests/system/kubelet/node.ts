@@ -117,6 +117,13 @@ cni = { bin_dir = "/usr/lib/cni", conf_dir = "/run/cni-config" }
     rmSync("/var/lib/etcd", { recursive: true });
   }
 
+  /** Prints the end of each component's and pod's log. */
+  async report(): Promise<void> {
+    for (const [name, { lines }] of this.processes) console.log(`--- ${name}\n${lines.slice(-6).join("\n")}`);
+    const pods = "tail -n 6 /var/log/pods/*/*/*.log; kubectl get pods -A --request-timeout=10s; true";
+    console.log(await run(["sh", "-c", pods], { env: this.#env }));
+  }
+
   /** Starts what other pods need: the controllers, the scheduler and DNS. */
   startServices(): void {
     const flagsOf = (name: string) => [...(this.#commands.get(name) ?? []), "--leader-elect=false"];

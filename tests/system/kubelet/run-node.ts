@@ -82,7 +82,7 @@ const steps: Record<string, () => Promise<unknown>> = {
     node.startServices();
     await until(() => kubectl("get", "serviceaccount/default"));
     await kubectl("label", "namespace/default", "pod-security.kubernetes.io/enforce=restricted");
-    provideVolumes(env).catch(report);
+    provideVolumes(env).catch(() => node.report());
     // Five members have to fit on one small node.
     const fit = "--set antiAffinity=preferred,resources.requests.cpu=100m,resources.requests.memory=256Mi";
     await runGuide("docs/kubernetes.md", `helm() { command helm "$@" $([ "$1" = uninstall ] || echo ${fit}); }`);
@@ -92,15 +92,9 @@ const steps: Record<string, () => Promise<unknown>> = {
     checkUpgrades(env, (pod) => ["kubectl", "exec", pod, "--"]),
 };
 
-async function report(): Promise<void> {
-  for (const [name, { lines }] of node.processes) console.log(`--- ${name}\n${lines.slice(-6).join("\n")}`);
-  const pods = "tail -n 6 /var/log/pods/*/*/*.log; kubectl get pods -A --request-timeout=10s; true";
-  console.log(await run(["sh", "-c", pods], { env }));
-}
-
 await isolate(work, cache);
 for (const [name, step] of Object.entries(steps)) {
   if (name.includes("swaps etcd") && !findEtcd()) skip(name, "needs etcd 3.6 or 3.7, on the path or in PEER_ETCD");
-  else if (!(await check(name, step))) await report();
+  else if (!(await check(name, step))) await node.report();
 }
 await finishChecks();

@@ -10,6 +10,8 @@ type Claim = {
   spec: { accessModes: string[]; resources: { requests: object } };
 };
 
+export const volumePath = (claimUid: string): string => `/var/lib/volumes/${claimUid}`;
+
 /** Follows the claims until the process ends. */
 export async function provideVolumes(env: Record<string, string>): Promise<never> {
   const provided = new Set<string>();
@@ -19,7 +21,7 @@ export async function provideVolumes(env: Record<string, string>): Promise<never
     for (const { metadata, spec } of claims) {
       const { name, namespace, uid } = metadata;
       if (provided.has(uid)) continue;
-      const path = `/var/lib/volumes/${uid}`;
+      const path = volumePath(uid);
       mkdirSync(path, { recursive: true });
       const onNode = { key: "kubernetes.io/hostname", operator: "In", values: [nodeName] };
       const volume = {

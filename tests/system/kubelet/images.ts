@@ -40,7 +40,8 @@ async function buildImages(env: Record<string, string>, baseArchive: string, etc
     await run(["sh", "scripts/release/container.sh", ...variant], options);
   }
   // A kubelet looks for a short name under docker.io.
-  const built = (await podman("images", "--format={{.Repository}}:{{.Tag}}")).match(/(?<=^localhost\/)quorate.*/gm) ?? [];
+  const built =
+    (await podman("images", "--format={{.Repository}}:{{.Tag}}")).match(/(?<=^localhost\/)quorate.*/gm) ?? [];
   for (const name of built) await podman("tag", `localhost/${name}`, `docker.io/library/${name}`);
 
   const context = join(directory, "context");

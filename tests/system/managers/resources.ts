@@ -34,7 +34,7 @@ export function memberPod(cluster: string, name: string, spec: object, ...otherV
 
 export const hostOf = (cluster: string, pod: string): string => `${pod}.${cluster}.default.svc.cluster.local`;
 
-export type ContainerState = Readonly<{ ready: boolean; restartCount: number; image: string }>;
+type ContainerState = Readonly<{ ready: boolean; restartCount: number; image: string }>;
 
 export async function containerOf(pod: string): Promise<ContainerState> {
   return JSON.parse(await kubectl("get", `pod/${pod}`, "-o", "jsonpath={.status.containerStatuses[0]}"));

@@ -34,6 +34,7 @@ export function makeReport() {
     pods: ["pods", "pods-random"].map(results),
     podsOnVolume: ["pods-volume", "pods-volume-random"].map(results),
     podsVariants: ["pods-3kb", "pods-three"].map(results),
+    podsGoals: ["pods-goals", "pods-goals-random"].map(results),
     podsLarge: optional("pods-large"),
     podsEarlier: ["pods-earlier", "pods-earlier-random"].map(optional),
     neighbors: optional("neighbors"),

@@ -17,7 +17,7 @@ describe("no reachable state shows a harm", { timeout }, () => {
     [{ terms: 2, writes: 0, changes: ["-V", "+W"], hasPromptWitness }, "B commits alone with W"],
     [{ terms: 2, writes: 1, changes: ["-A"], hasPromptWitness }, "A proposes -A"],
     [{ terms: 2, writes: 1, changes: ["-B"], hasPromptWitness }, "A proposes -B"],
-    [{ terms: 2, writes: 1, changes: ["+C"], hasPromptWitness }, "A proposes +C"],
+    [{ terms: 2, writes: 0, changes: ["+C"], hasPromptWitness }, "A proposes +C"],
     [{ terms: 1, writes: 1, changes: ["-B", "+C"], hasPromptWitness }, "A proposes +C"],
   ];
 

@@ -35,12 +35,14 @@ export function s3Settings(settings: Settings): S3Settings {
   return {
     endpoint: settings["backup-s3-endpoint"] || undefined,
     region: settings["backup-s3-region"] || undefined,
-    usesPathStyle: addressing === "auto" ? undefined : addressing === "path",
+    usesPathStyle: addressing === "path" || addressing === "virtual" ? addressing === "path" : undefined,
   };
 }
 
 export function findBackupProblem(settings: Settings): string | undefined {
-  if (!["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) {
+  // Without either of these settings, version 0.5.0 has accepted any value.
+  const isUsed = settings["backup-url"] !== "" || settings["backup-s3-endpoint"] !== "";
+  if (isUsed && !["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) {
     return "--backup-s3-addressing must be auto, path or virtual";
   }
   if (settings["backup-url"] === "") {

@@ -32,7 +32,11 @@ export function witnessPlan(seed: number, options: PlanOptions = {}): Plan {
   if (options.hasMembershipChanges === true && random.chance(0.5)) {
     every(4000, (atMs) => {
       const machine = { kind: "replace-machine", member: random.integer(0, 1), isLearner: random.chance(0.5) } as const;
-      return operate(atMs, random.chance(0.5) ? machine : { kind: "replace-witness" });
+      // While a machine is replaced there is only one copy, which must not be the corrupt one.
+      return operate(
+        atMs,
+        random.chance(0.5) && setting.hasCorruption !== true ? machine : { kind: "replace-witness" },
+      );
     });
   }
   return { ...plan, setting, steps: steps.sort((a, b) => a.atMs - b.atMs) };

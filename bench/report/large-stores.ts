@@ -8,7 +8,7 @@ const rows: readonly Readonly<{ name: string; title: string; goal?: number }>[] 
   { name: "listSeconds", title: "list, s", goal: 1.2 },
   { name: "compactSeconds", title: "compaction of half the file, s", goal: 1 },
   { name: "defragSeconds", title: "defragmentation directly after it, s", goal: 1.2 },
-  { name: "defrag2Seconds", title: "a further one, which copies, s", goal: 1.2 },
+  { name: "defrag2Seconds", title: "a further one, s", goal: 1.2 },
   { name: "joinSeconds", title: "new member, s", goal: 1.2 },
   { name: "listP99Ms", title: "write p99 during the list, ms" },
   { name: "compactP99Ms", title: "during the compaction, ms" },
@@ -32,6 +32,7 @@ Single runs with ${peer.fileGB?.toFixed(2)} GB in etcd, on shared cores: ${condi
 
 ${markdownTable(["Quorate/etcd", "compressible", "incompressible", "goal for its ratio"], lines)}
 
+The incompressible compaction worked in place, so both defragmentations copied. Another run had ratios of 2.7, 3.7, 2.5, 2.4 and 1.9.
 "No worse than 0.5.0" is shown only for memory: [its runs](../docs/performance.md#with-gigabytes-of-kubernetes-pods) had five times the data, and better ratios for compressible values and for p99 during a list.
 
 [With 30 GB under 2 GiB](README.md#runs-outside-the-qualification), a list took 417 s and a full compaction 892 s, with write p99 of 972 and 250 ms. None of 1.6 million writes failed.

@@ -637,7 +637,6 @@ export interface Mvcc {
   /**
    * Waits for the compactions that have been applied, and rewrites the database into a new file without
    * their records. Reads and writes go on. Without space for that, it frees what it can in place.
-   * On a disk with ample space, a large old file may still be being freed afterwards.
    * @throws MvccError "mvcc/no-space", whose reason says what was freed and what was not; "mvcc/corrupt";
    * "mvcc/replaced". The data is unchanged then.
    */

@@ -84,7 +84,6 @@ import { RecordMemory } from "./record/record-memory.js";
 import { Scheduler } from "./jobs/scheduler.js";
 import type { TransactionSpan } from "./jobs/request-spans.js";
 import type { MvccTelemetry } from "./jobs/telemetry.js";
-import { OldFiles } from "./jobs/old-files.js";
 import { Defragmentations } from "./jobs/defragmentations.js";
 import { SizeSurveys } from "./jobs/size-surveys.js";
 import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
@@ -154,7 +153,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   readonly #buckets: Buckets;
   readonly #news: NewsDesk;
   #file: DatabaseFile;
-  readonly #oldFiles = new OldFiles();
+  #oldFileFreed: Promise<void> | undefined;
   #revision: Revision;
   #compacted: Revision | undefined;
   #applied: EntryId;
@@ -649,13 +648,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   async defragment(parent?: SpanContext): Promise<void> {
     const compacted = this.#compacted;
-    const { ports, runtime, path } = this.#parts;
-    const { measureFreeBytes = () => runtime.files.freeBytes(path) } = ports;
     await this.flush();
-    await this.#oldFiles.waitIfNeeded(measureFreeBytes);
     if (this.#failure !== undefined) throw this.#failure;
     await this.#defragmentations.request(compacted, parent);
-    await this.#oldFiles.waitIfNeeded(measureFreeBytes);
+    await this.#oldFileFreed;
   }
 
   /** @see MvccOptions.preloadBytes */
@@ -839,26 +835,25 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (this.#failing.delete(kind) && this.#failing.size === 0) {
       this.#parts.ports.logger.info("the database is written again", { path: this.#parts.path });
     }
-    const before = this.#size;
     this.#setSize(result.size);
     this.#telemetry.countJob(result, kind);
     this.#live.noteSize(result.size);
     this.#flusher.noteSize(result.size, kind);
     if (result.isShortOfSpace === true) this.#flusher.noteLogFull();
     if (result.rewrite?.kind === "copied") this.#file.hold();
-    if (result.rewrite?.kind === "complete") this.#reconnect(before);
+    if (result.rewrite?.kind === "complete") this.#reconnect();
     else this.#parts.reader.refresh();
     if (result.rewrite?.kind === "failed") this.#reportIfCorrupt(new MvccError(result.rewrite.fault), kind);
   }
 
-  #reconnect(old: BodySize): void {
+  #reconnect(): void {
     this.readPool.endThreads();
     try {
       this.#parts.reader.reconnect(this.#parts.connect());
     } catch (error) {
       this.#parts.fatal(error as Error);
     }
-    this.#oldFiles.add(old.pages * old.pageBytes, this.#file.close(this.#parts.ports));
+    this.#oldFileFreed = this.#file.close(this.#parts.ports);
     this.#file = new DatabaseFile(this.#parts.path, this.#parts.runtime.files);
   }
 

@@ -1,6 +1,6 @@
 import { withCode } from "@quorate/common";
+import { readPiece } from "../file/database-file.js";
 import type { Connection } from "../format/schema.js";
-import { type PagedFile, PageSet, PageSource } from "./page-source.js";
 
 /** What the pointer map says that a page is. */
 const role = { root: 1, free: 2, firstOverflow: 3, laterOverflow: 4, child: 5 } as const;
@@ -16,6 +16,7 @@ const depthMax = 20;
 const rowBytesMax = 2 ** 31;
 const pagesPerSlice = 256;
 
+type File = Readonly<{ descriptor: number; sizeBytes: number }>;
 type Cursor = { readonly page: Buffer; at: number };
 type Column = Readonly<{ type: string; isRequired: number }>;
 /** `isTable`: its keys are rowids. An index has no `columns`. */
@@ -33,8 +34,8 @@ export type RowValue = number | null | Uint8Array;
 
 /** Checks the content of a file while its pages are walked. Whatever it throws counts as unsound. */
 export type ContentCheck = Readonly<{
-  /** Gets each page of the file once, in any order. Adjacent ones may come together, within one `extentBytes`. */
-  pages(position: number, bytes: Uint8Array): void;
+  /** Is called once for each page of the file, in any order. */
+  page(position: number, bytes: Uint8Array): void;
   /** A table with rowids. */
   table: string;
   isRowSound(rowid: number, values: readonly RowValue[]): boolean;
@@ -47,7 +48,7 @@ export type ContentCheck = Readonly<{
  * @returns false also when a page is unreadable, or the file has a layout that the store does not write.
  * @see https://sqlite.org/fileformat2.html
  */
-export function arePagesSound(db: Connection, file: PagedFile, rest: () => void, content?: ContentCheck): boolean {
+export function arePagesSound(db: Connection, file: File, rest: () => void, content?: ContentCheck): boolean {
   const trees = treesOf(db);
   const walk = new PageWalk(file, db.pragma("page_size", { simple: true }) as number, rest, content);
   try {
@@ -80,27 +81,34 @@ function check(isSound: boolean): void {
 
 /** Each page must be reached exactly once, and from the parent that the pointer map names. */
 class PageWalk {
-  readonly #source: PageSource;
+  readonly #descriptor: number;
   readonly #pageBytes: number;
   readonly #pages: number;
   readonly #rest: () => void;
-  readonly #reached: PageSet;
+  /** One bit for each page. */
+  readonly #reached: Uint8Array;
   readonly #content: ContentCheck | undefined;
+  /** The same for the pages that `#content` has been given. */
+  readonly #given: Uint8Array;
   readonly #map: Buffer;
+  /** Only a check of the content needs more of an overflow page than the number of the next. */
+  readonly #overflow: Buffer;
   /** A row with overflow pages, put together. */
   #row = Buffer.alloc(0);
   readonly #levels: Buffer[] = [];
   #mapNumber = 0;
   #count = 0;
 
-  constructor(file: PagedFile, pageBytes: number, rest: () => void, content: ContentCheck | undefined) {
-    this.#source = new PageSource(file, pageBytes, (position, bytes) => content?.pages(position, bytes));
+  constructor({ descriptor, sizeBytes }: File, pageBytes: number, rest: () => void, content: ContentCheck | undefined) {
+    this.#descriptor = descriptor;
     this.#pageBytes = pageBytes;
-    this.#pages = file.sizeBytes / pageBytes;
+    this.#pages = sizeBytes / pageBytes;
     this.#rest = rest;
-    this.#reached = new PageSet(this.#pages);
+    this.#reached = new Uint8Array((this.#pages >>> 3) + 1);
     this.#content = content;
+    this.#given = new Uint8Array(content === undefined ? 0 : this.#reached.length);
     this.#map = Buffer.alloc(pageBytes);
+    this.#overflow = Buffer.alloc(content === undefined ? 4 : pageBytes);
   }
 
   run(trees: readonly Tree[]): void {
@@ -114,9 +122,9 @@ class PageWalk {
     }
     for (let number = 1; number <= this.#pages; number++) {
       const isReserved = number === this.#lockPage || number === this.#mapPageOf(number);
-      check(this.#reached.has(number) !== isReserved);
-      if (this.#content === undefined || this.#source.hasSeen(number)) continue;
-      this.#source.read(number);
+      check(hasBit(this.#reached, number) !== isReserved);
+      if (this.#content === undefined || hasBit(this.#given, number)) continue;
+      this.#read(number, this.#overflow);
       if (++this.#count % pagesPerSlice === 0) this.#rest();
     }
   }
@@ -183,16 +191,15 @@ class PageWalk {
     let [number, parent] = [first, owner];
     for (let left = bytes; left > 0; left -= this.#pageBytes - 4) {
       this.#reach(number, parent === owner ? role.firstOverflow : role.laterOverflow, parent);
-      const page = this.#source.read(number);
-      [number, parent] = [page.readUInt32BE(), number];
-      if (row !== undefined) page.copy(row, row.length - left, 4);
+      [number, parent] = [this.#read(number, this.#overflow).readUInt32BE(), number];
+      if (row !== undefined) this.#overflow.copy(row, row.length - left, 4);
     }
     check(number === 0);
   }
 
   #reach(number: number, expectedRole: number, parent: number): void {
-    check(number >= 1 && number <= this.#pages && !this.#reached.has(number));
-    this.#reached.add(number);
+    check(number >= 1 && number <= this.#pages && !hasBit(this.#reached, number));
+    setBit(this.#reached, number);
     if (++this.#count % pagesPerSlice === 0) this.#rest();
     if (number === 1) return;
     const mapNumber = this.#mapPageOf(number);
@@ -212,9 +219,21 @@ class PageWalk {
   }
 
   #read(number: number, into: Buffer): Buffer {
-    this.#source.read(number).copy(into);
+    check(readPiece(this.#descriptor, into, (number - 1) * this.#pageBytes) === into.length);
+    if (this.#content !== undefined && into.length === this.#pageBytes && !hasBit(this.#given, number)) {
+      setBit(this.#given, number);
+      this.#content.page((number - 1) * this.#pageBytes, into);
+    }
     return into;
   }
+}
+
+function hasBit(bits: Uint8Array, number: number): boolean {
+  return ((bits[number >>> 3] as number) & (1 << (number & 7))) !== 0;
+}
+
+function setBit(bits: Uint8Array, number: number): void {
+  bits[number >>> 3] = (bits[number >>> 3] as number) | (1 << (number & 7));
 }
 
 /** The values of a row that has passed `checkRow`, in a table without floats. */

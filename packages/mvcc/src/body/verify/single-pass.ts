@@ -21,7 +21,7 @@ export function checkInOnePass(
   const checksums = new Uint32Array(Math.ceil(file.sizeBytes / checkedPieceBytes));
   const isSound = arePagesSound(db, file, rest, {
     // A CRC is linear, so the pages of a piece can be added in any order.
-    pages(position, bytes) {
+    page(position, bytes) {
       const piece = Math.floor(position / checkedPieceBytes);
       const bytesAfter = Math.min((piece + 1) * checkedPieceBytes, file.sizeBytes) - position - bytes.length;
       checksums[piece] = combineCrc(crc32c(bytes), checksums[piece] as number, bytesAfter);

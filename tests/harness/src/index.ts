@@ -28,5 +28,6 @@ export { openNotifySocket } from "./notify-socket.js";
 export { type Cut, PeerProxy, type Slowness } from "./peer-proxy.js";
 export { anonymousBytesOf, cpuSecondsOf, directoryBytesOf, writtenBytesOf } from "./process-usage.js";
 export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./program-process.js";
+export { prepareS3Target } from "./s3-target.js";
 export { runSoak, type SoakStep, soakOptions } from "./soak.js";
 export { eventually, type PollOptions, until } from "./until.js";

@@ -7,9 +7,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, createClient, prefix } from "@quorate/client";
 import { DataGenerator } from "@quorate/tests-data";
-import { check, isInstalled, MemberProcess, skip, until } from "@quorate/tests-harness";
+import { check, isInstalled, MemberProcess, prepareS3Target, skip, until } from "@quorate/tests-harness";
 import { ChaosCluster } from "../chaos-cluster.js";
-import { prepareS3Target } from "./s3-target.js";
 import { hashOfDirectory, type KnownHash, type Listing, quorateutl, type Restored } from "./tools.js";
 
 const lagMaxMs = 5000;

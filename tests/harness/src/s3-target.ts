@@ -1,7 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findFreePort, ProgramProcess, until } from "@quorate/tests-harness";
+import { findFreePort } from "./free-port.js";
+import { ProgramProcess } from "./program-process.js";
+import { until } from "./until.js";
 
 const bucket = "backups";
 const [accessKey, secretKey] = ["chaos-access-key", "chaos-secret-key"];
@@ -17,13 +19,14 @@ export async function prepareS3Target() {
   for (const part of ["master", "volume", "filer", "s3"]) {
     for (const flag of [`${part}.port`, `${part}.port.grpc`]) ports.set(flag, await findFreePort());
   }
+  const socket = join(directory, "s3.sock");
   const server = new ProgramProcess({
     program: "weed",
     directory,
     words: [
       ...["server", `-dir=${directory}`, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false"],
       ...["-master.volumeSizeLimitMB=64", "-volume.max=32", "-master.electionTimeout=500ms", "-master.raftHashicorp"],
-      ...["-s3", `-s3.config=${directory}/s3.json`, "-s3.port.iceberg=0"],
+      ...["-s3", `-s3.config=${directory}/s3.json`, "-s3.port.iceberg=0", `-s3.localSocket=${socket}`],
       ...[...ports].map(([flag, port]) => `-${flag}=${port}`),
     ],
   });
@@ -31,6 +34,8 @@ export async function prepareS3Target() {
   return {
     url: `s3://${bucket}/cluster`,
     endpoint,
+    /** The same server for programs in other network namespaces. */
+    socket,
     environment: {
       AWS_ACCESS_KEY_ID: accessKey,
       AWS_SECRET_ACCESS_KEY: secretKey,

@@ -50,6 +50,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
 
   ["auth", "features/auth.mjs", "the cost of authentication", "--rounds 1 --seconds 0.2"],
   ["backup-load", "features/backup-load.ts", "the cost of continuous backup", "--rounds 1 --seconds 0.2"],
+  ["witness", "features/witness.ts", "the cost of a witness while both members are well", "--rounds 1 --seconds 0.1 --idle-seconds 1 --no-goals", ["weed"]],
   ["tracing", "features/tracing.mjs", "the cost of tracing for unsampled requests", "--baseline BUILD --rounds 1 --n 200"],
   ["gateway", "features/gateway.mjs", "the cost of the JSON gateway", "--rounds 1 --puts 500"],
   ["front-threads", "features/front-threads.mjs", "the main thread's work with and without front threads", "--rounds 1 --seconds 0.1"],

@@ -76,6 +76,52 @@ export function missesOf(scenario: string, result: Result): string[] {
   return [...overall, ...kinds.flatMap(ofKind)].filter((miss) => miss !== false);
 }
 
+const surviving = 3;
+/**
+ * Of two members with a witness. The victim may be the member that continues, if it still reaches the witness and the clients.
+ * `survivor` is therefore the limit for the clients of either member.
+ */
+export const witnessGoals: Readonly<Record<string, Goal & { survivor?: number; failed?: number }>> = {
+  quiet: { balanced: 0, victim: 0, others: 0, elections: 0 },
+  "witness-lost": { balanced: 0, victim: 0, others: 0, elections: 0 },
+  "leader-killed": { balanced: surviving, others: surviving },
+  "follower-killed": { balanced: surviving, others: surviving },
+  "rolling-restart": { balanced: surviving, failed: 0, elections: 5 },
+  "leader-vanishes": { others: surviving },
+  "follower-vanishes": { others: surviving },
+  "one-link-cut": { balanced: surviving, survivor: surviving },
+  "leader-deaf": { balanced: surviving, survivor: surviving },
+  "follower-deaf": { balanced: surviving, survivor: surviving },
+  "leader-lossy": { balanced: surviving, survivor: surviving },
+  "leader-delayed": { balanced: surviving, survivor: surviving },
+  "leader-mtu": { balanced: surviving, survivor: surviving },
+  "leader-starved": { others: surviving },
+  "follower-starved": { others: surviving },
+};
+
+/** The clients of the member that has served better. */
+export function survivorOf({ victim, others }: Result): Summary | undefined {
+  return victim !== undefined && others !== undefined && victim.down_s < others.down_s ? victim : others;
+}
+
+/** The goals that a result of two members with a witness misses. */
+export function witnessMissesOf(scenario: string, result: Result): string[] {
+  const goal = { ...everywhere, library: surviving, proxied: surviving, ...witnessGoals[scenario] };
+  const all = { ...result, survivor: survivorOf(result) };
+  const ofKind = (kind: Kind | "survivor"): (string | false)[] => {
+    const [seen, downMax] = [all[kind], goal[kind]];
+    if (seen === undefined || downMax === undefined) return [];
+    return [
+      seen.down_s > downMax && `${kind}: downtime`,
+      seen.lost_leases > 0 && `${kind}: lost leases`,
+      seen.watch_lag_s > watchLagSecondsMax && `${kind}: watch lag`,
+      (downMax === 0 || goal.failed === 0) && seen.failed > 0 && `${kind}: failed requests`,
+    ];
+  };
+  const overall = [result.wrong > 0 && "wrong results", result.elections > goal.elections && "elections"];
+  return [...overall, ...[...kinds, "survivor" as const].flatMap(ofKind)].filter((miss) => miss !== false);
+}
+
 /** The median of each figure, or the worse of the middle two. Wrong results are summed, so that none is hidden. */
 export function medianOf(runs: readonly Result[]): Result {
   const median = (all: number[]): number => all.sort((a, b) => a - b)[all.length >> 1] ?? 0;

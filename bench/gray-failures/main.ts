@@ -1,6 +1,7 @@
 // pnpm bench gray-failures [--peer PATH] [--scenarios a,b] [--runs 1] [--members 3] [--rtt 2ms] [--warm-up 10s] [--fault 30s]
 //                          [--clients library,proxied,gateway] [--bin FOLDER[,FOLDER...]] [--logs FOLDER] [--json FILE]
 // pnpm bench gray-failures --peer PATH --seeds 1-30     draws faults and clients instead; needs nginx and HAProxy
+// pnpm bench gray-failures --witness                    two members and a witness in SeaweedFS; needs weed
 //
 // What clients experience while one member or link is faulty. Each run has its own network and process namespaces.
 // The peer runs each scenario once. Exits with 1 if Quorate misses a goal, a drawn client is worse off, or a run does not finish.
@@ -10,10 +11,10 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { parseArgs } from "node:util";
-import { buildGoProgram, isolated, memberBinary } from "@quorate/tests-harness";
+import { buildGoProgram, isolated, memberBinary, prepareS3Target } from "@quorate/tests-harness";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { markdownTable } from "../table.mjs";
-import { goals, kinds, medianOf, missesOf, type Result } from "./goals.ts";
+import { goals, kinds, medianOf, missesOf, type Result, witnessGoals, witnessMissesOf } from "./goals.ts";
 import { compareSeed, describeSeed, type PlanResult, type SeedResult } from "./random.ts";
 
 const bin = dirname(memberBinary());
@@ -23,7 +24,8 @@ const { values: given } = parseArgs({
     peer: text,
     scenarios: text,
     runs: { ...text, default: "1" },
-    members: { ...text, default: "3" },
+    members: text,
+    witness: { type: "boolean", default: false },
     rtt: { ...text, default: "2ms" },
     "warm-up": text,
     fault: text,
@@ -35,7 +37,12 @@ const { values: given } = parseArgs({
   },
 });
 const isRandom = given.seeds !== undefined;
-const values = { "warm-up": isRandom ? "5s" : "10s", fault: isRandom ? "12s" : "30s", ...given };
+const defaults = {
+  members: given.witness ? "2" : "3",
+  "warm-up": isRandom ? "5s" : "10s",
+  fault: isRandom ? "12s" : "30s",
+};
+const values = { ...defaults, ...given };
 const seeds = (values.seeds?.split(",") ?? []).flatMap((range) => {
   const [, first, last = first] = /^(\d{1,6})(?:-(\d{1,6}))?$/.exec(range) ?? [];
   const length = Number(last) - Number(first) + 1;
@@ -47,7 +54,7 @@ const clientFlags = new Map([
   ["gateway", `-gateway=${join(bin, "etcd")}`],
 ]);
 const durations = ["rtt", "warm-up", "fault"] as const;
-const ids = Object.keys(goals);
+const ids = Object.keys(values.witness ? witnessGoals : goals);
 const scenarios = values.scenarios?.split(",") ?? ids;
 const clients = values.clients?.split(",") ?? [];
 const servers = values.bin.split(",").map((folder) => resolve(folder, "etcd"));
@@ -55,7 +62,9 @@ const peerVersion = values.peer && versionOf(values.peer);
 const problems = [
   process.getuid?.() !== 0 && "this benchmark needs root, to create network namespaces",
   !/^[1-9]\d*$/.test(values.runs) && "--runs must be a whole number above 0",
-  !/^([3-9]|1[01])$/.test(values.members) && "--members must be from 3 to 11",
+  !values.witness && !/^([3-9]|1[01])$/.test(values.members) && "--members must be from 3 to 11",
+  values.witness && (values.members !== "2" || values.peer !== undefined) && "--witness takes two members and no peer",
+  values.witness && spawnSync("weed", ["version"]).status !== 0 && "--witness needs weed",
   ![1, Number(values.members)].includes(servers.length) && "--bin takes one folder, or one for each member",
   peerVersion === "" && `--peer: "${values.peer} --version" printed no version`,
   seeds.includes(Number.NaN) && "--seeds takes numbers and ranges, such as 1-30,45",
@@ -82,7 +91,10 @@ process.once("exit", () => {
 });
 const program = buildGoProgram(directory, "bench/gray-failures/go/*.go");
 const shape = (["members", ...durations] as const).map((name) => `-${name}=${values[name]}`);
-const flags = [...shape, ...clients.flatMap((kind) => clientFlags.get(kind) ?? [])];
+await using s3 = values.witness ? await prepareS3Target() : undefined;
+await s3?.start();
+const witness = s3 === undefined ? [] : [`-s3-socket=${s3.socket}`, `-witness=${s3.url}`];
+const flags = [...shape, ...witness, ...clients.flatMap((kind) => clientFlags.get(kind) ?? [])];
 
 async function runProgram<Output>(
   name: string,
@@ -93,7 +105,8 @@ async function runProgram<Output>(
   const work = resolve(values.logs ?? directory, name);
   rmSync(work, { recursive: true, force: true });
   const words = ["timeout", "600", program, ...options, executables, work, scenario];
-  const child = spawn("unshare", [...isolated, ...words], { stdio: ["ignore", "pipe", "inherit"] });
+  const env = { ...process.env, ...s3?.environment };
+  const child = spawn("unshare", [...isolated, ...words], { env, stdio: ["ignore", "pipe", "inherit"] });
   running.add(child);
   child.on("error", ({ message }) => console.error(message));
   const output = (await readText(child.stdout)).trim();
@@ -160,8 +173,9 @@ const lines = rows.flatMap(({ scenario, side, median }) =>
   }),
 );
 console.log(markdownTable(["scenario", "store", "clients", ...headings], lines));
+const judge = values.witness ? witnessMissesOf : missesOf;
 const missed = rows.flatMap(({ scenario, side, median }) =>
-  side === "quorate" ? missesOf(scenario, median).map((miss) => `${scenario}: ${miss}`) : [],
+  side === "quorate" ? judge(scenario, median).map((miss) => `${scenario}: ${miss}`) : [],
 );
 console.log([`\nmissed goals: ${missed.length}`, ...missed].join("\n"));
 writeJson({ rows });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { drawPlan } from "../gray-failures/draw-plan.ts";
-import { medianOf, missesOf } from "../gray-failures/goals.ts";
+import { medianOf, missesOf, witnessMissesOf } from "../gray-failures/goals.ts";
 import { compareSeed } from "../gray-failures/random.ts";
 
 const fine = { down_s: 0, failed: 0, failed_reads: 0, put_ms: 9, get_ms: 5, watch_lag_s: 0, lost_leases: 0 };
@@ -19,6 +19,21 @@ describe("the goals of gray-failures", () => {
     const right = run("cut other-victim");
     assert.deepEqual(missesOf("one-link-cut", medianOf([right, right])), []);
     assert.equal(missesOf("one-link-cut", medianOf([right, run(""), right])).length, 1);
+  });
+
+  it("with a witness, judges the member that has served better, unless the victim cannot be that one", () => {
+    const result = (victim, others) => ({
+      elections: 1,
+      wrong: 0,
+      victim: { ...fine, down_s: victim },
+      others: { ...fine, down_s: others },
+    });
+    assert.deepEqual(witnessMissesOf("one-link-cut", result(3, 10)), []);
+    assert.deepEqual(witnessMissesOf("one-link-cut", result(10, 3.1)), ["survivor: downtime"]);
+    assert.deepEqual(witnessMissesOf("leader-killed", result(3, 10)), ["others: downtime"]);
+    const failing = { ...result(0, 0), elections: 0, balanced: { ...fine, failed: 1 } };
+    for (const scenario of ["witness-lost", "rolling-restart"])
+      assert.deepEqual(witnessMissesOf(scenario, failing), ["balanced: failed requests"]);
   });
 
   it("takes medians, but keeps a wrong result of any run", () => {

@@ -62,6 +62,11 @@ export const stages: readonly Stage[] = [
   measurement("gray-failures", `gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
   // It fails when a client is worse off than on etcd. A seed takes half a minute, or three times that if it shows a harm.
   measurement("random-faults", `gray-failures ${peer} --seeds 1-30`, { needs: ["nginx", "haproxy"] }),
+  measurement("witness/gray-failures", "gray-failures --witness --warm-up 3s --fault 10s", {
+    results: "witness-faults",
+    needs: ["weed"],
+  }),
+  measurement("witness/cost", "witness", { results: "witness-cost", needs: ["weed"] }),
   // `copies` checks test data against files outside the repository.
   ...everything
     .filter(({ name }) => name !== "copies")
@@ -79,6 +84,7 @@ export function omittedStages(
   const affected = findAffected();
   const isNeeded = (suite: Suite) =>
     suite.tier === "default" || suite.name === "long-tests" || affected.includes(suite);
-  const isComparison = (name: string) => name.startsWith("bench/") || ["gray-failures", "random-faults"].includes(name);
+  const isComparison = (name: string) =>
+    /^(bench|witness)\//.test(name) || ["gray-failures", "random-faults"].includes(name);
   return stages.filter(({ name, suite }) => (suite ? !isNeeded(suite) : isComparison(name))).map(({ name }) => name);
 }

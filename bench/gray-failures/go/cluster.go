@@ -18,6 +18,9 @@ type cluster struct {
 	leader  int
 }
 
+// memberEnvironment is added to the variables of each member.
+var memberEnvironment []string
+
 // startCluster returns once every member serves.
 func startCluster() (c *cluster, endpoints []string) {
 	must(0, os.MkdirAll(flag.Arg(1), 0o755))
@@ -50,6 +53,7 @@ func (c *cluster) start(member int) {
 		// Logins are cheap, and tokens expire during the fault.
 		command.Args = append(command.Args, "--bcrypt-cost=4", "--auth-token-ttl=5")
 	}
+	command.Env = append(command.Env, memberEnvironment...)
 	command.Stderr = must(os.OpenFile(directory+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644))
 	must(0, command.Start())
 	c.members[member] = command

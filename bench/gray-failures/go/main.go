@@ -28,8 +28,12 @@ var (
 	gateway  = flag.String("gateway", "", "executable of a TCP gateway; adds the kind \"gateway\"")
 	ctl      = flag.String("ctl", "", "executable of quoratectl; adds its diagnosis of the fault")
 	proxy    = flag.String("proxy", "", "executable of a gRPC proxy; adds the kind \"proxied\"")
+	s3Socket = flag.String("s3-socket", "", "Unix socket of an S3 server; the members get a witness there, on the clients' host")
+	bucket   = flag.String("witness", "", "URL of that witness")
 	planJSON = flag.String("plan", "", "faults and clients from ../draw-plan.ts, in place of a scenario; -library and -proxy then serve those clients")
 )
+
+var witnessLink s3Link
 
 func main() {
 	flag.Parse()
@@ -41,7 +45,14 @@ func main() {
 	if !isKnown {
 		log.Fatal("no such scenario: ", flag.Arg(2))
 	}
+	if *s3Socket != "" {
+		memberEnvironment = witnessLink.environment(address(*size) + ":9000")
+	}
 	c, endpoints := startCluster()
+	if *s3Socket != "" {
+		witnessLink.listen(*s3Socket)
+		addWitness(endpoints[0], *bucket)
+	}
 	var balanced []*client
 	for range 4 {
 		balanced = append(balanced, connect(endpoints...))
@@ -90,6 +101,7 @@ func main() {
 	for member := range c.members {
 		c.toAll(member, fault{})
 	}
+	witnessLink.set(s3Well)
 	healed := time.Now()
 	time.Sleep(*duration / 2)
 	endLoad()

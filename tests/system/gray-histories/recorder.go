@@ -68,14 +68,17 @@ type recorder struct {
 // send makes two unique puts for each linearizable get, without waiting for responses.
 func (r *recorder) send(load context.Context, client *etcd.Client, pending *sync.WaitGroup) {
 	for count := 0; load.Err() == nil; count++ {
-		pending.Go(func() { r.record(client, fmt.Sprint("k", count%8), count%3 > 0) })
+		pending.Go(func() {
+			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+			defer cancel()
+			r.record(ctx, client, fmt.Sprint("k", count%8), count%3 > 0)
+		})
 		time.Sleep(50 * time.Millisecond)
 	}
 }
 
-func (r *recorder) record(client *etcd.Client, key string, isPut bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
+// record makes one request, and returns whether it has succeeded.
+func (r *recorder) record(ctx context.Context, client *etcd.Client, key string, isPut bool) bool {
 	made := request{Key: key, BeganAt: r.places.Add(1), Outcome: "done"}
 	op := etcd.OpGet(key)
 	if isPut {
@@ -102,6 +105,18 @@ func (r *recorder) record(client *etcd.Client, key string, isPut bool) {
 	r.Lock()
 	defer r.Unlock()
 	r.requests = append(r.requests, made)
+	return err == nil
+}
+
+func (r *recorder) failures() (count int) {
+	r.Lock()
+	defer r.Unlock()
+	for _, made := range r.requests {
+		if made.Outcome != "done" {
+			count++
+		}
+	}
+	return count
 }
 
 func readHistory(client *etcd.Client, last int64) (history []keyState) {

@@ -38,15 +38,21 @@ export class PatroniCluster {
     }
   }
 
-  /** Starts both; they are not ready yet. */
-  static async launch(etcd: SecureCluster, { postgres, user, copyPatroni }: Installation): Promise<PatroniCluster> {
+  /** Starts both; they are not ready yet. With "local", each uses only the member at its own index. */
+  static async launch(
+    etcd: SecureCluster,
+    { postgres, user, copyPatroni }: Installation,
+    endpoints: "all" | "local" = "all",
+  ): Promise<PatroniCluster> {
     const directory = mkdtempSync(join(tmpdir(), "quorate-patroni-"));
     chmodSync(directory, 0o755); // the user of PostgreSQL has to get in
     const authority = join(directory, "authority.crt");
     copyFileSync(etcd.certificates.ca, authority);
     const command = copyPatroni(join(directory, "programs"));
     const nodes: PatroniNode[] = [];
-    for (const name of ["a", "b"]) {
+    for (const [index, name] of ["a", "b"].entries()) {
+      const isPinned = endpoints === "local";
+      const members = isPinned ? etcd.members.slice(index, index + 1) : etcd.members;
       const settings = {
         name,
         directory: join(directory, name),
@@ -54,7 +60,8 @@ export class PatroniCluster {
         restPort: await findFreePort(),
         postgresPrograms: postgres,
         etcd: {
-          hosts: etcd.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`),
+          hosts: members.map(({ clientPort }) => `127.0.0.1:${clientPort}`),
+          isPinned,
           authority,
           user: namespace,
           password: `${namespace}-password`,

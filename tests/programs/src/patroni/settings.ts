@@ -10,6 +10,8 @@ export type NodeSettings = {
   readonly etcd: {
     /** "host:port" of each member. */
     readonly hosts: readonly string[];
+    /** Patroni uses only these, and not the others in the member list. */
+    readonly isPinned: boolean;
     /** File of the authority that has signed the members' certificates. */
     readonly authority: string;
     readonly user: string;
@@ -34,6 +36,7 @@ export function patroniConfiguration({ name, directory, etcd, ...settings }: Nod
     restapi: { listen: restAddress, connect_address: restAddress },
     etcd3: {
       hosts: etcd.hosts,
+      use_proxies: etcd.isPinned,
       protocol: "https",
       cacert: etcd.authority,
       username: etcd.user,

@@ -15,19 +15,22 @@ const ready = "ready to serve client requests";
 /** `users` are names; each one's password is its name with "-password" after it. */
 type SecureOptions = Pick<ClusterOptions, "optionsOf"> & {
   readonly users: readonly string[];
+  /** Default 3. */
+  readonly size?: number;
   readonly tokenTtlSeconds?: number;
   readonly jwtTtlSeconds?: number;
 };
 
 /**
- * Three members with TLS towards clients and each other. With users, auth is on and `user` may read and write below `user/`;
+ * Members with TLS towards clients and each other. With users, auth is on and `user` may read and write below `user/`;
  * without, clients have to show a certificate of the same authority.
  */
 export class SecureCluster extends Cluster {
   readonly certificates: Certificates;
   readonly #directory: string;
 
-  private constructor({ users, tokenTtlSeconds, jwtTtlSeconds, optionsOf }: SecureOptions, directory: string) {
+  private constructor(options: SecureOptions, directory: string) {
+    const { users, size = 3, tokenTtlSeconds, jwtTtlSeconds, optionsOf } = options;
     const certificates = makeCertificates(directory);
     const { ca, cert, key } = certificates;
     const flags = [
@@ -40,7 +43,7 @@ export class SecureCluster extends Cluster {
         : [`--auth-token=jwt,sign-method=ES256,priv-key=${key},ttl=${jwtTtlSeconds}s`]),
       ...(users.length === 0 ? ["--client-cert-auth", `--trusted-ca-file=${ca}`] : ["--bcrypt-cost=4"]),
     ];
-    super({ size: 3, scheme: "https", peerScheme: "https", flags, optionsOf });
+    super({ size, scheme: "https", peerScheme: "https", flags, optionsOf });
     this.certificates = certificates;
     this.#directory = directory;
   }

@@ -1,5 +1,5 @@
 /** The pages of docs/ whose commands main.ts runs. */
 export const guides = [
-  ...["tutorial", "membership", "recovery", "migration", "backup", "upgrade", "deploy"],
+  ...["tutorial", "membership", "recovery", "migration", "backup", "upgrade", "deploy", "two-machines"],
   ...["security", "maintenance", "monitoring", "tracing", "troubleshooting", "libraries", "embedding"],
 ];

@@ -164,11 +164,11 @@ function mayLead({ grade, status }: LinkView): boolean {
 function forCpu(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
   if (!view.isMasking || view.starvation === "none" || isAppointed) return undefined;
   const reach = (link: LinkView): MemberId[] => reachWithoutSelf(view, link, isUsable);
+  const canCommit = (link: LinkView): boolean => view.mayPeerClaim || isQuorum(view.voters, reach(link));
   const others = ownReach(view, isUsable).length - 1;
   const best = bestOf(
     view.links.filter(
-      (link) =>
-        mayLead(link) && hasMoreCpu(view, link) && isQuorum(view.voters, reach(link)) && reach(link).length >= others,
+      (link) => mayLead(link) && hasMoreCpu(view, link) && canCommit(link) && reach(link).length >= others,
     ),
     (link) => [-tried.lastIndexOf(link.id), reach(link).length],
   );

@@ -164,6 +164,7 @@ export class AvailabilityMachine {
       voters: this.#peers.some(({ id, status }) => id === leader && status?.isAlone)
         ? { ...voters, alone: leader }
         : voters,
+      mayPeerClaim: facts.witness?.namesOnlySelf === false,
       links: this.#peers.filter(({ id }) => voters.ids.includes(id)),
       leader,
       leaderlessMs: this.#leaderlessMs,

@@ -10,6 +10,8 @@ import type { LinkView } from "./link.js";
 export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
   Readonly<{
     voters: Voters;
+    /** There is a witness, and its last record lets the other voter continue alone. */
+    mayPeerClaim: boolean;
     /** The links to the other voters. */
     links: readonly LinkView[];
     leader: MemberId | undefined;

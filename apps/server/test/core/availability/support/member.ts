@@ -31,6 +31,7 @@ export class Member {
   isDown = false;
   /** Release 0.4 sends no reports, and those of 0.5 say nothing about CPU time. */
   release: string | undefined;
+  witness: Facts["witness"];
   disk = { isLogStalled: false, isDatabaseStalled: false, isFull: false, syncMs: 1, appliesEvery: 1 };
   cpu = { hasLimit: false, isThrottled: false, wasThrottled: false, isOftenThrottled: false };
   /** What each tick adds to the thread's totals. */
@@ -96,6 +97,7 @@ export class Member {
       replication: this.leader === this.id && ids.length > 1 ? { commit, transferee, progress } : undefined,
       peers: this.#peers.map(({ id }) => id),
       connected: this.#peers.filter((peer) => this.#reaches(peer)).map(({ id }) => id),
+      witness: this.witness,
       voteDelayMs: 0,
       apply: { index: applied, steps: 0, backlog: commit - applied, isHalted: false },
       isDiskFull: this.disk.isFull,

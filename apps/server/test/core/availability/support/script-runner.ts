@@ -19,6 +19,7 @@ const levelNames = Object.keys(ServiceLevel);
  *     disk WHO [log-stalled] [database-stalled] [full] [sync=MS] [applies-every=TICKS]
  *     cpu WHO [limit] [throttled] [often-throttled] [pause=MS every=MS]
  *             [uses=MS] [active=MS] [queued=MS] [reads=BLOCKS]     these four with each tick
+ *     witness WHO [alone]       there is a witness, whose record names both voters or only this one
  *     kill WHO                  its process ends, and its port refuses connections
  *     show WHO [service] [stall] [links]     which changes `run` prints besides actions; at first `show * service`
  *     run MS [quietly]          prints what happens, with the time since this command
@@ -109,6 +110,7 @@ export class MachineRunner implements ScriptRunner {
     if (command === "elect") member.lead({ isTransfer: has("transfer") });
     else if (command === "show") this.#shown.set(member, options);
     else if (command === "successor") this.#lines.push(`${member.machine.successor(member.facts()) ?? "none"}`);
+    else if (command === "witness") member.witness = { namesOnlySelf: has("alone") };
     else if (command === "disk") {
       const stalls = { isLogStalled: has("log-stalled"), isDatabaseStalled: has("database-stalled") };
       const speed = numbersOf(options, { syncMs: "sync", appliesEvery: "applies-every" });

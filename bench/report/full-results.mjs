@@ -9,6 +9,7 @@ import { rulesText } from "./rules.ts";
 import { mark, provenance, titleOf } from "./runs.ts";
 import { scaleText } from "./scale.mjs";
 import { schedulingText } from "./scheduling.ts";
+import { witnessText } from "./witness.ts";
 
 const whole = (number) => number.toLocaleString("en");
 
@@ -116,6 +117,7 @@ export function makeFullResults(data) {
     kubernetesText(kubernetes),
     scaleText(scale),
     schedulingText(data.scheduling),
+    witnessText(...data.witness),
     rulesText,
     microText(micro),
   ].join("\n\n")}\n`;

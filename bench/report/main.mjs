@@ -31,6 +31,7 @@ export function makeReport() {
     latency: optional("latency"),
     grayFailures: results("gray-failures"),
     grayClients: results("gray-clients"),
+    witness: ["witness-faults", "witness-cost"].map(results),
     pods: ["pods", "pods-random"].map(results),
     podsOnVolume: ["pods-volume", "pods-volume-random"].map(results),
     podsVariants: ["pods-3kb", "pods-three"].map(results),

@@ -26,10 +26,11 @@ export function witnessText(faults: GrayRun & { shape: string[] }, cost: CostRun
   return `## Two members with a witness
 
 Seconds of downtime (failed requests) in one run of [\`pnpm bench gray-failures --witness\`](README.md#gray-failures) with \`${faults.shape.map((flag) => `-${flag}`).join(" ")}\`, ${provenance(faults)}. The witness is SeaweedFS on the clients' host.
+Clients of both members have no goal if one vanishes or is starved, because it cannot send them away in time.
 
 ${markdownTable(["fault", "clients of the surviving member", "clients of both"], lines)}
 
-\`pnpm bench witness\` runs three healthy clusters side by side, one with a witness. Under load, ratios are medians of ${cost.settings.rounds} alternating bursts; ${provenance(cost)}.
+\`pnpm bench witness\` runs three healthy clusters side by side, one with a witness. Under load, ratios are medians of ${cost.settings.rounds} alternating bursts, and are too noisy to show less than a fifth; ${provenance(cost)}.
 
 ${costTable(cost.costs)}`;
 }

@@ -264,7 +264,7 @@ describe("a defragmentation after a compaction's rewrite", () => {
       return compactFully(store, store.revision);
     },
     "a change of a side table": (store) => {
-      const write = store.begin({ index: store.applied.index + 1, term: 1 });
+      const write = store.begin({ ...store.applied, index: (store.applied.index + 1) as typeof store.applied.index });
       write.setBucket("users", "root", bytes("a new password"));
       write.commit();
     },

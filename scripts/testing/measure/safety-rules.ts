@@ -191,7 +191,7 @@ export const safetyRules: readonly SafetyRule[] = [
     rule: "Only a member that the witness's last record names may claim.",
     file: "apps/server/src/core/witness/claims.ts",
     breach: ["!members.includes(self)", "false"],
-    test: "cluster/witness",
+    test: "core/witness/cluster",
   },
   {
     rule: "A leader that acts alone commits only what is on its own disk.",

@@ -19,6 +19,8 @@ const refusals: Partial<Record<ErrorCode, string>> = {
 const needsQuorum =
   "Joining needs a quorum of the other members. Start those that are down. If a majority is lost for good, force a new cluster or restore a backup.";
 
+const hasWitness = "This member stays a learner until the witness, or one of the two voters, is removed.";
+
 const delays: Partial<Record<ErrorCode, string>> = {
   "client/unreachable":
     "Check that --join lists client URLs of running members, with https:// if they use TLS, and that --join-cacert, --join-cert and --join-key fit their TLS settings.",
@@ -88,8 +90,7 @@ async function explained<Result>(action: string, call: () => Promise<Result>): P
     if (!(error instanceof ClientError)) throw error;
     const reason = `cannot ${action}: ${error.message}`;
     const refusal = refusals[error.code];
-    throw refusal === undefined
-      ? new JoinDelayed(reason, delays[error.code] ?? needsQuorum)
-      : new JoinRefused(reason, refusal);
+    const delay = error.message.includes("third voter") ? hasWitness : (delays[error.code] ?? needsQuorum);
+    throw refusal === undefined ? new JoinDelayed(reason, delay) : new JoinRefused(reason, refusal);
   }
 }

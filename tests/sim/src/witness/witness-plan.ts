@@ -6,7 +6,9 @@ import type { Plan, Step, WitnessAction } from "../plan.js";
 /** The run of this seed for two voters with a witness, with faults of the witness and of their link added. */
 export function witnessPlan(seed: number, options: PlanOptions = {}): Plan {
   const plan = makePlan(seed, { faultsMs: 25_000, ...options });
-  const setting = { ...plan.setting, members: 2, hasWitness: true };
+  // A corrupt member that serves alone can bring its peer up to date only from its log.
+  const log = plan.setting.hasCorruption === true && { snapshotCount: 10_000, catchUpEntries: 5000 };
+  const setting = { ...plan.setting, ...log, members: 2, hasWitness: true };
   if (setting.checksProgress === true) return { ...plan, setting };
   const random = new SimulatedRandom(seed + 14_000_029);
   const steps = [...plan.steps];

@@ -21,7 +21,8 @@ export function newestRecord(members: Members): WitnessRecord | undefined {
 }
 
 /** Whether this voter could continue alone if its peer failed now. */
-export function canClaim({ memberId, witness }: MemberCondition, members: Members): boolean {
+export function canClaim({ memberId, witness, integrity }: MemberCondition, members: Members): boolean {
+  if (integrity?.halted === true) return false;
   if (witness === undefined || witness.id !== reportedWitness(members)?.id) return false;
   const isNamed = newestRecord(members)?.memberIds.includes(memberId) === true;
   return isNamed && witness.record !== undefined && witness.problem === "" && witness.obstacle === "";

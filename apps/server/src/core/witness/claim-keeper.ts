@@ -63,6 +63,7 @@ export class ClaimKeeper {
   #span: Span | undefined;
   /** The number of the latest record, and when this member first saw it. */
   #seen = { number: -1, atMs: 0 };
+  #explained = -1;
   #stopping: Promise<void> | undefined;
 
   constructor(parts: Parts, timing: Timing, ports: CorePorts) {
@@ -238,6 +239,7 @@ export class ClaimKeeper {
     if (actsAlone(state, facts) !== raft.isActingAlone)
       raft.step(raft.isActingAlone ? { kind: "stop-acting-alone" } : { kind: "act-alone", term: facts.term as Term });
     if (action?.kind === "campaign") raft.step({ kind: "campaign", skipsPreVote: true });
+    if (input.kind === "claim") this.#explainWait(input.latest, findObstacle(input.latest, facts));
     if (input.kind === "created") this.#created(input.record);
     inbox.stepNow();
     if (action?.kind === "create") void this.#create(action.record);
@@ -260,6 +262,17 @@ export class ClaimKeeper {
     this.totals.claims++;
     this.#ports.logger.warn("claimed at the witness; the other voter cannot continue without this member", fields);
     if (this.#parts.raft.isActingAlone) this.#parts.claimed(term);
+  }
+
+  /** Without a quorum nobody can log in, so the log may be the only place where an operator finds this. */
+  #explainWait({ number, position }: WitnessRecord, obstacle: ClaimObstacle | undefined): void {
+    if (obstacle === undefined || this.#explained === number) return;
+    this.#explained = number;
+    const message =
+      "cannot claim at the witness, and waits for the other voter; --force-new-cluster would lose the writes that it has acknowledged alone";
+    const { lastIndex } = this.#parts.log;
+    const fields = { "witness-record": number, "witness-index": position.index, "last-index": lastIndex };
+    this.#ports.logger.warn(message, { reason: obstacle, ...fields });
   }
 
   /** A span lasts from the decision to the witness's response. */

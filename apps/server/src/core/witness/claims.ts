@@ -125,9 +125,10 @@ export function findObstacle({ members, term, position }: WitnessRecord, facts: 
   if (!members.includes(self)) return "not-current";
   const isBehind = stored.term < position.term || (stored.term === position.term && stored.index < position.index);
   if (isBehind || term > facts.term) return "behind-record";
-  // The peer may have applied a pending change, and need neither this member nor this witness any more. A leader has to be
-  // able to commit its own last change, though, such as the removal of a dead peer.
-  return pending.outvotesSelf || pending.count > (role === "leader" ? 1 : 0) ? "pending-change" : undefined;
+  // The peer may have applied a pending change, and need neither this member nor this witness any more. A leader, or the
+  // only member named, has to be able to commit its own last change, though, such as the removal of a dead peer.
+  const changesMax = role === "leader" || members.length === 1 ? 1 : 0;
+  return pending.outvotesSelf || pending.count > changesMax ? "pending-change" : undefined;
 }
 
 /** The record that follows the removal of a witness. Anybody may create it, because it only prevents claims. */

@@ -11,7 +11,9 @@ import { outvoted } from "./peer-comparison.js";
 import { type Departure, findSources, isNeeded, isSoleVoter } from "./repair-survey.js";
 import { checkWal } from "./wal-scrub.js";
 
-type Kernel = KernelView<"state" | "progress" | "leadership" | "others" | "walDirectory" | "disk" | "files" | "pacing">;
+type Kernel = KernelView<
+  "state" | "claims" | "progress" | "leadership" | "others" | "walDirectory" | "disk" | "files" | "pacing"
+>;
 
 /** Ends a member at once, as a kill would, and starts it again. Clients see their connections drop, and move on. Unless that is urgent, pending signals come first. */
 export type Restart = (cause: Error, options?: Readonly<{ isUrgent: boolean }>) => void;

@@ -15,6 +15,7 @@ import { Scrubber } from "./scrubber.js";
 type Kernel = KernelView<
   | "state"
   | "progress"
+  | "claims"
   | "raft"
   | "wal"
   | "walDirectory"

@@ -31,11 +31,13 @@ export type Departure = "keeps-quorum" | "outage-accepted";
  * True when the cluster cannot spare this member. A member that is about to leave for a repair counts as absent, so
  * of two that announce it and then ask, at least one sees the other.
  */
-export async function isNeeded(kernel: Kernel, departure: Departure): Promise<boolean> {
+export async function isNeeded(kernel: Kernel & KernelView<"claims">, departure: Departure): Promise<boolean> {
   const { state, progress } = kernel;
   const voters = listedVoters(state.membership.list());
   // Only a repair lets a full member store entries again, which a quorum that needs it is waiting for.
   if (!voters.ids.includes(state.member) || progress.isHaltedAndFull) return false;
+  // Its peer may lack committed entries, so it could neither continue nor provide a copy that is recent enough.
+  if (voters.ids.length > 1 && kernel.claims.standing?.namesOnlySelf === true) return true;
   const present = await presentVoters(kernel);
   if (isQuorum(voters, [...present.keys()])) return false;
   // Somebody must stay to provide the copy.

@@ -64,6 +64,11 @@ function findUnusable(voter: MemberCondition, id: string): Finding[] {
     const sentence = `Member ${name} could not continue alone until it has ${until}.`;
     return about(voter, "witness-unusable", Severity.NOTE, sentence, "Wait a moment before you stop a member.");
   };
+  if (voter.integrity?.halted === true) {
+    const sentence = `Member ${name} could not continue alone: it has stopped applying entries because its data is corrupt.`;
+    const advice = `Keep its peer running, and run "quoratectl member repair" for member ${name}.`;
+    return about(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
+  }
   if (!supportsWitness(voter)) {
     const sentence = `Member ${name} could not continue alone: its release (${version || "unknown"}) does not support a witness.`;
     return about(voter, "witness-unusable", Severity.WARNING, sentence, `Upgrade it. Then ${replace}.`);
@@ -115,6 +120,7 @@ function findAlone(voters: Members, record: WitnessRecord | undefined): Finding[
 function findWaiting(voters: Members, record: WitnessRecord | undefined): Finding[] {
   const [voter, peer] = [voters.find((one) => !isAbsent(one)), voters.find(isAbsent)];
   if (voter?.witness === undefined || peer === undefined || voter.leader || canClaim(voter, voters)) return [];
+  if (voter.integrity?.halted === true) return [];
   const { problem, obstacle, lastIndex, checkedAgeUs } = voter.witness;
   const name = `member ${peer.memberName}`;
   const wait = (reason: string, loss: string, alternative = ""): Finding[] =>

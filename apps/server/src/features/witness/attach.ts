@@ -1,5 +1,5 @@
 import { type MemberId, formatGoDuration } from "@quorate/common";
-import { WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
+import { MemberCondition, WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
 import { type Fault, findWitnessFault, type WitnessAddress } from "@quorate/state-machine";
 import type { RpcCall } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
@@ -11,6 +11,8 @@ import { judgeProbes, type ProbeResult, probe } from "./probe.js";
 const callTimeoutMs = 5000;
 /** A probe makes four calls in a row. */
 const probeTimeoutMs = 5 * callTimeoutMs;
+/** A voter that is well applies an entry within this time. */
+const keepUpMs = 500;
 const urlLengthMax = 1024;
 
 export type AttachKernel = KernelView<
@@ -111,24 +113,24 @@ export class AttachWitness {
   }
 
   async #planRemoval(): Promise<Plan> {
-    const { state, witness, others } = this.#kernel;
+    const { state, progress, witness, capabilities, others, ports } = this.#kernel;
     if (!(await witness.catchUp())) return refuse("the cluster has no quorum");
     if (state.membership.witness === undefined) return refuse("the cluster has no witness");
-    const members = state.membership.voters().flatMap(({ id }) => (id === state.member ? [] : [id]));
-    const answers = await others.ask(
-      PeerQuestion.serverVersion,
-      new Uint8Array(0),
-      { decode: () => true },
-      { members },
-    );
-    const absent = members.find((id) => !answers.some(({ member }) => member === id));
-    const [older] = this.#kernel.capabilities.ofAll("witness").lacking;
+    const [older] = capabilities.ofAll("witness").lacking;
     // It would keep the witness, and find it again after its upgrade.
     if (older !== undefined) return refuse(this.#whyLacking(older));
-    if (absent === undefined) return { witness: undefined };
-    return refuse(
-      `member ${others.nameOf(absent)} does not respond, and without the witness the cluster would have no quorum; start or remove that member first`,
-    );
+    const { index } = progress.applied;
+    await new Promise<void>((resolve) => ports.clock.after(keepUpMs, resolve));
+    const conditions = await others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition);
+    for (const { id } of state.membership.voters()) {
+      const applied = conditions.find(({ member }) => member === id)?.answer.appliedIndex;
+      if (id === state.member || (applied ?? -1) >= index) continue;
+      const fault = applied === undefined ? "does not respond" : "is behind";
+      return refuse(
+        `member ${others.nameOf(id)} ${fault}, and without the witness every write would wait for it; repair or remove that member first`,
+      );
+    }
+    return { witness: undefined };
   }
 
   #whyUnsupported(): string | undefined {

@@ -44,6 +44,13 @@ describe("the status of a witness", () => {
     expect(await metricsOf(harness, m1)).toEqual({});
   });
 
+  it("is not redundant while a voter has stopped applying entries", async () => {
+    const { members } = await (await witnessedCluster()).status();
+    const halted = MemberCondition.create({ ...members[1], integrity: { halted: true } });
+    const { redundant, findings } = assessWitness(members.with(1, halted), { hasLeader: true });
+    expect([redundant, findings]).toMatchObject([false, [{ kind: "witness-unusable", memberIds: [m2] }]]);
+  });
+
   it("follows a claim, the wait for the claimant, and its return", async () => {
     const { harness, cluster, status, diagnose } = await witnessedCluster();
     cluster.crash(m1, "power");

@@ -1,9 +1,9 @@
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerMail } from "../../src/core/peers/peer-mail.js";
-import type { MemberOptions } from "../../src/start/open-member.js";
-import { clusters } from "../support/clusters.js";
-import { MemoryWitness } from "../support/memory-witness.js";
+import { PeerMail } from "../../../src/core/peers/peer-mail.js";
+import type { MemberOptions } from "../../../src/start/open-member.js";
+import { clusters } from "../../support/clusters.js";
+import { MemoryWitness } from "../../support/memory-witness.js";
 
 const mustStart = clusters();
 const url = "s3://bucket/prefix";
@@ -130,6 +130,21 @@ describe("two voters with a witness", () => {
     await put(leader);
   });
 
+  it("continue after a crash during the removal of the lost machine", async () => {
+    const { harness, cluster, leader, follower, put } = await witnessed();
+    cluster.crash(follower, "power");
+    await put(leader);
+    const lastIndex = () => harness.member(leader).core.claims.report()?.lastIndex ?? 0;
+    const before = lastIndex();
+    cluster.machine(leader).syncMs = { min: 50, max: 50 };
+    harness.begin(leader, "Cluster/MemberRemove", { ID: `${follower}` });
+    await cluster.until(() => lastIndex() > before);
+    await cluster.advance(10);
+    cluster.crash(leader, "process");
+    await harness.start(leader);
+    expect(harness.member(leader).state.membership.voters()).toMatchObject([{ id: leader }]);
+  });
+
   it("refuse a third voter, also through the follower, but no learner", async () => {
     const { harness, follower, errorOf } = await witnessed();
     const refusal = "cannot have a third voter";
@@ -246,6 +261,14 @@ describe("witness remove", () => {
     await put(leader);
     expect(await errorOf(leader, "Witness/Remove")).toContain(`m${follower} does not respond`);
     await put(leader);
+  });
+
+  it("is refused while the peer responds but cannot keep up", async () => {
+    const { cluster, leader, follower, put, errorOf } = await witnessed();
+    cluster.machine(follower).disk.stall();
+    await put(leader);
+    expect(await errorOf(leader, "Witness/Remove")).toContain(`m${follower} is behind`);
+    cluster.machine(follower).disk.resume();
   });
 
   it("writes the final record, after which a quorum needs both again", async () => {

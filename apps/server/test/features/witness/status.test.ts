@@ -1,5 +1,12 @@
 import type { MemberId } from "@quorate/common";
-import { type DiagnoseResponse, type Finding, MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto";
+import {
+  type DiagnoseResponse,
+  type Finding,
+  IntegrityCondition,
+  MemberCondition,
+  WitnessCondition,
+  WitnessRecord,
+} from "@quorate/proto";
 import { createMetrics } from "@quorate/telemetry";
 import { describe, expect, it } from "vitest";
 import { judgeCluster } from "../../../src/features/diagnosis/diagnose.js";
@@ -46,7 +53,7 @@ describe("the status of a witness", () => {
 
   it("is not redundant while a voter has stopped applying entries", async () => {
     const { members } = await (await witnessedCluster()).status();
-    const halted = MemberCondition.create({ ...members[1], integrity: { halted: true } });
+    const halted = MemberCondition.create({ ...members[1], integrity: IntegrityCondition.create({ halted: true }) });
     const { redundant, findings } = assessWitness(members.with(1, halted), { hasLeader: true });
     expect([redundant, findings]).toMatchObject([false, [{ kind: "witness-unusable", memberIds: [m2] }]]);
   });

@@ -41,7 +41,7 @@ import { ResidentFile } from "./ports/resident-file.js";
 import { batchBackgroundThreads } from "./process/batch-threads.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
 import { DiskRoom } from "./process/disk-room.js";
-import { lazyWitnessStore } from "./process/lazy-witness-store.js";
+import { lazyWitnessStores } from "./process/lazy-witness-store.js";
 import { type ListenerWorld, MemberListeners } from "./process/member-listeners.js";
 import { checkBlockFile } from "./process/member-memory.js";
 import { memberSettings, shownQuota, storageVersion } from "./process/member-settings.js";
@@ -279,7 +279,7 @@ class ServingMember implements RunningMember {
       certificates: this.#listeners.certificates.list,
       confirmForce: this.#host.confirmForce,
       connect: (self, state) => this.#connect(self, state),
-      openWitness: (url) => lazyWitnessStore(url, config.s3),
+      openWitness: lazyWitnessStores(config.s3),
       hasRoom: () => this.#room.hasRoom(),
       freeDiskBytes: () => this.#room.freeBytes(),
       measureFreeBytes: () => this.#room.look().then(() => this.#room.freeBytes()),

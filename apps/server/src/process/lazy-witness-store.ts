@@ -1,7 +1,11 @@
 import type { S3Settings } from "../config/backup-settings.js";
 import type { WitnessStore } from "../core/contract/witness-store.js";
 
-/** Loads the store's code and checks the URL at the first call, so a member without a witness pays nothing. */
+/** A store loads its code and checks its URL at its first call, so a member without a witness pays nothing. */
+export function lazyWitnessStores({ endpoint, region, usesPathStyle }: S3Settings): (url: string) => WitnessStore {
+  return (url) => lazyWitnessStore(url, { endpoint, region, usesPathStyle });
+}
+
 export function lazyWitnessStore(url: string, s3: S3Settings): WitnessStore {
   let store: WitnessStore | undefined;
   let isClosed = false;

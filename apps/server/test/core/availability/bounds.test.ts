@@ -64,6 +64,7 @@ it("decodes both kinds of report, and none that is cut short", () => {
     isThrottled: true,
     hasSpareCpu: true,
     isUnlimited: false,
+    isAlone: true,
     appliedIndex: 2 ** 40,
     endedTerm: 7,
     links,
@@ -72,6 +73,8 @@ it("decodes both kinds of report, and none that is cut short", () => {
   const report = { echo, status, wantsReply: true, isBusy: false, paddingBytes: 0 };
   const bytes = encodeReport(report);
   expect(decodeReport(bytes)).toEqual(report);
+  const together = { ...report, status: { ...status, isAlone: false } };
+  expect(decodeReport(encodeReport(together))).toEqual(together);
   for (let end = 0; end < bytes.length; end++) expect(decodeReport(bytes.subarray(0, end))).toBeUndefined();
   expect(decodeBypassReport(encodeReport({ ...report, paddingBytes: 100 }))).toBeUndefined();
 

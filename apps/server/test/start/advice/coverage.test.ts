@@ -42,6 +42,7 @@ const withoutRow: Readonly<Record<string, readonly string[]>> = {
     "Check that --join lists",
     "That member is a learner",
     "This passes when",
+    "This member stays a learner",
     "Start or remove the members",
     "its own --initial-advertise-peer-urls",
     "its DNS record",

@@ -1,9 +1,11 @@
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerMail } from "../../../src/core/peers/peer-mail.js";
 import type { MemberOptions } from "../../../src/start/open-member.js";
 import { clusters } from "../../support/clusters.js";
 import { MemoryWitness } from "../../support/memory-witness.js";
+import { first, migratingCluster } from "../../support/migrating-cluster.js";
 
 const mustStart = clusters();
 const url = "s3://bucket/prefix";
@@ -12,8 +14,11 @@ async function build({ members = 2, isReconfigStrict = true } = {}) {
   const options: Partial<MemberOptions> = { isReconfigStrict };
   const store = new MemoryWitness();
   const storeOf = new Map<MemberId, MemoryWitness>();
+  const exporter = new InMemorySpanExporter();
+  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
   const harness = await mustStart({
     members,
+    tracer: () => tracer,
     options: () => options,
     ports: ({ member }) => ({ openWitness: () => (storeOf.get(member) ?? store).open(member) }),
   });
@@ -23,7 +28,7 @@ async function build({ members = 2, isReconfigStrict = true } = {}) {
     const answer = await harness.ask(at, method, request);
     return "error" in answer ? answer.error.message : undefined;
   };
-  return { harness, cluster: harness.cluster, store, storeOf, leader, follower, errorOf, options };
+  return { harness, cluster: harness.cluster, store, storeOf, leader, follower, errorOf, options, exporter };
 }
 
 async function witnessed({ isReconfigStrict = true } = {}) {
@@ -59,6 +64,19 @@ describe("two voters with a witness", () => {
     expect(store.records).toEqual(["1,2", `${survivor}`, "1,2"]);
     cluster.crash(survivor, "power");
     expect(await read(victim)).toMatchObject([{ value: "2" }]);
+  });
+
+  it("export a span for a claim and for its release", async () => {
+    const { harness, cluster, leader, follower, put, exporter } = await witnessed();
+    cluster.crash(leader, "power");
+    await put(follower);
+    await harness.start(leader);
+    await cluster.advance(3000);
+    const spans = exporter.getFinishedSpans().filter(({ name }) => name.startsWith("core.witness"));
+    expect(spans).toMatchObject([
+      { name: "core.witness-claim", attributes: { "witness.record": 1, outcome: "created" } },
+      { name: "core.witness-release", attributes: { "witness.record": 2, outcome: "created" } },
+    ]);
   });
 
   it("wait for the member that has served alone, which continues after its restart", async () => {
@@ -225,6 +243,14 @@ describe("witness add", () => {
     expect(await errorOf(leader, "Witness/Add", { url })).toContain(
       `exactly two voters, and the cluster has ${members}`,
     );
+  });
+
+  it("refuses an unfinished migration", async () => {
+    const { harness } = await migratingCluster(mustStart, "3.7.1");
+    const answer = await harness.ask(first, "Witness/Add", { url });
+    expect(answer).toMatchObject({
+      error: { message: expect.stringContaining("migration from etcd is not finished") },
+    });
   });
 
   it("refuses stores that are unfit, and says why", async () => {

@@ -5,6 +5,7 @@
 // A large Kubernetes cluster as its store sees it, through the official Go client: pods and as much history, then
 // maintenance beside 300 pod updates and 300 small puts a second. Quorate runs first, then the peer, if there is one.
 // --rate changes both numbers. --limit-mib is the memory of Quorate, and with --limited that of each member's cgroup.
+// The phase catchup is a join beside the updates, and lasts until the new member serves.
 // The figures of a repeated phase are numbered: compact2Seconds.
 // With --alternate, they take turns at each phase instead, so that a drift of the machine's speed affects both.
 // --offline-load writes the data into the stopped member's database. It needs --random, one member and no peer.
@@ -81,7 +82,7 @@ if (shape.isLoadedOffline && !(shape.isRandom && shape.members === 1 && values.p
   process.exit(2);
 }
 const unknown = shape.phases.find(
-  (phase) => !/^(fill|history|quiet|list|snapshot|compact|defrag|restart|join|seconds=\d+)$/.test(phase),
+  (phase) => !/^(fill|history|quiet|list|snapshot|compact|defrag|restart|join|catchup|seconds=\d+)$/.test(phase),
 );
 if (unknown !== undefined) {
   console.error(`--phases: there is no phase "${unknown}"`);

@@ -1,4 +1,5 @@
 // Writes the pods and their history straight into a stopped member's database, for sizes that a client would load too slowly.
+import { execFileSync } from "node:child_process";
 import { randomBytes, randomInt } from "node:crypto";
 import { type BucketEntry, buildOwnDatabase, type EtcdDatabase, memberPaths, OwnDatabase } from "@quorate/datadir";
 import { inspectDatabase, replaceDatabase } from "@quorate/mvcc";
@@ -19,6 +20,8 @@ export function loadOffline(dataDirectory: string, data: Data): string {
   buildOwnDatabase(source, { from: path, to: loaded }, { applied, cacheBytes: 128 * 2 ** 20 });
   empty.close();
   replaceDatabase({ path, by: loaded });
+  // Pages that this process has left in the cache would not count against the member's memory limit.
+  execFileSync("dd", [`if=${path}`, "iflag=nocache", "count=0", "status=none"]);
   return path;
 }
 

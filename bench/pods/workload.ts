@@ -85,7 +85,7 @@ export class PodsRun {
     const first = founders[0] as Member;
     if (!this.#shape.phases.includes("restart")) await this.#restart(founders);
     if (this.#shape.hasBackup && this.#server.side === "quorate") await this.#backUp(first, founders);
-    if (!this.#shape.phases.includes("join")) await this.#join(founders, joiner);
+    if (this.figures.joinSeconds === undefined) await this.#join(founders, joiner);
     this.figures.killed = this.#groups.reduce((sum, group) => sum + group.kills, 0);
   }
 
@@ -121,7 +121,7 @@ export class PodsRun {
     const pending = this.#shape.isLoadedOffline ? [] : ["fill", "history"];
     for (const phase of this.#shape.phases) {
       const needsReboot = phase === "list" && this.#shape.volume !== undefined;
-      if (this.#shape.isAlternating || needsReboot || phase === "restart" || phase === "join") {
+      if (this.#shape.isAlternating || needsReboot || ["restart", "join", "catchup"].includes(phase)) {
         await this.#runPhases(members, pending.splice(0));
         yield;
       }
@@ -129,6 +129,7 @@ export class PodsRun {
       if (needsReboot) await this.#reboot(members);
       if (phase === "restart") await this.#restart(members);
       else if (phase === "join") await this.#join(members, joiner);
+      else if (phase === "catchup") await this.#joinBesideWrites(members, joiner);
       else pending.push(phase);
     }
     await this.#runPhases(members, pending);
@@ -173,7 +174,7 @@ export class PodsRun {
     const endpoints = members.map(({ client }) => client).join();
     const env = { ...process.env, POD_BYTES: String(podBytes), POD_RANDOM: isRandom ? "1" : "" };
     const words = [endpoints, String(pods), String(updatesPerSecond), ...phases];
-    const client = spawn(this.#program, words, { env, stdio: ["ignore", "pipe", "inherit"] });
+    const client = spawn(this.#program, words, { env, stdio: ["pipe", "pipe", "inherit"] });
     this.#client = client;
     const exited = once(client, "exit");
     const first = members[0] as Member;
@@ -235,8 +236,20 @@ export class PodsRun {
     await member.answered();
   }
 
+  /** The updates go on until the new member has also caught up with them. */
+  async #joinBesideWrites(members: readonly Member[], joiner: Member): Promise<void> {
+    const writing = this.#runPhases(members, ["catchup"]);
+    const catchUp = async (): Promise<void> => {
+      await until("the member has caught up", async () => logs(joiner, "ready to serve client requests"));
+      this.figures.joinReadySeconds = (performance.now() - joiner.startedAt) / 1000;
+      this.#client?.stdin?.end();
+      await writing;
+    };
+    await Promise.all([writing, this.#join(members, joiner, catchUp)]);
+  }
+
   /** From its start until a new learner has installed the leader's snapshot, which both programs log alike. It then leaves. */
-  async #join(members: readonly Member[], joiner: Member): Promise<void> {
+  async #join(members: readonly Member[], joiner: Member, beforeLeaving?: () => Promise<void>): Promise<void> {
     const change = (verb: string, request: object): Promise<Response> =>
       fetch(`${members[0]?.client}/v3/cluster/member/${verb}`, { method: "POST", body: JSON.stringify(request) });
     let ID: string | undefined;
@@ -250,6 +263,7 @@ export class PodsRun {
     await until("the snapshot is installed", async () => logs(joiner, "applied snapshot"));
     this.figures.joinSeconds = (performance.now() - joiner.startedAt) / 1000;
     this.figures.joinCpuSeconds = cpuSeconds(members[0] as Member) - cpuBefore + cpuSeconds(joiner);
+    await beforeLeaving?.();
     await joiner.stop("SIGKILL");
     rmSync(`${joiner.directory}/data/member`, { recursive: true });
     // After a removal that has timed out but was applied, the member is not found.

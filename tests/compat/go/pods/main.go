@@ -2,8 +2,9 @@
 // one watch with previous values, node leases (plain puts), a paginated list, compaction, a snapshot and defragmentation.
 // The pods are synthetic: half of each is shared with its deployment, the rest is field names with random identifiers; an update changes 200 bytes.
 //
-//	pods ENDPOINTS PODS RATE PHASE...      phases: fill history quiet list compact snapshot defrag seconds=N
+//	pods ENDPOINTS PODS RATE PHASE...      phases: fill history quiet list compact snapshot defrag seconds=N catchup
 //
+// The phase catchup lasts until the standard input is closed, so that the caller can add a member meanwhile.
 // POD_BYTES changes the size, and POD_RANDOM=1 makes the values incompressible, like encrypted ones.
 // Prints one JSON line a phase, with latencies as [p50, p99, maximum] in ms. From "quiet" on, the latencies are those of RATE paced pod updates a second that run beside the phase.
 package main
@@ -175,6 +176,8 @@ func main() {
 		case "seconds":
 			n, _ := strconv.Atoi(value)
 			time.Sleep(time.Duration(n) * time.Second)
+		case "catchup":
+			io.Copy(io.Discard, os.Stdin)
 		case "list":
 			seen, at := 0, revision.Load()
 			for from, more := prefix, true; more; {

@@ -310,6 +310,30 @@ describe("the size in use", () => {
     await store.close();
   }, 120_000);
 
+  it("is not surveyed again because of the writes beside a survey", async () => {
+    const [store, data] = [open(), new DataGenerator(1)];
+    const entries = entriesOf(7000, () => ({ value: drawValue(data) }));
+    putAll(store, [...entries, ...entries.slice(0, 200)]);
+    const [surveys, { advance }] = [new Set<SizeSurvey>(), SizeSurvey.prototype];
+    let rowsAtEnd = 0;
+    vi.spyOn(SizeSurvey.prototype, "advance").mockImplementation(function (this: SizeSurvey, size) {
+      if (surveys.size === 0) {
+        putAll(store, entries.slice(0, 1000));
+        void store.flush();
+      }
+      surveys.add(this);
+      rowsAtEnd = size.historyRows;
+      return advance.call(this, size);
+    });
+    for (let round = 0; round < 3; round++) {
+      surveys.clear();
+      await compactFully(store, store.revision);
+      expect(rowsAtEnd).toBe(8000);
+      expect([...surveys].map(({ afterSeq }) => afterSeq === undefined)).toEqual([round === 0]);
+    }
+    await store.close();
+  }, 120_000);
+
   it.each(["a survey", "a defragmentation"])(
     "notices values that outgrow half a page, after %s",
     async (last) => {

@@ -10,7 +10,7 @@ import { freeBytesBeside, realPathOf } from "./file/files.js";
 import { Gatherer } from "./read/gatherer.js";
 import { HashSummary } from "./read/hash-summary.js";
 import { Hasher } from "./read/hasher.js";
-import type { BodyJob, BodyOpened, BodyResult, HashRequest, RewriteState } from "./jobs.js";
+import type { BodyJob, BodyOpened, BodyResult, BodySize, HashRequest, RewriteState } from "./jobs.js";
 import { packHistory } from "./write/pack.js";
 import { rewriteLog } from "./rewrite/rewrite-log.js";
 import { FreshFile } from "./rewrite/fresh-file.js";
@@ -50,7 +50,7 @@ export class BodyExecutor {
   /** Absent before the first hash of a compaction, and while one runs. */
   #summary: HashSummary | undefined;
   #gatherer: Gatherer | undefined;
-  #survey: SizeSurvey | undefined;
+  #survey: Readonly<{ scan: SizeSurvey; size: BodySize; content: Content }> | undefined;
   #estimate: SizeEstimate | undefined;
   /** Of the records that compactions have removed in place, as they were stored. */
   #removedBytes = 0;
@@ -261,22 +261,27 @@ export class BodyExecutor {
     return usage;
   }
 
+  /** The result describes the file as it was when the survey began. Rows that are added meanwhile belong to the next one. */
   #advanceSurvey(begins: boolean): boolean {
     const size = this.#writer.size();
-    if (this.#estimate?.slackPages(size, this.#content()) === undefined) this.#estimate = undefined;
-    const afterSeq = this.#estimate?.surveyedSeq;
-    if (begins || this.#survey === undefined || this.#survey.afterSeq !== afterSeq) {
-      this.#survey = new SizeSurvey(this.#db, size, afterSeq);
+    if (begins || this.#survey === undefined || this.#survey.scan.afterSeq !== this.#estimate?.surveyedSeq) {
+      const content = this.#content();
+      if (this.#estimate?.slackPages(size, content) === undefined) this.#estimate = undefined;
+      this.#survey = { scan: new SizeSurvey(this.#db, size, this.#estimate?.surveyedSeq), size, content };
     }
-    let slackPages = this.#survey.advance(size);
+    const { scan, ...start } = this.#survey;
+    let slackPages = scan.advance(size);
     if (slackPages === undefined) return false;
-    const { rows } = this.#survey;
     this.#survey = undefined;
-    if (this.#estimate === undefined) this.#estimate = new SizeEstimate({ ...size, slackPages }, this.#content(), rows);
-    else {
-      this.#estimate.add(rows);
-      slackPages = this.#estimate.slackPages(size, this.#content());
-      if (slackPages === undefined) return false;
+    if (this.#estimate === undefined) {
+      this.#estimate = new SizeEstimate({ ...start.size, slackPages }, start.content, scan.rows);
+    } else {
+      this.#estimate.add(scan.rows);
+      slackPages = this.#estimate.slackPages(start.size, start.content);
+      if (slackPages === undefined) {
+        this.#estimate = undefined;
+        return false;
+      }
     }
     this.#writer.inTransaction(() => this.#writer.writeSlack(slackPages));
     return true;

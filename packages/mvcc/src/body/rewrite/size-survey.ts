@@ -19,6 +19,12 @@ function rowBytes(blob: string, integers: readonly string[]): string {
   return `1 + ${length} + 1 + (${length} > 57) + (${length} > 8185) + ${integers.map(integerBytes).join(" + ")}`;
 }
 
+/**
+ * SQL for the bytes of the two columns that follow a record. Behind a long record they lie in its last overflow page,
+ * so their usual length stands in for a further disk read.
+ */
+const trailingBytes = `iif(octet_length(record) > 4000, 7, ${integerBytes("size")} + ${integerBytes("checksum")})`;
+
 /** The rows of the history up to `lastSeq` that a survey has seen: their bytes, and the pages that they need. */
 export type SurveyedRows = Readonly<{ bytes: number; pages: number; lastSeq: number }>;
 
@@ -57,11 +63,8 @@ export class SizeSurvey {
   }
 
   *#survey(lastSeq: number): Generator<void> {
-    const [size, checksum] = formatOf(this.#db) === 1 ? [[], []] : [["size"], ["checksum"]];
-    yield* this.#history(
-      `1 + ${rowBytes("record", ["main", "sub", "kind", "previous", ...size, ...checksum])}`,
-      lastSeq,
-    );
+    const [trailing, checksum] = formatOf(this.#db) === 1 ? ["0", []] : [trailingBytes, ["checksum"]];
+    yield* this.#history(`1 + ${rowBytes("record", ["main", "sub", "kind", "previous"])} + ${trailing}`, lastSeq);
     if (this.afterSeq !== undefined) return;
     const latest = rowBytes("key", ["seq", "mod", "created", "version", "lease", ...checksum]);
     const leased = `iif(lease IS NULL, '', ',' || (${rowBytes("key", ["lease"])}))`;

@@ -67,12 +67,12 @@ export async function probePage(
     isGood &&= reason === undefined;
     lines.push(reason === undefined ? `[+]${check} ok\n` : `[-]${check} failed: ${reason}\n`);
   }
-  if (probe === "readyz" && name === undefined && !excluded.includes(diskCheck) && ports.member.isDiskFull()) {
+  const runsOwn = (check: string): boolean => probe === "readyz" && name === undefined && !excluded.includes(check);
+  if (runsOwn(diskCheck) && ports.member.isDiskFull()) {
     isGood = false;
     lines.push(`[-]${diskCheck} failed: the disk is full\n`);
   }
-  const closed =
-    isGood && probe === "readyz" && !excluded.includes(portsCheck) ? await ports.member.closedPorts?.() : undefined;
+  const closed = isGood && runsOwn(portsCheck) ? await ports.member.closedPorts?.() : undefined;
   if (closed !== undefined) {
     isGood = false;
     lines.push(`[-]${portsCheck} failed: ${closed}\n`);

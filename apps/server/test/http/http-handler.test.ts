@@ -148,6 +148,17 @@ describe("health", () => {
     }
   });
 
+  it("is not ready while the client ports are closed, which fails no single check", async () => {
+    const { member, handler } = build();
+    Object.assign(member, { closedPorts: async () => "the member is stopping" });
+    const answer = await ask(handler, { target: "/readyz" });
+    expect(answer.status).toBe(503);
+    expect(await answer.text()).toContain("[-]client_ports failed: the member is stopping\n");
+    for (const target of ["/livez", "/readyz?exclude=client_ports", "/readyz/data_corruption"]) {
+      expect((await ask(handler, { target })).status).toBe(200);
+    }
+  });
+
   it("counts what the probes find", async () => {
     const { member, handler, ports } = build();
     await ask(handler, { target: "/readyz" });

@@ -66,9 +66,10 @@ export function toMetadata(fields: Readonly<Record<string, MetadataValue>>): Met
   return new Metadata(Object.entries(fields));
 }
 
-/** The values of both, also under a name that both have. */
+/** The fields of both. Under a name that both have, only the values of `second` remain. */
 export function joinMetadata(first: Metadata, second: Metadata): Metadata {
-  return Metadata.fromWire([...first.wireFields, ...second.wireFields]);
+  const kept = first.wireFields.filter(([name]) => second.get(name) === undefined);
+  return Metadata.fromWire([...kept, ...second.wireFields]);
 }
 
 function toWire(name: string, value: MetadataValue): readonly [string, string] {

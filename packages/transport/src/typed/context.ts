@@ -10,9 +10,9 @@ export interface GrpcContext {
   readonly peer: PeerInfo;
   /** Aborts when the call ends before the handler does: by cancellation, deadline, disconnection or shutdown. */
   readonly signal: AbortSignal;
-  /** Adds to the metadata that precedes the first response. A repeated name keeps all its values. */
+  /** Adds to the metadata that precedes the first response. A repeated name keeps its last value. */
   setHeaders(headers: Readonly<Record<string, MetadataValue>>): void;
-  /** Adds to the metadata that accompanies the status, also if the call fails. A repeated name keeps all its values. */
+  /** Adds to the metadata that accompanies the status, also if the call fails. A repeated name keeps its last value. */
   setTrailers(trailers: Readonly<Record<string, MetadataValue>>): void;
 }
 

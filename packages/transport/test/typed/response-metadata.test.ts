@@ -1,4 +1,3 @@
-// The expected frames are those of grpc-go's SetHeader and SetTrailer.
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { expect, it } from "vitest";
@@ -26,8 +25,8 @@ async function blocksOf(address: string): Promise<string[][]> {
 const interceptor =
   (name: string): GrpcInterceptor =>
   async (call, next) => {
-    call.setHeaders({ "x-by": name, "x-id-bin": Buffer.from(name) });
-    call.setTrailers({ "x-by": `before ${name}` });
+    call.setHeaders({ "x-by": name, [`x-${name}-bin`]: Buffer.from(name) });
+    call.setTrailers({ "x-by": `before ${name}`, [`x-${name}`]: "1" });
     await next().finally(() => call.setTrailers({ "x-by": `after ${name}` }));
   };
 
@@ -47,8 +46,8 @@ it.each(kinds.flatMap((kind) => [Code.OK, Code.NotFound].map((status) => ({ kind
       interceptors: [interceptor("a"), interceptor("b")],
     });
     expect(await blocksOf(address)).toEqual([
-      ["x-by=a", "x-id-bin=YQ", "x-by=b", "x-id-bin=Yg", "x-by=handler", "x-cache=miss"],
-      [`grpc-status=${status}`, "x-by=before a", "x-by=before b", "x-rows-bin=/w", "x-by=after b", "x-by=after a"],
+      ["x-a-bin=YQ", "x-b-bin=Yg", "x-by=handler", "x-cache=miss"],
+      [`grpc-status=${status}`, "x-a=1", "x-b=1", "x-rows-bin=/w", "x-by=after a"],
     ]);
   },
 );
@@ -62,5 +61,16 @@ it("fails with trailers only if no header has been set", async () => {
       throw new GrpcError(Code.Unavailable, "later");
     }),
   );
-  expect(await blocksOf(address)).toEqual([["grpc-status=14", "x-by=first", "x-by=second"]]);
+  expect(await blocksOf(address)).toEqual([["grpc-status=14", "x-by=second"]]);
+});
+
+it("sends only the last value of a name that a handler updates", async () => {
+  const { address } = await serve((server) =>
+    server.unary(method, (request, call) => {
+      for (const state of ["miss", "hit"]) call.setHeaders({ "x-cache": state });
+      for (let rows = 1; rows <= 1000; rows++) call.setTrailers({ "x-rows": `${rows}` });
+      return request;
+    }),
+  );
+  expect(await blocksOf(address)).toEqual([["x-cache=hit"], ["grpc-status=0", "x-rows=1000"]]);
 });

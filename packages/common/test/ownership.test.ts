@@ -50,6 +50,16 @@ describe.each([inheritOwner, inheritOwnerInBackground])("%o", (inherit) => {
     expect(ownerOf(target)).toBe(self);
   });
 
+  it("gives a file to the owner of a world-writable directory only if that user has files there", async () => {
+    const { directory, create } = prepare();
+    chmodSync(directory, 0o777);
+    const [first, second] = [create("first"), create("second")];
+    await inherit(first);
+    chownSync(create("own"), owner, -1);
+    await inherit(second);
+    expect([first, second].map(ownerOf)).toEqual([self, owner]);
+  });
+
   it("leaves alone a file in a shared directory, and accepts one that is gone", async () => {
     const { directory, create } = prepare();
     chmodSync(directory, 0o1777);

@@ -1,5 +1,5 @@
 // What root creates in the data directory of another user. Run by anyone else, these tests show that nothing changes.
-import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
+import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
@@ -98,6 +98,9 @@ it.each(["-chown", "-dac_override,-dac_read_search", "-fowner"])(
     const [host] = await prepareHosts(1);
     createForOwner(host);
     chmodSync(host.data, 0o777);
+    // Without a file of the owner, root would not try to give anything away.
+    writeFileSync(join(host.data, ".keep"), "");
+    chownSync(join(host.data, ".keep"), owner, -1);
     if (isRoot) host.binary = under(`setpriv --bounding-set=${dropped}`);
     await startAll([host]);
     await host.put("red");
@@ -106,3 +109,16 @@ it.each(["-chown", "-dac_override,-dac_read_search", "-fowner"])(
     await expectHealthy([host]);
   },
 );
+
+it("stays usable for root without capabilities after a restore into a world-writable volume", async () => {
+  const [source] = await launchHosts(1);
+  const snapshot = join(scratchDirectory(), "snapshot");
+  await source.ctl("snapshot", "save", snapshot);
+  const [host] = await prepareHosts(1);
+  createForOwner(host);
+  chmodSync(host.data, 0o777);
+  await host.restoreInPlace(snapshot);
+  if (isRoot) host.binary = under("setpriv --bounding-set=-all");
+  await startAll([host]);
+  await expectHealthy([host]);
+});

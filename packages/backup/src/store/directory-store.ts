@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, link, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { invalidArgument, withCode } from "@quorate/common";
 import { inheritOwnerInBackground } from "@quorate/common/internal";
 import { CallSlots } from "./call-slots.js";
@@ -45,12 +45,14 @@ export class DirectoryStore implements ObjectStore {
   readonly #root: string;
   readonly #slots: CallSlots;
   readonly #createsRoot: boolean;
+  readonly #isConfidential: boolean;
   readonly #swept = new Set<string>();
 
   constructor(root: string, purpose: StorePurpose) {
     this.#root = root;
     this.#slots = purpose === "witness" ? witnessSlotsOf(root) : new CallSlots(callsMax[purpose]);
     this.#createsRoot = purpose === "backup";
+    this.#isConfidential = purpose === "backup";
   }
 
   put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
@@ -158,7 +160,7 @@ export class DirectoryStore implements ObjectStore {
     const temporary = join(folder, temporaryPrefix + randomUUID());
     const file = await call(() => open(temporary, "wx", 0o600));
     try {
-      await call(() => inheritOwnerInBackground(temporary));
+      await this.#inheritOwner(temporary, call);
       await write(file, body instanceof Uint8Array ? [body] : body, call);
       await call(() => file.close());
       return await publish(temporary);
@@ -167,6 +169,12 @@ export class DirectoryStore implements ObjectStore {
       await this.#slots.run(() => file.close().finally(() => rm(temporary, { force: true }))).catch(() => {});
       throw error;
     }
+  }
+
+  /** What root adds to another user's archive must stay readable for that user, but an archive that root begins is its own. */
+  async #inheritOwner(path: string, call: Call): Promise<void> {
+    const beginsArchive = resolve(path, "..").length <= resolve(this.#root).length;
+    if (!(this.#isConfidential && beginsArchive)) await call(() => inheritOwnerInBackground(path));
   }
 
   async #requireRoot(operation: "read" | "write", call: Call): Promise<void> {
@@ -186,7 +194,7 @@ export class DirectoryStore implements ObjectStore {
     const created: string[] = [];
     for (let made = folder; made.length >= first.length; made = dirname(made)) created.unshift(made);
     for (const made of created) {
-      await call(() => inheritOwnerInBackground(made));
+      await this.#inheritOwner(made, call);
       await call(() => syncFolder(dirname(made)));
     }
   }

@@ -54,13 +54,13 @@ describe("DirectoryStore", () => {
     expect(["a/c", "a/c/d"].map((name) => statSync(join(root, name)).uid)).toEqual([owner, owner]);
   });
 
-  it("gives an archive that it creates to the owner of the parent directory", async () => {
-    const { root } = open();
-    const owner = process.getuid?.() || 65_534;
-    chownSync(dirname(root), owner, -1);
-    await openObjectStore(pathToFileURL(join(root, "inner")).href).put("a/b", Buffer.from("x"));
-    const owners = ["", "inner", "inner/a", "inner/a/b"].map((name) => statSync(join(root, name)).uid);
-    expect(owners).toEqual([owner, owner, owner, owner]);
+  it.each(["", "/", "/inner"])("keeps an archive that it begins in another user's directory%s", async (suffix) => {
+    const parent = dirname(open().root);
+    const self = process.getuid?.();
+    chownSync(parent, self || 65_534, -1);
+    const store = openObjectStore(pathToFileURL(parent + suffix).href);
+    for (const name of ["a/b", "c"]) await store.put(name, Buffer.from("x"));
+    expect(["a", "a/b", "c"].map((name) => statSync(join(parent + suffix, name)).uid)).toEqual([self, self, self]);
   });
 
   it("removes abandoned temporary files, but not those in use", async () => {

@@ -1,8 +1,8 @@
 // Decides who owns a new file. What root creates, as under sudo, must stay usable for the user whose directory it is.
 // A refused change of owner is never an error: containers and network file systems refuse it, and root can work without.
-import { accessSync, chmodSync, constants, lchownSync, lstatSync, type Stats, statSync } from "node:fs";
-import { access, lchown, lstat, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { accessSync, chmodSync, constants, lchownSync, lstatSync, readdirSync, type Stats, statSync } from "node:fs";
+import { access, lchown, lstat, readdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import process from "node:process";
 
 const readAndWrite = constants.R_OK | constants.W_OK;
@@ -10,6 +10,22 @@ const readAndWrite = constants.R_OK | constants.W_OK;
 const stickyBit = 0o1000;
 
 const isRoot = (): boolean => process.geteuid?.() === 0;
+
+/** Any user may run a service in such a volume, even root without capabilities. Its owner counts only once it has files there. */
+const isWorldWritable = ({ mode }: Stats): boolean => (mode & constants.S_IWOTH) !== 0;
+
+function hasFileOf(directory: string, uid: number): boolean {
+  return readdirSync(directory).some(
+    (name) => lstatSync(join(directory, name), { throwIfNoEntry: false })?.uid === uid,
+  );
+}
+
+async function hasFileOfInBackground(directory: string, uid: number): Promise<boolean> {
+  for (const name of await readdir(directory)) {
+    if ((await lstat(join(directory, name)).catch(() => undefined))?.uid === uid) return true;
+  }
+  return false;
+}
 
 /** The directory's owner could have put a link to any of root's files in the place of the new one. */
 function shouldInherit(created: Stats, directory: Stats): boolean {
@@ -25,7 +41,9 @@ export function inheritOwner(path: string, directory: string = dirname(path)): v
   if (!isRoot()) return;
   ifPermitted(() => {
     const [created, owner] = [lstatSync(path), statSync(directory)];
-    if (shouldInherit(created, owner)) changeOwner(path, created, owner);
+    if (!shouldInherit(created, owner)) return;
+    if (isWorldWritable(owner) && !hasFileOf(directory, owner.uid)) return;
+    changeOwner(path, created, owner);
   });
 }
 
@@ -36,6 +54,7 @@ export async function inheritOwnerInBackground(path: string): Promise<void> {
     // One call at a time, because callers limit how many threads a stalled file system can hold.
     const [created, owner] = [await lstat(path), await stat(dirname(path))];
     if (!shouldInherit(created, owner)) return;
+    if (isWorldWritable(owner) && !(await hasFileOfInBackground(dirname(path), owner.uid))) return;
     await lchown(path, owner.uid, owner.gid);
     await access(path, readAndWrite).catch(() => lchown(path, created.uid, created.gid));
   } catch {

@@ -75,3 +75,12 @@ it.each([
   ]);
   expect(containerMemory((path) => files.get(path), 9000).overheadBytes()).toBe(expected);
 });
+
+it("does not count a large kernel cache in cgroup v1", () => {
+  const files = new Map([
+    ["/proc/self/mountinfo", "30 25 0:26 / /cg rw - cgroup cgroup rw,memory\n"],
+    ["/proc/self/cgroup", "4:memory:/a\n"],
+    ["/cg/a/memory.kmem.usage_in_bytes", `${170 * 2 ** 20}\n`],
+  ]);
+  expect(containerMemory((path) => files.get(path)).overheadBytes()).toBe(8 * 2 ** 20);
+});

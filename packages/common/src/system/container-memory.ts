@@ -1,6 +1,12 @@
 import { totalmem } from "node:os";
 import { cgroupsOf, type ReadText, readText } from "./cgroup.js";
 
+/**
+ * Version 1 reports the kernel's memory together with its reclaimable caches, which can grow to the limit. This much covers
+ * the page tables and stacks of a member and a command; the rest is taken for a cache.
+ */
+const v1KernelBytesMax = 8 * 1024 * 1024;
+
 /** The memory of this process's cgroups (v1 or v2), as it is at each call. */
 type ContainerMemory = Readonly<{
   /** The lowest limit of the machine, the cgroup and its ancestors. */
@@ -41,8 +47,7 @@ export function containerMemory(read: ReadText = readText, machineBytes = totalm
       const stat = read(`${own.directory}/memory.stat`) ?? "";
       const sum = (...names: string[]): number => names.reduce((bytes, name) => bytes + field(stat, name), 0);
       const usage = (kind: string): number => Number(read(`${own.directory}/memory.${kind}.usage_in_bytes`) ?? 0);
-      // Version 1 does not say how much of the kernel's memory is a cache.
-      if (!own.isV2) return sum("total_unevictable") + usage("kmem") + usage("kmem.tcp");
+      if (!own.isV2) return sum("total_unevictable") + Math.min(usage("kmem"), v1KernelBytesMax) + usage("kmem.tcp");
       // Older kernels report only the parts, which omit pipe buffers.
       const parts = sum("kernel_stack", "pagetables", "percpu", "vmalloc", "slab_unreclaimable");
       return sum("unevictable", "sock") + Math.max(parts, sum("kernel") - sum("slab_reclaimable"));

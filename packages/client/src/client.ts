@@ -215,7 +215,11 @@ export class Client implements AsyncDisposable {
     return stream;
   }
 
-  /** Waits for the lock of this name. @throws ClientError "client/aborted", "client/lock-lost" */
+  /**
+   * Waits for the lock of this name.
+   * @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost"; before `timeoutMs` also
+   * "etcd/deadline-exceeded", "etcd/timeout" or "client/unreachable" if a request times out, as it does without a quorum.
+   */
   lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
     return traced(this.#caller.ports.tracer, "client.lock", () => acquireLock(this.#ports(), name, options));
   }

@@ -32,6 +32,7 @@ const calls: Record<string, (client: Client, timeoutMs: number) => Promise<unkno
   read: (client, timeoutMs) => client.call(rpcs.range, {}, { timeoutMs }),
   write: (client, timeoutMs) => client.call(rpcs.put, {}, { timeoutMs }),
   stream: (client, timeoutMs) => client.stream(streamRpcs.rangeStream, {}, { timeoutMs }).next(),
+  lock: (client, timeoutMs) => client.lock("a", { timeoutMs }),
   renewal: (client, timeoutMs) => client.leases.keepAliveOnce(1n, { timeoutMs }),
 };
 

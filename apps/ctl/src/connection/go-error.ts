@@ -8,7 +8,7 @@ export const deadlineText = "context deadline exceeded";
 /** A failed request in the words of etcd's own client. */
 export function errorText(error: ClientError): string {
   const { code, message, status } = error;
-  if (code === "client/deadline") return deadlineText;
+  if (code === "client/deadline" || status === StatusCode.DeadlineExceeded) return deadlineText;
   if (code.startsWith("client/") || status === undefined) return message;
   // Texts that etcd's client knows stand alone; they begin like this, and have a code of their own.
   return message.startsWith("etcdserver: ") && !statusOnly.has(code) ? message : statusText(error);

@@ -14,11 +14,12 @@ it.each([
   expect(log.map((line) => line.outcome)).toEqual([outcome]);
 });
 
-it("tells a member's timeout from the command's", async () => {
+it("ends with etcdctl's error after a member's timeout, and logs whose timeout it was", async () => {
   const unanswered = { status: 4, message: "context deadline exceeded", wasSent: true };
   const { stderr, log } = await runFake(["put", "k", "v", "--command-timeout=60s"], { unanswered });
-  expect(stderr).toBe(
-    "Error: rpc error: code = DeadlineExceeded desc = the member timed out before the call's deadline: context deadline exceeded\n",
+  expect(stderr).toBe("Error: context deadline exceeded\n");
+  expect(log[0]?.error).toBe(
+    "rpc error: code = DeadlineExceeded desc = the member timed out before the call's deadline: context deadline exceeded",
   );
   expect(log.map((line) => line.outcome)).toEqual(["unknown"]);
 });

@@ -38,7 +38,9 @@ export class Election {
 
   /**
    * Waits until this call leads. Calls that share a lease become candidates one after the other.
-   * @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost"
+   * @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost". A request can end the wait
+   * before `timeoutMs`: with "etcd/deadline-exceeded" or "etcd/timeout" if the member times out, as it does without a quorum,
+   * and with "client/unreachable" if no member responds within the client's timeout.
    */
   async campaign(
     lease: HeldLease,

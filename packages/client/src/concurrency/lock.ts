@@ -57,7 +57,12 @@ export class Lock implements AsyncDisposable {
   }
 }
 
-/** Waits for a lock. @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost" */
+/**
+ * Waits for a lock.
+ * @throws ClientError "client/aborted", "client/deadline", "client/lease-lost", "client/lock-lost". A request can end the wait
+ * before `timeoutMs`: with "etcd/deadline-exceeded" or "etcd/timeout" if the member times out, as it does without a quorum,
+ * and with "client/unreachable" if no member responds within the client's timeout.
+ */
 export async function acquireLock(
   ports: LinePorts,
   name: Bytes,

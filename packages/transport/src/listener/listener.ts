@@ -40,7 +40,7 @@ import { ConnectionRoom } from "./connection-room.js";
 import { HandshakeQueue } from "./handshake-queue.js";
 import { MetricReport } from "./metric-report.js";
 import { busy, OpenConnections } from "./open-connections.js";
-import { ProbeConnections } from "./probe-connections.js";
+import { ProbeConnections, type ProbeServices } from "./probe-connections.js";
 import { Refusals } from "./refusals.js";
 import { type ListenerScheduler, ScheduledInput } from "./scheduled-input.js";
 import { sniff } from "./sniff.js";
@@ -63,7 +63,7 @@ export interface ListenerOptions {
    */
   readonly accepts?: "combined" | "grpcOnly" | "httpOnly" | "http1Only";
   /** gRPC methods that are served even with "http1Only", or while HTTP/2 is suspended, to addresses that call no others. */
-  readonly probes?: GrpcServices;
+  readonly probes?: ProbeServices;
   readonly tls?: TlsOptions;
   readonly limits?: Partial<Limits>;
   /** False: the `keepAlive` limits apply only without TLS. Over TLS any ping is then answered and none is sent, as by Go's HTTP server. */

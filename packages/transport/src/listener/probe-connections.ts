@@ -1,8 +1,16 @@
 import type { Logger } from "@quorate/common";
 import { GrpcApplication } from "../grpc/grpc-application.js";
+import type { Metadata } from "../grpc/metadata.js";
 import type { GrpcServices } from "../grpc/registry.js";
+import type { Status } from "../grpc/status.js";
+import { trailersOnlyBlock } from "../grpc/trailers.js";
 import type { Application } from "../http2/application.js";
 import { ErrorCode } from "../http2/protocol.js";
+
+export type ProbeServices = GrpcServices & {
+  /** The status for a call of another method, if its client would not repeat a refused stream. */
+  readonly statusOfOtherCall?: (metadata: Metadata) => Status | undefined;
+};
 
 /** With more addresses to remember, no further connection is accepted. */
 const addressesMax = 4096;
@@ -13,13 +21,13 @@ const addressesMax = 4096;
  * once. The port is down for the address from then on, so the second attempt cannot be refused here too.
  */
 export class ProbeConnections implements Application {
-  readonly #services: GrpcServices;
+  readonly #services: ProbeServices;
   readonly #probes: GrpcApplication;
   readonly #drain: (address: string) => void;
   readonly #clientAddresses = new Set<string>();
 
   /** @param ports `drain` sends GOAWAY on all connections of an address. */
-  constructor(services: GrpcServices, { logger, drain }: Readonly<{ logger: Logger; drain(address: string): void }>) {
+  constructor(services: ProbeServices, { logger, drain }: Readonly<{ logger: Logger; drain(address: string): void }>) {
     this.#services = services;
     this.#drain = drain;
     const unobserved = { tracing: undefined, onHandled: undefined };
@@ -36,7 +44,9 @@ export class ProbeConnections implements Application {
     if (this.admits(address)) this.#clientAddresses.add(address);
     // GOAWAY comes first, so that the client does not repeat the call on a connection that is still open.
     this.#drain(address);
-    stream.reset(ErrorCode.REFUSED_STREAM);
+    const status = this.#services.statusOfOtherCall?.(head.metadata);
+    if (status === undefined) stream.reset(ErrorCode.REFUSED_STREAM);
+    else stream.sendHead(trailersOnlyBlock("200", status, undefined), true);
     return undefined;
   };
 }

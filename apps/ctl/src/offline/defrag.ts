@@ -1,5 +1,6 @@
 import { realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import process from "node:process";
 import { formatGoBytes, formatGoDuration, type Logger, silentMeter } from "@quorate/common";
 import { copyOwnerAndMode } from "@quorate/common/internal";
 import { memberPaths, openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
@@ -81,6 +82,11 @@ async function shrinkEtcds(path: string, world: World, log: Logger): Promise<voi
         database.close();
       }
       copyOwnerAndMode(part, path);
+      const { uid } = statSync(path);
+      if (process.geteuid?.() === 0 && statSync(part).uid !== uid) {
+        const message = `the new file cannot be given to user ${uid}, so ${path} is unchanged: run the command as that user`;
+        throw new CommandFailure(ExitCode.Error, message);
+      }
       renameSync(part, path);
       new RealDisk().syncDirectory(dirname(path));
     });

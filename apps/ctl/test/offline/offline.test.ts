@@ -1,5 +1,15 @@
 import { spawnSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { silentLogger } from "@quorate/common";
@@ -36,6 +46,18 @@ describe("etcdctl, as backup scripts for etcd 3.4 and 3.5 call it", () => {
       encoding: "utf8",
       env: { ...process.env, ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: "https://127.0.0.1:1" },
     });
+
+  it("does not take etcd's database from its owner if root may not change owners", () => {
+    const path = `${directory}/member/snap/db`;
+    const [isRoot, owner] = [process.getuid?.() === 0, process.getuid?.() || 4321];
+    mkdirSync(`${directory}/member/snap`, { recursive: true });
+    writeFileSync(path, readFileSync(snapshot), { mode: 0o600 });
+    chownSync(path, owner, -1);
+    const words = ["defrag", "--data-dir", directory];
+    const run = isRoot ? spawnSync("setpriv", ["--bounding-set=-chown", program, ...words]) : etcdctl(...words);
+    expect([run.status, statSync(path).uid, existsSync(`${path}.tmp.defrag`)]).toEqual([isRoot ? 1 : 0, owner, false]);
+    expect(run.stderr.includes("run the command as that user")).toBe(isRoot);
+  });
 
   it("checks, restores and defragments", () => {
     const status = etcdctl("-w", "json", "snapshot", "status", snapshot);

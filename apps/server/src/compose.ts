@@ -371,6 +371,7 @@ class ServingMember implements RunningMember {
     // A rolling restart goes on when this member says that it is ready, so it must first have caught up.
     await member.core.caughtUp();
     if (this.#isEnding) return;
+    this.#checkS3Endpoint(member);
     member.reportReadiness("ready");
     this.#listeners.threads.open("ready");
     for (const plan of config.clientListeners) life.servingClients(plan);
@@ -383,6 +384,16 @@ class ServingMember implements RunningMember {
     const hasPeers = membership.known().some((one) => one.id !== id);
     const failure = hasPeers ? checkGeneratedCertificate(config) : undefined;
     return failure ?? checkPeerName(config, { peerUrls, hasPeers }, this.#context);
+  }
+
+  /** Only a member that has caught up knows whether its cluster has a witness. */
+  #checkS3Endpoint({ state }: Member): void {
+    const { config, logger } = this.#context;
+    const isUsed = config.backup !== undefined || state.membership.witness !== undefined;
+    if (config.s3.endpoint === undefined || isUsed) return;
+    logger.warn("--backup-s3-endpoint is set without --backup-url, so this member makes no backup", {
+      advice: "Set --backup-url, unless the endpoint is for a witness that you will add.",
+    });
   }
 
   /** The settings do not move a member: the others go on dialing the URLs in the member list. */

@@ -51,8 +51,10 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
   const compactionHashBytes = memory.sortBytes;
   // A third of them run one copy or scrub at a time, and count their store as too small for reader threads.
   const threads = memory.responseBytes % 3 === 0 ? { copyThreads: 1, availableBytes: 128 * mebibyte } : {};
+  // A corrupt member that serves alone can update its peer only from its log, and a restart forgets what has left memory.
+  const log = setting.hasWitness === true && setting.hasCorruption === true ? { logBytes: 16 * mebibyte } : {};
   return {
-    memory: { ...memory, ...threads, compactionHashBytes },
+    memory: { ...memory, ...threads, ...log, compactionHashBytes },
     compactionRewriteBytes,
     compactionVerifyBytes,
     scheduling,

@@ -1,8 +1,9 @@
-import { copyFileSync, existsSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import type { BodySize } from "../src/body/jobs.js";
 import { HashSummary } from "../src/body/read/hash-summary.js";
 import { HistoryScan } from "../src/body/read/history-scan.js";
 import { SizeSurvey } from "../src/body/rewrite/size-survey.js";
@@ -309,6 +310,33 @@ describe("the size in use", () => {
     expect(await isSurveyed(() => compactFully(store, store.revision)), "there are more keys").toBe(true);
     await store.close();
   }, 120_000);
+
+  it("is surveyed without the overflow pages of large records", async () => {
+    const path = `${scratchDirectory()}/db`;
+    const store = open({ path });
+    putAll(
+      store,
+      entriesOf(100, (data) => ({ value: data.bytes(14_000) })),
+    );
+    await store.close();
+    const db = new Database(path);
+    const overflowing = db.prepare("SELECT pageno FROM dbstat WHERE pagetype = 'overflow'").pluck().all() as number[];
+    db.close();
+    expect(overflowing).toHaveLength(300);
+    const file = readFileSync(path);
+    const survey = () => {
+      const reader = new Database(path, { readonly: true });
+      const size = { pages: file.length / 4096, freePages: 0, pageBytes: 4096, lastSeq: 100 } as BodySize;
+      const scan = new SizeSurvey(reader, size);
+      while (scan.advance(size) === undefined);
+      reader.close();
+      return scan.rows;
+    };
+    const rows = survey();
+    for (const page of overflowing) file.fill(0xff, (page - 1) * 4096, page * 4096);
+    writeFileSync(path, file);
+    expect(survey()).toEqual(rows);
+  });
 
   it("is not surveyed again because of the writes beside a survey", async () => {
     const [store, data] = [open(), new DataGenerator(1)];

@@ -1,6 +1,7 @@
 import { withCode } from "@quorate/common";
 import { SharedFile } from "../body/file/file-calls.js";
 import { backupPath, fileBytes, readChunks } from "../body/file/files.js";
+import { freeInSteps, reopenRemoved } from "../body/file/free-in-steps.js";
 import { failureFault, isDamage } from "../body/failures.js";
 import type { Runtime } from "../body/threads/runtime.js";
 import { MvccError } from "../mvcc-error.js";
@@ -159,20 +160,36 @@ export class Backups {
       await runtime.files.close(await runtime.files.open(to, "wx"));
       const facts = await write({ from, to }, signal);
       signal.throwIfAborted();
-      const copy = this.#copiedFile(to, facts.checksums, () => owner.release(claim));
+      const copy = this.#copiedFile(to, facts.checksums, { claim, cancelled: stopping.signal });
       stopping.signal.addEventListener("abort", copy.close);
       owner.written(claim, copy.sizeBytes);
       return { ...facts, ...copy, path: to };
     });
   }
 
-  #copiedFile(path: string, checksums: readonly number[] | undefined, removed: () => void): StoreCopy {
-    const [{ files }, { clock, pacing }] = [this.#parts.runtime, this.#parts.ports];
+  #copiedFile(
+    path: string,
+    checksums: readonly number[] | undefined,
+    { claim, cancelled }: Readonly<{ claim: Claim; cancelled: AbortSignal }>,
+  ): StoreCopy {
+    const [{ files }, { clock, pacing }, { owner }] = [this.#parts.runtime, this.#parts.ports, this.#parts];
     /** Opened by the first reader: SQLite may look into the file before. */
     let file: SharedFile | undefined;
     let closing: Promise<unknown> | undefined;
     const checkOpen = (): void => {
       if (closing !== undefined) throw withCode("mvcc/copy-closed", new Error("the copy is closed"));
+    };
+    const remove = async (): Promise<void> => {
+      const isPaced = pacing !== undefined && !cancelled.aborted;
+      if (!isPaced) return void (await Promise.all([files.remove(path), file?.close()]));
+      // Nobody needs it any more, so a peer's next copy may take its space.
+      Object.assign(claim, { purpose: undefined });
+      file ??= new SharedFile(files, files.open(path, "r"));
+      const removed = await file
+        .use((_, descriptor) => files.remove(path).then(() => reopenRemoved(descriptor)))
+        .catch(() => files.remove(path));
+      await file.close();
+      if (removed) await freeInSteps(removed, clock, cancelled);
     };
     return {
       sizeBytes: fileBytes(path),
@@ -188,7 +205,7 @@ export class Backups {
         }
       },
       close() {
-        closing ??= Promise.all([files.remove(path), file?.close()]).then(removed);
+        closing ??= remove().then(() => owner.release(claim));
       },
     };
   }

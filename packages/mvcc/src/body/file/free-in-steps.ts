@@ -36,12 +36,14 @@ export async function reopenRemoved(descriptor: number): Promise<FileHandle | un
 /**
  * Shrinks a removed file step by step, and closes it. Freeing gigabytes at once stalls a file system that is
  * mounted with `discard` for seconds. A file that anyone else still has open stays whole. Never rejects.
+ * @param urgent frees the rest at once.
  */
-export async function freeInSteps(file: FileHandle, clock: Clock): Promise<void> {
+export async function freeInSteps(file: FileHandle, clock: Clock, urgent?: AbortSignal): Promise<void> {
   const wait = (ms: number): Promise<void> => new Promise((resolve) => clock.after(ms, resolve));
   try {
     for (let waits = 0; !isOnlyOpener(file.fd); await wait(closing.waitMs)) if (++waits > closing.waitsMax) return;
     for (let size = (await file.stat()).size - freedStepBytes; size > 0; size -= freedStepBytes) {
+      if (urgent?.aborted === true) return;
       const startMs = clock.monotonicMs();
       await file.truncate(size);
       await file.datasync();

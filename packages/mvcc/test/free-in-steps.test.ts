@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import {
   closeSync,
+  existsSync,
   fstatSync,
   ftruncateSync,
   linkSync,
@@ -10,12 +11,16 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import type { Clock } from "@quorate/common";
-import { afterEach, describe, expect, it } from "vitest";
+import { type Clock, Pacing, silentLogger } from "@quorate/common";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { DatabaseFile } from "../src/body/file/database-file.js";
 import { freedStepBytes, freeInSteps, reopenRemoved, safeFileSystems } from "../src/body/file/free-in-steps.js";
-import { realClock, removeScratch, scratchDirectory } from "./support/open.js";
+import { FileOwner } from "../src/owner/file-owner.js";
+import { reserveFor } from "../src/owner/space.js";
+import { entriesOf, putAll } from "./support/fragment.js";
+import { buildPorts, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 
 afterEach(removeScratch);
 
@@ -52,7 +57,7 @@ it.runIf(process.platform === "linux")(
 
 // Files are freed in steps only on these file systems.
 describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSync(tmpdir()).type))(
-  "a replaced database file",
+  "a removed file",
   () => {
     it("shrinks in steps, with a rest after each", async () => {
       const path = largeFile();
@@ -88,5 +93,43 @@ describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSy
       await file.close({ clock: realClock });
       expect(statSync(`${path}.kept`).size).toBe(fileBytes);
     });
+
+    it.each([false, true])(
+      "shrinks in steps if it was a temporary copy, unless a peer needs its space: %s",
+      async (isNeeded) => {
+        let freeBytes = 1e12;
+        const ports = {
+          clock: realClock,
+          pacing: new Pacing({ clock: realClock }),
+          measureFreeBytes: async () => freeBytes,
+        };
+        const store = mustOpen({ storeThread: true }, buildPorts(ports));
+        onTestFinished(() => store.close());
+        putAll(
+          store,
+          entriesOf(40, (data) => ({ value: data.bytes(fileBytes / 40) })),
+        );
+        const copy = await store.backup();
+        const handle = await open(copy.path);
+        await handle.close();
+        const firstStep = Promise.withResolvers<void>();
+        const truncate = vi.spyOn(Object.getPrototypeOf(handle), "truncate").mockReturnValueOnce(firstStep.promise);
+        const released = vi.spyOn(FileOwner.prototype, "release");
+        const warn = vi.spyOn(silentLogger, "warn");
+        onTestFinished(() => void vi.restoreAllMocks());
+
+        copy.close();
+        await vi.waitUntil(() => truncate.mock.calls.length > 0, 10_000);
+        expect([existsSync(copy.path), released.mock.calls.length]).toEqual([false, 0]);
+        if (isNeeded) freeBytes = reserveFor("copy", fileBytes) + fileBytes / 2;
+        const next = isNeeded ? store.backup() : undefined;
+        if (isNeeded) await vi.waitUntil(() => warn.mock.calls.length > 0, 10_000);
+        firstStep.resolve();
+        await vi.waitUntil(() => released.mock.calls.length > 0, 10_000);
+        expect(truncate).toHaveBeenCalledTimes(isNeeded ? 1 : 2);
+        (await next)?.close();
+        await vi.waitUntil(() => released.mock.calls.length === (isNeeded ? 2 : 1), 10_000);
+      },
+    );
   },
 );

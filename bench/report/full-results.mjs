@@ -2,7 +2,8 @@
 import { cellsOf, figure, headings, markdownTable, median, shown } from "../table.mjs";
 import { explanations } from "./explanations.mjs";
 import { kubernetesText } from "./kubernetes.mjs";
-import { largeStoresText } from "./large-stores.ts";
+import { earlierPlanesText } from "./earlier-planes.ts";
+import { largeStoresText, largestStoreText } from "./large-stores.ts";
 import { podsEarlierText, podsReadsText, podsVariantsText } from "./pods.ts";
 import { releaseText } from "./release.ts";
 import { rulesText } from "./rules.ts";
@@ -110,9 +111,11 @@ export function makeFullResults(data) {
     methodText(bench),
     resultsText(bench),
     largeStoresText(data.podsGoals),
+    largestStoreText(...data.podsLargest),
     podsVariantsText(podsVariants),
     podsReadsText(pods),
     ...(data.podsEarlier.every(Boolean) ? [podsEarlierText(data.podsEarlier)] : []),
+    earlierPlanesText(data.planesEarlier),
     releaseText(release),
     kubernetesText(kubernetes),
     scaleText(scale),

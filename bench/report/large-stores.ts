@@ -1,40 +1,63 @@
-// The section of bench/RESULTS.md about the goals for large stores. The run of 30 GB was interrupted, so its figures are written by hand.
+// The sections of bench/RESULTS.md about the goals for large stores, and about the largest supported one.
 import { markdownTable } from "../table.mjs";
-import type { PodsPair, PodsResult } from "./pods.ts";
+import type { PodsResult } from "./pods.ts";
 import { conditionsOf } from "./runs.ts";
 
-/** `goal` is the highest ratio to etcd with incompressible values. */
-const rows: readonly Readonly<{ name: string; title: string; goal?: number }>[] = [
-  { name: "listSeconds", title: "list, s", goal: 1.2 },
-  { name: "compactSeconds", title: "compaction of half the file, s", goal: 1 },
-  { name: "defragSeconds", title: "defragmentation directly after it, s", goal: 1.2 },
-  { name: "defrag2Seconds", title: "a further one, s", goal: 1.2 },
-  { name: "joinSeconds", title: "new member, s", goal: 1.2 },
-  { name: "listP99Ms", title: "write p99 during the list, ms" },
-  { name: "compactP99Ms", title: "during the compaction, ms" },
-  { name: "peakMB", title: "peak memory, MB" },
-];
+/** `goal` is the highest ratio to etcd's duration. */
+const goals = [
+  { phase: "list", title: "list", goal: 1.2 },
+  { phase: "snapshot", title: "`snapshot save`", goal: 1.2 },
+  { phase: "compact", title: "compaction of half the file", goal: 1 },
+  { phase: "defrag", title: "defragmentation", goal: 1.2 },
+  { phase: "join", title: "new member", goal: 1.2 },
+] as const;
 
-function cellOf({ figures }: PodsResult, name: string): string {
-  const values = [figures.quorate[name], figures.peer[name]];
-  return values.includes(undefined) ? "" : values.map((value) => Number(value?.toPrecision(3))).join("/");
-}
+const phasesOfLargest = {
+  restart: "restart after `kill -9`",
+  list: "list",
+  compact: "compaction of half the file, the first after the start",
+  compact2: "compaction of the writes during that one",
+  compact3: "routine compaction of six minutes of writes",
+  defrag: "defragmentation",
+} as const;
 
-export function largeStoresText([compressible, random]: PodsPair): string {
-  const { quorate, peer } = random.figures;
-  const lines = rows.map(({ name, title, goal }) => {
-    const isShort = goal !== undefined && !((quorate[name] ?? Number.NaN) <= goal * (peer[name] ?? Number.NaN));
-    return [title, cellOf(compressible, name), cellOf(random, name), `${goal ?? ""}${isShort ? ", **short**" : ""}`];
+const shown = (value: number | undefined): string =>
+  value === undefined ? "" : Number(value.toPrecision(3)).toLocaleString("en");
+
+export function largeStoresText(result: PodsResult): string {
+  const { quorate, peer } = result.figures;
+  const both = (name: string): string => (name in quorate ? `${shown(quorate[name])} / ${shown(peer[name])}` : "");
+  const lines = goals.map(({ phase, title, goal }) => {
+    const ratio = Number(quorate[`${phase}Seconds`]) / Number(peer[`${phase}Seconds`]);
+    const verdict = ratio <= goal ? "" : ", **short**";
+    return [title, both(`${phase}Seconds`), ratio.toFixed(3), `${goal}${verdict}`, both(`${phase}P99Ms`)];
   });
   return `## Goals for large stores
 
-Single runs with ${peer.fileGB?.toFixed(2)} GB in etcd, on shared cores: ${conditionsOf(random)}. The goals are set for 4 GB, where [a list was short too](../docs/decisions/0074-cost-of-a-compaction.md#large-stores-beside-etcd).
+[One alternating run](README.md#runs-outside-the-qualification) with ${shown(peer.fileGB)} GB of incompressible pods, in the page cache: ${conditionsOf(result)}.
+Each short row has had [three changes of design](../docs/decisions/0074-cost-of-a-compaction.md#large-stores-beside-etcd).
 
-${markdownTable(["Quorate/etcd", "compressible", "incompressible", "goal for its ratio"], lines)}
+${markdownTable(["Quorate / etcd", "seconds", "ratio", "goal", "write p99, ms"], lines)}
 
-The incompressible compaction worked in place, so both defragmentations copied. Another run had ratios of 2.7, 3.7, 2.5, 2.4 and 1.9.
-"No worse than 0.5.0" is shown only for memory: [its runs](../docs/performance.md#with-gigabytes-of-kubernetes-pods) had five times the data, and better ratios for compressible values and for p99 during a list.
+Peak memory was ${both("peakMB")} MB, and ${both("failed")} requests failed. etcd serves no requests while it defragments.`;
+}
 
-[With 30 GB under 2 GiB](README.md#runs-outside-the-qualification), a list took 417 s and a full compaction 892 s, with write p99 of 972 and 250 ms. None of 1.6 million writes failed.
-**The next compaction, of 15 minutes of writes, was unfinished after 21 minutes.** A routine compaction, a defragmentation and a new member were not measured.`;
+/** @param joined repeats the last step of `whole`, on a file of the size that its defragmentation leaves. */
+export function largestStoreText(whole: PodsResult, joined: PodsResult): string {
+  const [all, join] = [whole.figures.quorate, joined.figures.quorate];
+  const lines = Object.entries(phasesOfLargest).map(([phase, title]) => [
+    title,
+    ...["Seconds", "P99Ms", "WatchMaxMs"].map((figure) => shown(all[phase + figure])),
+  ]);
+  const joinFigures = [join.joinReadySeconds, join.catchupP99Ms, join.catchupWatchMaxMs];
+  lines.push([`new member, with ${shown(join.fileGB)} GB, until it serves`, ...joinFigures.map(shown)]);
+  return `## The largest supported store
+
+[One run](README.md#runs-outside-the-qualification) with ${shown(all.fileGB)} GB of incompressible pods, half of it history, in a cgroup of 2 GiB: ${conditionsOf(whole)}, beside other load.
+The single member gets 300 pod updates and 300 small puts a second, and peaks at ${shown(all.peakMB)} MB. Its disk takes about 0.05 ms for a read.
+
+${markdownTable(["step", "seconds", "write p99, ms", "longest watch delay, ms"], lines)}
+
+The last row is a separate run at commit ${joined.machine.commit}, with ${shown(join.failed)} failed requests. In the first run, ${shown(all.failed)} requests timed out during that step and none during the others.
+The probable cause is that its build freed the transferred copy at once, and not [in steps](../docs/decisions/0058-writes-on-rationed-disks.md).`;
 }

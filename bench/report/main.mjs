@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { scenarios } from "../control-plane/scenarios.ts";
 import { makeChart } from "./chart.ts";
 import { makeDowntimeChart } from "./downtime-chart.ts";
+import { earlierScenarios } from "./earlier-planes.ts";
 import { makeFullResults, workloadsTable } from "./full-results.mjs";
 import { makeManual } from "./manual.ts";
 import { fillReadme, replaceBetween } from "./readme.ts";
@@ -35,7 +36,9 @@ export function makeReport() {
     pods: ["pods", "pods-random"].map(results),
     podsOnVolume: ["pods-volume", "pods-volume-random"].map(results),
     podsVariants: ["pods-3kb", "pods-three"].map(results),
-    podsGoals: ["pods-goals", "pods-goals-random"].map(results),
+    podsGoals: results("pods-goals-random"),
+    podsLargest: ["pods-largest", "pods-largest-join"].map(results),
+    planesEarlier: earlierScenarios.map((name) => results(`control-plane-earlier-${name}`)),
     podsLarge: optional("pods-large"),
     podsEarlier: ["pods-earlier", "pods-earlier-random"].map(optional),
     neighbors: optional("neighbors"),

@@ -115,7 +115,9 @@ export function podsEarlierText(results: PodsPair): string {
 
 [One alternating run of each](README.md#runs-outside-the-qualification): ${conditionsOfAll(results)}.
 
-${tableOf(results, kindsOfValues, ["listSeconds", ...maintenance, "joinSeconds"], "earlier")}`;
+${tableOf(results, kindsOfValues, ["listSeconds", ...maintenance, "defragSeconds", "defragP99Ms", "joinSeconds", "peakMB"], "earlier")}
+
+The goal is to be no worse. **Write p99 during a defragmentation falls short of it:** after a compaction in place, single syncs of the WAL took 200 ms while the larger old file was freed.`;
 }
 
 export function podsReadsText(results: PodsPair): string {

@@ -67,12 +67,13 @@ export async function probePage(
     isGood &&= reason === undefined;
     lines.push(reason === undefined ? `[+]${check} ok\n` : `[-]${check} failed: ${reason}\n`);
   }
-  const runsOwn = (check: string): boolean => probe === "readyz" && name === undefined && !excluded.includes(check);
-  if (runsOwn(diskCheck) && ports.member.isDiskFull()) {
+  if (probe === "readyz" && name === undefined && !excluded.includes(diskCheck) && ports.member.isDiskFull()) {
     isGood = false;
     lines.push(`[-]${diskCheck} failed: the disk is full\n`);
   }
-  const closed = isGood && runsOwn(portsCheck) ? await ports.member.closedPorts?.() : undefined;
+  // Of the single checks, only this one says that a client can be served.
+  const needsPorts = all.includes("linearizable_read") && !excluded.includes(portsCheck);
+  const closed = isGood && needsPorts ? await ports.member.closedPorts?.() : undefined;
   if (closed !== undefined) {
     isGood = false;
     lines.push(`[-]${portsCheck} failed: ${closed}\n`);

@@ -148,7 +148,7 @@ describe("health", () => {
     }
   });
 
-  it("is not ready while the client ports are closed, which fails no single check", async () => {
+  it("is not ready while the client ports are closed, which is not reported as corruption", async () => {
     const { member, handler } = build();
     Object.assign(member, { closedPorts: async () => "the member is stopping" });
     const answer = await ask(handler, { target: "/readyz" });

@@ -110,7 +110,8 @@ describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSy
           entriesOf(40, (data) => ({ value: data.bytes(fileBytes / 40) })),
         );
         const copy = await store.backup();
-        const handle = await open(copy.path);
+        const path = copy.path ?? expect.fail("the copy has no file");
+        const handle = await open(path);
         await handle.close();
         const firstStep = Promise.withResolvers<void>();
         const truncate = vi.spyOn(Object.getPrototypeOf(handle), "truncate").mockReturnValueOnce(firstStep.promise);
@@ -120,7 +121,7 @@ describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSy
 
         copy.close();
         await vi.waitUntil(() => truncate.mock.calls.length > 0, 10_000);
-        expect([existsSync(copy.path), released.mock.calls.length]).toEqual([false, 0]);
+        expect([existsSync(path), released.mock.calls.length]).toEqual([false, 0]);
         if (isNeeded) freeBytes = reserveFor("copy", fileBytes) + fileBytes / 2;
         const next = isNeeded ? store.backup() : undefined;
         if (isNeeded) await vi.waitUntil(() => warn.mock.calls.length > 0, 10_000);

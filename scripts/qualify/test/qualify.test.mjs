@@ -165,7 +165,7 @@ it("a process in another group ends with its stage", {
 
 it("the stages renew the published results and include the slow sections, and defects can be planted", () => {
   // A full run supersedes the partial ones. The large database and the earlier release are measured on demand.
-  const exempt = /^(go-client|headline|qualification|pods-large|pods-earlier|pods-goals)/;
+  const exempt = /^(go-client|headline|qualification|pods-large|(pods|control-plane)-earlier|pods-goals)/;
   const files = readdirSync(join(project, "bench/results")).filter((file) => !exempt.test(file));
   assert.deepEqual(
     files.filter((file) => !stages.some(({ results }) => `${results}.json` === file)),

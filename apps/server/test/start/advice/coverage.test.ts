@@ -36,6 +36,7 @@ const withoutRow: Readonly<Record<string, readonly string[]>> = {
     "Delete them when",
     "The recommended permission",
     "Delete these directories",
+    "Set --backup-url, unless",
   ],
   "the member waits and retries": [
     "Joining needs a quorum",

@@ -33,6 +33,15 @@ async function raise(stage: Stage, alarm: string): Promise<void> {
   await post(m1, "maintenance/alarm", { action: "ACTIVATE", memberID: await idOf(m1), alarm });
 }
 
+/**
+ * Starts the cluster, and waits until m1's database has the entries of its start. Before that, a killed member restarts
+ * as one that is still joining, and a stalled sync can catch etcd in a commit, which blocks its reads.
+ */
+async function launchAndFlush(stage: Stage): Promise<void> {
+  await stage.launch();
+  await post(stage.members[0], "maintenance/defragment", {});
+}
+
 async function stopAll(stage: Stage): Promise<void> {
   for (const member of stage.members) await member.stop("SIGKILL");
   stage.forgetNotices();
@@ -70,7 +79,7 @@ export const arrangements: Readonly<Record<State, Arrangement>> = {
   "new, without a quorum": { arrange: async ({ members: [m1] }) => m1.start() },
   "restarted without a quorum": {
     async arrange(stage) {
-      await stage.launch();
+      await launchAndFlush(stage);
       await stopAll(stage);
       stage.members[0].start();
     },
@@ -111,7 +120,7 @@ export const arrangements: Readonly<Record<State, Arrangement>> = {
   },
   "stalled disk": {
     async arrange(stage) {
-      await stage.launch();
+      await launchAndFlush(stage);
       const delay = ["-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:delay_enter=60s"];
       const tracer = new Background(["strace", "-f", "-o", "/dev/null", ...delay, "-p", `${stage.members[0].pid}`]);
       await stage.resources.use(tracer).printed("attached");

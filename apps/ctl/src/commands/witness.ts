@@ -10,8 +10,8 @@ import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
 import { printCauses } from "./diagnose-causes.js";
 
-/** Members wait for a store that does not respond, and their reason is worth more than a timeout. */
-const storeTimeoutMs = 25_000;
+/** Longer than a member waits for a store or a peer that does not respond, because its reason is worth more than a timeout. */
+const storeTimeoutMs = 40_000;
 
 const add = defineCommand({
   name: "add",

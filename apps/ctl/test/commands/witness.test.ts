@@ -9,6 +9,7 @@ import {
 } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { type FakeAnswer, runFake } from "../fake-world.js";
+import { hastyClock } from "../hasty-clock.js";
 
 const answering = (method: string, answer: FakeAnswer) => ({
   answers: { [`/quoratepb.Witness/${method}`]: () => answer },
@@ -72,6 +73,13 @@ describe("witness add and remove", () => {
     const { requests, stdout } = await runFake(["witness", "add", "s3://b/p"], answering("Add", new Uint8Array(0)));
     expect(requests.map(({ message }) => WitnessAddRequest.decode(message))).toEqual([{ url: "s3://b/p" }]);
     expect(stdout).toBe("Witness s3://b/p added.\n");
+  });
+
+  it("waits longer than a member does for a peer that hangs", async () => {
+    const clock = hastyClock();
+    await runFake(["witness", "add", "s3://b/p"], { unanswered: "silent", clock });
+    // A member catches up for at most 2 s, waits 25 s for the peer's probe, and 5 s for the first record.
+    expect(clock.nowMs()).toBeGreaterThan(32_000);
   });
 
   it("succeeds with a warning if the witness is lost", async () => {

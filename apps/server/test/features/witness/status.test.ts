@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import { type MemberId, silentLogger } from "@quorate/common";
 import {
   type DiagnoseResponse,
   type Finding,
@@ -83,6 +83,20 @@ describe("the status of a witness", () => {
     await harness.start(m2);
     await cluster.advance(10_000);
     expect(await status()).toMatchObject({ redundant: true });
+  });
+
+  it("logs the wait for a claimant once", async () => {
+    const waits: unknown[] = [];
+    const warn = (message: string, fields?: object): void => {
+      if (message.startsWith("cannot claim")) waits.push(fields);
+    };
+    const { harness, cluster } = await witnessedCluster({ ...silentLogger, warn });
+    cluster.crash(m1, "power");
+    await harness.must(m2, "KV/Put", { key: "alone" });
+    cluster.crash(m2, "power");
+    await cluster.finished(cluster.start(m1));
+    await cluster.advance(20_000);
+    expect(waits).toMatchObject([{ "witness-record": 1 }]);
   });
 
   it("lists a leader's own claim, and reports the single voter that remains", async () => {

@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import { type Logger, type MemberId, silentLogger } from "@quorate/common";
 import { DiagnoseResponse, WitnessStatusResponse } from "@quorate/proto";
 import { expect, onTestFinished } from "vitest";
 import { ClusterHarness } from "../../support/cluster-harness.js";
@@ -6,11 +6,12 @@ import { MemoryWitness } from "../../support/memory-witness.js";
 import { m1, makeLeader } from "../integrity/support.js";
 
 /** Two members, led by m1, with a witness in memory. */
-export async function witnessedCluster() {
+export async function witnessedCluster(logger: Logger = silentLogger) {
   const store = new MemoryWitness();
   const { objects, cutOff } = store;
   const harness = await ClusterHarness.started({
     members: 2,
+    logger: () => logger,
     ports: ({ member }) => ({ openWitness: () => store.open(member) }),
   });
   onTestFinished(() => harness.dispose());

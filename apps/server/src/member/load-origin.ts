@@ -57,8 +57,15 @@ export async function loadOrigin(
   const snapshot = isUntouched && !isRecorded ? restoredFingerprint(database, mark) : undefined;
   // An empty snapshot has no fingerprint.
   if (isUntouched && (snapshot ?? found) === undefined) await files.ensure("recovered", "").catch(warn);
-  return settle(snapshot === undefined ? found : { snapshot, restoredIndex: mark?.index });
+  const origin = snapshot === undefined ? found : { snapshot, restoredIndex: mark?.index };
+  return settle(origin?.snapshot !== undefined && files.has("migration") ? afterMigration(origin) : origin);
 }
+
+/**
+ * A member that started during a migration states no origin until it restarts, and one that joined then has none.
+ * Entries that came from etcd need not have the same bytes on all members, so they identify no generation.
+ */
+const afterMigration = (origin: DataOrigin): DataOrigin => ({ ...origin, isMixed: true, restoredIndex: undefined });
 
 /** The log may outlive the database's directory. Peers provide a copy of the database only if the origins match. */
 export function findOrigin(files: MemberFiles): DataOrigin | undefined {

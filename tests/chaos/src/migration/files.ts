@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Client, createClient, prefix, rpcs } from "@quorate/client";
 import { DataGenerator } from "@quorate/tests-data";
@@ -31,7 +31,7 @@ export async function files(cluster: MixedCluster, _seed: number, directory: str
   const check = async (what: string, write: (file: string) => Promise<void>): Promise<void> => {
     const file = join(directory, `${++made}.db`);
     await write(file);
-    await assertStarts(cluster.peer, file, await contentOf(client)).catch((cause) =>
+    await assertStarts(cluster, file, await contentOf(client)).catch((cause) =>
       Promise.reject(new Error(what, { cause })),
     );
     console.log(`  etcd ${cluster.release} runs on: ${what}`);
@@ -118,18 +118,16 @@ async function contentOf(client: Client) {
 
 /** Restores the file with etcd's own tool. A file that etcd accepts at its first start can still end it at the second. */
 async function assertStarts(
-  peer: string,
+  cluster: MixedCluster,
   file: string,
   expected: Awaited<ReturnType<typeof contentOf>>,
 ): Promise<void> {
   await using etcd = await MemberProcess.prepare({
-    binary: peer,
+    binary: cluster.peer,
     flags: ["--bcrypt-cost=4", "--heartbeat-interval=30", "--election-timeout=300"],
   });
-  const isFormer = (await run(peer, ["--version"])).stdout.includes("Version: 3.4.");
-  const tool = isFormer ? "etcdctl" : "etcdutl";
   await succeed(
-    peer.includes("/") ? join(dirname(peer), tool) : tool,
+    cluster.restoreTool,
     ...["snapshot", "restore", file, `--data-dir=${join(etcd.directory, "data")}`],
     ...[`--initial-cluster=default=${etcd.peerUrl}`, `--initial-advertise-peer-urls=${etcd.peerUrl}`],
   );
@@ -156,7 +154,7 @@ async function assertStarts(
   }
 }
 
-async function succeed(program: string, ...words: string[]): Promise<void> {
+export async function succeed(program: string, ...words: string[]): Promise<void> {
   const { code, stdout, stderr } = await run(program, words);
   equal(code, 0, `${program} ${words.join(" ")}: ${stdout}${stderr}`);
 }

@@ -12,6 +12,7 @@ import { files } from "./files.js";
 import { features } from "./features.js";
 import { MixedCluster } from "./mixed-cluster.js";
 import { hiddenKeys, quota } from "./obstacles.js";
+import { restored } from "./restored.js";
 import { updatedLearner } from "./updated-learner.js";
 import { finishing, goBack, learner, single, swap } from "./procedures.js";
 
@@ -38,6 +39,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   "hidden-keys": { run: hiddenKeys, size: 1 },
   learner: { run: learner },
   finish: { run: finishing },
+  restored: { run: restored },
   single: { run: single, size: 1 },
 };
 

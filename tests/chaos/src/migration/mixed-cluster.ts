@@ -1,4 +1,5 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { dirname, join } from "node:path";
 import { type Client, type Credentials, createClient } from "@quorate/client";
 import { type EtcdDifference, fixedIn } from "@quorate/common";
 import { type Certificates, memberBinary, until } from "@quorate/tests-harness";
@@ -70,6 +71,15 @@ export class MixedCluster implements AsyncDisposable {
     return [...this.chaos.members];
   }
 
+  /** A program of the same etcd release. */
+  peerProgram(name: "etcdctl" | "etcdutl"): string {
+    return this.peer.includes("/") ? join(dirname(this.peer), name) : name;
+  }
+
+  get restoreTool(): string {
+    return this.peerProgram(this.release.startsWith("3.4.") ? "etcdctl" : "etcdutl");
+  }
+
   /** Whether the etcd release is from before that change, according to the product's table. */
   isOlder(difference: EtcdDifference): boolean {
     return fixedIn(difference, this.release) !== undefined;
@@ -122,7 +132,7 @@ export class MixedCluster implements AsyncDisposable {
   async swap(member: ChaosMember, signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
     const id = await this.idOf(member);
     await member.process.stop(signal);
-    this.#runQuorate(member);
+    this.runQuorate(member);
     member.process.start();
     await this.chaos.waitUntilServing(member);
     equal(await this.idOf(member), id);
@@ -131,7 +141,7 @@ export class MixedCluster implements AsyncDisposable {
   /** Adds an empty learner through a member, without starting it. */
   async announceLearner(kind: Kind, through: ChaosMember): Promise<ChaosMember> {
     const { member } = await this.chaos.prepareNewcomer();
-    if (kind === "quorate") this.#runQuorate(member);
+    if (kind === "quorate") this.runQuorate(member);
     await patiently(() => this.client(through).cluster.add([member.peerUrl], { isLearner: true }));
     // A newcomer asks any member for the member list.
     for (const other of this.chaos.running) await this.chaos.waitUntilServing(other);
@@ -213,7 +223,8 @@ export class MixedCluster implements AsyncDisposable {
     await this.chaos[Symbol.asyncDispose]();
   }
 
-  #runQuorate(member: ChaosMember): void {
+  /** The member's next start runs Quorate. */
+  runQuorate(member: ChaosMember): void {
     member.process.replaceBinary(memberBinary());
     this.#quorate.add(member);
   }

@@ -114,7 +114,7 @@ export async function finishing(cluster: MixedCluster, seed: number): Promise<vo
   }
 }
 
-async function succeeds(cluster: MixedCluster, member: ChaosMember, ...words: string[]): Promise<string> {
+export async function succeeds(cluster: MixedCluster, member: ChaosMember, ...words: string[]): Promise<string> {
   const { code, stdout, output } = await cluster.migration(member, ...words);
   equal(code, 0, output);
   return stdout;

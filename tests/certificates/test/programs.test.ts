@@ -118,6 +118,14 @@ async function serving(files: ReturnType<typeof writeFiles>, client: string, wor
   return { member, ask };
 }
 
+test("--migrate-from-etcd does not stop a member with data of its own for an unused weak authority", async () => {
+  const files = writeFiles(unusedWeakRoot);
+  const { client, flags } = await memberOf(files);
+  await (await serving(files, client, flags)).member.stop();
+  const { member } = await serving(files, client, [...flags, ...migrating]);
+  expect(member.log).toMatch(/connections that need this certificate may fail.*CN=old/);
+});
+
 test("a peer certificate that names its host only in the common name stops a member once it has peers", async () => {
   const files = writeFiles({
     title: "",

@@ -12,6 +12,7 @@ import {
   readTlsFiles,
   subjectAltNames,
 } from "@quorate/common";
+import { findEtcdFiles } from "@quorate/datadir";
 import type { Config, PeerTlsSettings, TlsSettings } from "../config/config.js";
 import { loadTlsFiles } from "../config/tls-paths.js";
 import { discoveryFailed, type StartFailure, withAdvice } from "../failure/start-failure.js";
@@ -23,9 +24,12 @@ type Use = Parameters<typeof findIncompatibilities>[1];
  * migration, and a member that could trust nobody. Other findings are logged, since an unused authority may stay in a CA file.
  */
 export async function checkCertificates(
-  { tls, peerTls, migrateFromEtcd, advertisedClientUrls }: Config,
+  config: Config,
   { logger }: { logger: Logger },
 ): Promise<StartFailure | undefined> {
+  const { tls, peerTls, advertisedClientUrls } = config;
+  // Once the log is Quorate's, etcd cannot take the member's place, so a refusal would only cost its service.
+  const beginsMigration = config.migrateFromEtcd && findEtcdFiles(config) !== "other-log";
   const given = [tls, peerTls].filter((one) => one !== undefined && one.ownCertificate === undefined);
   const files = new Map<string, readonly [string | undefined, Use]>();
   const add = (path: string | undefined, use: Use): unknown => files.set(`${use} ${path}`, [path, use]);
@@ -38,9 +42,9 @@ export async function checkCertificates(
     const found = certificates.length === 0 ? [] : await findIncompatibilities(certificates, use);
     const certain = found.filter(({ isCertain }) => isCertain);
     const trustsNobody = use === "authorities" && certain.length === certificates.length;
-    let refusal = migrateFromEtcd || trustsNobody ? certain[0]?.reason : undefined;
+    let refusal = beginsMigration || trustsNobody ? certain[0]?.reason : undefined;
     const isOfPeers = [peerTls?.certFile, peerTls?.clientCertFile, peerTls?.trustedCaFile].includes(file);
-    if (migrateFromEtcd && found.length > 0 && isOfPeers && peerTls !== undefined && !(await acceptsItself(peerTls))) {
+    if (beginsMigration && found.length > 0 && isOfPeers && peerTls !== undefined && !(await acceptsItself(peerTls))) {
       refusal ??= found[0]?.reason;
     }
     if (refusal !== undefined) {

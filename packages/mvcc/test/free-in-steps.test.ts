@@ -132,5 +132,28 @@ describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSy
         await vi.waitUntil(() => released.mock.calls.length === (isNeeded ? 2 : 1), 10_000);
       },
     );
+
+    it("is freed at once if the next copy would not fit beside it", async () => {
+      let freeBytes = 1e12;
+      const pacing = new Pacing({ clock: realClock });
+      const ports = { clock: realClock, pacing, measureFreeBytes: async () => freeBytes };
+      const store = mustOpen({ storeThread: true }, buildPorts(ports));
+      onTestFinished(() => store.close());
+      putAll(
+        store,
+        entriesOf(40, (data) => ({ value: data.bytes(fileBytes / 40) })),
+      );
+      const copy = await store.backup();
+      const handle = await open(copy.path);
+      await handle.close();
+      const truncate = vi.spyOn(Object.getPrototypeOf(handle), "truncate");
+      const released = vi.spyOn(FileOwner.prototype, "release");
+      onTestFinished(() => void vi.restoreAllMocks());
+
+      freeBytes = reserveFor("copy", fileBytes) + fileBytes / 2;
+      copy.close();
+      await vi.waitUntil(() => released.mock.calls.length > 0, 10_000);
+      expect([existsSync(copy.path), truncate.mock.calls.length]).toEqual([false, 0]);
+    });
   },
 );

@@ -173,6 +173,7 @@ export class Backups {
     { claim, cancelled }: Readonly<{ claim: Claim; cancelled: AbortSignal }>,
   ): StoreCopy {
     const [{ files }, { clock, pacing }, { owner }] = [this.#parts.runtime, this.#parts.ports, this.#parts];
+    const sizeBytes = fileBytes(path);
     /** Opened by the first reader: SQLite may look into the file before. */
     let file: SharedFile | undefined;
     let closing: Promise<unknown> | undefined;
@@ -180,7 +181,7 @@ export class Backups {
       if (closing !== undefined) throw withCode("mvcc/copy-closed", new Error("the copy is closed"));
     };
     const remove = async (): Promise<void> => {
-      const isPaced = pacing !== undefined && !cancelled.aborted;
+      const isPaced = pacing !== undefined && !cancelled.aborted && (await owner.hasSpaceBeside(sizeBytes));
       if (!isPaced) return void (await Promise.all([files.remove(path), file?.close()]));
       // Nobody needs it any more, so a peer's next copy may take its space.
       Object.assign(claim, { purpose: undefined });
@@ -192,7 +193,7 @@ export class Backups {
       if (removed) await freeInSteps(removed, clock, cancelled);
     };
     return {
-      sizeBytes: fileBytes(path),
+      sizeBytes,
       async *chunks(bytes, fromByte = 0) {
         checkOpen();
         file ??= new SharedFile(files, files.open(path, "r"));

@@ -170,6 +170,12 @@ export class FileOwner {
     this.#store?.wake();
   }
 
+  /** Whether the next copy or rewrite fits without the space of a removed copy of this size. */
+  async hasSpaceBeside(bytes: number): Promise<boolean> {
+    const nextBytes = Math.max(bytes, this.#store?.usedBytes() ?? 0);
+    return findShortage("copy", nextBytes, await this.#ports.measureFreeBytes()) === undefined;
+  }
+
   /** @throws MvccError "mvcc/no-space" if a copy for a peer would not fit, even in the place of all other files. */
   async checkSpaceForPeer(bytes: number): Promise<void> {
     const takenBytes = rules.bytesOf([...this.#holders].filter(rules.takesSpace));

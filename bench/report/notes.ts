@@ -8,7 +8,7 @@ export const weakPoints = `## Known weak points
   the CPUs with V8's compiler threads for the first seconds.
 - **Bulk writes on saturated CPUs.** The store thread cannot flush during a SQLite checkpoint. When the write buffer fills meanwhile, writes can wait for seconds.
   \`quorate_mvcc_checkpoint_duration_seconds\` shows the checkpoints.
-- **An idle member measures its links and limits**, which takes its main thread about 5 millicores on a 2 GHz Xeon. An ordinary control plane can therefore [cost more than on 0.4.0](../bench/RESULTS.md#a-control-plane-against-an-earlier-release).
+- **An idle member measures its links and limits**, which takes its main thread [about 5 millicores](../bench/RESULTS.md#a-control-plane-against-an-earlier-release) on a 2 GHz Xeon.
 - **Memory is released slowly**, [in steps](sizing.md#near-the-limit).
 - **Start costs.** An empty etcd starts sooner, with far less CPU time and memory, and \`etcdctl\` starts faster than \`quoratectl\`. A start also loads every lease.
   A [V8 code cache](../bench/README.md#variance-and-warm-up) shortens restarts.

@@ -11,7 +11,7 @@ import { harmless } from "../output/terminal-text.js";
 import { printCauses } from "./diagnose-causes.js";
 
 /** Longer than a member waits for a store or a peer that does not respond, because its reason is worth more than a timeout. */
-const storeTimeoutMs = 40_000;
+const storeTimeoutMs = 28_000;
 
 const add = defineCommand({
   name: "add",

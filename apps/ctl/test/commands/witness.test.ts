@@ -78,8 +78,8 @@ describe("witness add and remove", () => {
   it("waits longer than a member does for a peer that hangs", async () => {
     const clock = hastyClock();
     await runFake(["witness", "add", "s3://b/p"], { unanswered: "silent", clock });
-    // A member catches up for at most 2 s, waits 25 s for the peer's probe, and 5 s for the first record.
-    expect(clock.nowMs()).toBeGreaterThan(32_000);
+    // A member catches up for at most 2 s, and then waits 25 s for the peer's probe.
+    expect(clock.nowMs()).toBeGreaterThan(27_000);
   });
 
   it("succeeds with a warning if the witness is lost", async () => {

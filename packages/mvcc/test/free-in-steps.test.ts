@@ -144,7 +144,8 @@ describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSy
         entriesOf(40, (data) => ({ value: data.bytes(fileBytes / 40) })),
       );
       const copy = await store.backup();
-      const handle = await open(copy.path);
+      const path = copy.path ?? expect.fail("the copy has no file");
+      const handle = await open(path);
       await handle.close();
       const truncate = vi.spyOn(Object.getPrototypeOf(handle), "truncate");
       const released = vi.spyOn(FileOwner.prototype, "release");
@@ -153,7 +154,7 @@ describe.runIf(process.platform === "linux" && safeFileSystems.includes(statfsSy
       freeBytes = reserveFor("copy", fileBytes) + fileBytes / 2;
       copy.close();
       await vi.waitUntil(() => released.mock.calls.length > 0, 10_000);
-      expect([existsSync(copy.path), truncate.mock.calls.length]).toEqual([false, 0]);
+      expect([existsSync(path), truncate.mock.calls.length]).toEqual([false, 0]);
     });
   },
 );

@@ -6,7 +6,7 @@ import { succeed } from "./files.js";
 import type { MixedCluster } from "./mixed-cluster.js";
 import { succeeds } from "./procedures.js";
 
-/** etcd's tool restores all members, which are converted before etcd has run on them. After the migration, each restarts. */
+/** etcd's tool restores all members, which are converted before etcd has run on them. Then the cluster grows and restarts. */
 export async function restored(cluster: MixedCluster, _seed: number, directory: string): Promise<void> {
   const { members, chaos } = cluster;
   const first = cluster.one("etcd");
@@ -28,12 +28,15 @@ export async function restored(cluster: MixedCluster, _seed: number, directory: 
   for (const member of members) member.process.start();
   for (const member of members) await chaos.waitUntilServing(member);
   await eventually(() => succeeds(cluster, first, "finish"));
+  // It joins while no member states an origin, so it never has one.
+  await cluster.promote(await cluster.addLearner("quorate", first), first);
 
-  for (const member of members) {
+  for (const member of cluster.members) {
     await member.process.stop();
     member.process.start();
     await chaos.waitUntilServing(member);
     equal((await cluster.client(member).text.get("saved"))?.value, "by etcd");
   }
+  await cluster.promote(await cluster.addLearner("quorate", first), first);
   await cluster.assertEqualData();
 }

@@ -50,7 +50,7 @@ async function switchOver({ patroni, orders }: Stage): Promise<void> {
 async function killMembersInTurn({ quorate, patroni, orders }: Stage): Promise<void> {
   const roles = await patroni.replicating();
   const { leader } = roles;
-  const timeline = await leader.timeline();
+  const [timeline, logged] = [await leader.timeline(), leader.log.length];
   for (const member of quorate.members) {
     await member.stop("SIGKILL");
     const enough = leader.renewals + 2; // the first one may have been answered before
@@ -58,7 +58,9 @@ async function killMembersInTurn({ quorate, patroni, orders }: Stage): Promise<v
     await orders.add("without a member", roles);
     await quorate.restart(member);
   }
-  if ((await leader.timeline()) !== timeline) throw new Error("there was another promotion");
+  if ((await leader.timeline()) !== timeline) {
+    throw new Error(`there was another promotion; the leader logged:\n${leader.log.slice(logged)}`);
+  }
 }
 
 async function killLeader({ patroni, orders }: Stage): Promise<void> {

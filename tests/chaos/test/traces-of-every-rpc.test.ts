@@ -1,3 +1,6 @@
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type * as proto from "@quorate/proto";
 import { eventually } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
@@ -103,6 +106,13 @@ async function callData({ call }: Caller): Promise<void> {
   await call("Lease/LeaseRevoke", { ID: 5n }, [...entry, "lease.revoke"]);
 }
 
+async function callWitness({ call }: Caller): Promise<void> {
+  using directory = mkdtempDisposableSync(join(tmpdir(), "quorate-witness-"));
+  await call("Witness/Add", { url: `file://${directory.path}` }, entry);
+  await call("Witness/Status", {}, asks);
+  await call("Witness/Remove", {}, entry);
+}
+
 async function callOperations({ call }: Caller, leader: ChaosMember): Promise<void> {
   const { header } = await call<proto.StatusResponse>("Maintenance/Status", {}, local);
   await call("Maintenance/Alarm", {}, [...local, ...entry]);
@@ -156,6 +166,7 @@ it.each([0, 1])(
     await callMembership(caller, cluster);
     await callAuth(caller);
     await callData(caller);
+    await callWitness(caller);
     await callOperations(caller, leader);
     const uncalled = [...methods.keys()].filter((method) => !caller.made.some(({ name }) => name === method));
     for (const name of uncalled)

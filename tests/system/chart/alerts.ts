@@ -48,6 +48,12 @@ test("the PodMonitor scrapes every metric of the alerts", {
     return stack.use(new Background([executable, ...flags.slice(0, -1), ...more], { cwd: work.path }));
   });
   for (const member of members) await member.printed(ready);
+  using witness = temporaryDirectory();
+  await eventually(async () => {
+    const body = JSON.stringify({ url: `file://${witness.path}` });
+    const response = await fetch(`${addresses[0]?.url}/quorate/v1/witness/add`, { method: "POST", body });
+    assert.ok(response.ok, await response.text());
+  });
   const manifest = render();
   const query = /params: \{(\w+): \[""\]\}/.exec(manifest)?.[1];
   // The series of an alarm exists only once the alarm is raised.

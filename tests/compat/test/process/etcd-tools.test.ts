@@ -58,9 +58,12 @@ describe("the log", () => {
       optionsOf: (name) => ({ flags: [`--initial-cluster-token=${name}`] }),
     }).prepare();
     const [first, second] = cluster.members as [MemberProcess, MemberProcess];
+    const ignored = "request sent was ignored due to cluster ID mismatch";
+    for (const member of cluster.members) member.explain(new RegExp(ignored));
     first.start();
     await first.waitForLog("serving peer traffic");
     expect(await verdictAfterStart(second)).toBe(mismatch);
+    await eventually(() => expect(second.log).toMatch(new RegExp(`"level":"error".*${ignored}`)));
   });
 });
 

@@ -57,7 +57,7 @@ it("keeps an outdated log out while a member that it knows as a learner is silen
   const rollBack = second.copy();
   await startAll([second], "--election-timeout=30000");
   await first.ctl("member", "promote", await first.idOf(third));
-  await first.ctl("move-leader", await first.idOf(third));
+  await third.lead();
   await first.stop();
   await second.put("acknowledged");
   await stopAll([second, third]);

@@ -1,4 +1,4 @@
-// pnpm bench witness [--rounds 12] [--seconds 0.5] [--idle-seconds 60] [--no-goals] [--json FILE]
+// pnpm bench witness [--rounds 12] [--seconds 0.5] [--idle-seconds 300] [--no-goals] [--json FILE]
 //
 // The cost of a witness in SeaweedFS while both members are well, against two members without one. Needs weed.
 // The clusters run side by side and get their bursts in rotating order. A second one without a witness shows the noise.
@@ -19,7 +19,8 @@ const { values } = parseArgs({
   options: {
     rounds: given("12"),
     seconds: given("0.5"),
-    "idle-seconds": given("60"),
+    // In a single minute, one full garbage collection changes a cluster's idle CPU time by a tenth.
+    "idle-seconds": given("300"),
     goals: { type: "boolean", default: true },
     json: { type: "string" },
   },

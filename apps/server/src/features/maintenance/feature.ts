@@ -62,6 +62,7 @@ export function openMaintenance(
       orphanedAlarms.check();
       formats.check();
     },
+    applied: () => origins.applied(),
     stop() {
       for (const part of [jobs, autoCompaction, corruptionCheck, origins, formats]) part.stop();
     },

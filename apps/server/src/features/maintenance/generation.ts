@@ -1,4 +1,4 @@
-import type { Logger, LogIndex } from "@quorate/common";
+import type { Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 import type { MemoryLog } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
@@ -21,6 +21,8 @@ export class Generation {
   readonly #isMigrated: boolean;
   #recorded: string | undefined;
   #heard: string | undefined;
+  /** No entry up to this index is a request. */
+  #searched = 0;
 
   constructor(parts: Parts, logger: Logger) {
     this.#parts = parts;
@@ -29,17 +31,19 @@ export class Generation {
     this.#recorded = readGeneration(parts.files);
   }
 
-  /** An admitted peer has stated its generation. That counts if this member's log does not begin with the first entry. */
+  /** An admitted peer has stated its generation. That counts if this member's log may have dropped the first request. */
   heard(generation: string | undefined): void {
     this.#heard = generation ?? this.#heard;
   }
 
-  /** Finds and records it. Call it only once the log has an entry of a leader. */
+  /** Finds and records it, once the first request has been applied. */
   settle(): string | undefined {
     if (this.#recorded !== undefined || this.#isMigrated) return this.#recorded;
     const { log, state, files } = this.#parts;
-    const isWhole = log.at(1 as LogIndex) !== undefined;
-    this.#recorded = isWhole ? generationOf(log, { after: 0, applied: state.mvcc.applied.index }) : this.#heard;
+    const applied = state.mvcc.applied.index;
+    const isWhole = log.firstIndex <= this.#searched + 1;
+    this.#recorded = isWhole ? generationOf(log, { after: this.#searched, applied }) : this.#heard;
+    if (isWhole) this.#searched = applied;
     if (this.#recorded === undefined) return undefined;
     files.write("generation", `${this.#recorded}\n`).catch((error: unknown) => {
       this.#logger.warn("failed to record the origin of the data", { error: String(error) });

@@ -166,6 +166,11 @@ export class OriginCheck implements OriginJudge {
     return this.#outcome.promise;
   }
 
+  /** The applied entries may be dropped from the log after this call. */
+  applied(): void {
+    if (this.#origin === undefined && !this.#isStopped) this.#bootstrap.settle();
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -224,7 +229,9 @@ export class OriginCheck implements OriginJudge {
     // A member that is still joining has yet to learn who has run.
     const listed = members.some(({ id }) => id === state.member) ? idsOf(members) : [];
     const unstarted = applied.index >= this.#opened.commit ? listed.filter((id) => !started.includes(id)) : undefined;
-    const isEmpty = this.#origin === undefined && applied.index === 0 && log.at(1 as LogIndex) === undefined;
+    // The first entries of an initial member are committed before they reach its log.
+    const hasEntries = this.#opened.commit > 0 || applied.index > 0 || log.at(1 as LogIndex) !== undefined;
+    const isEmpty = this.#origin === undefined && !hasEntries;
     const generation = isFresh || this.#origin !== undefined || this.#isStopped ? undefined : this.#bootstrap.settle();
     const ever = [...idsOf(members), ...this.#removed()];
     const known = ever.length <= knownMax ? ever : undefined;

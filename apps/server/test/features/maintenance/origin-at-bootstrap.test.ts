@@ -1,0 +1,38 @@
+// What a member states about its data during the first moments of its cluster.
+import type { MemberId, PeerReceiver } from "@quorate/common";
+import { expect, it, onTestFinished } from "vitest";
+import { encodeClaim } from "../../../src/start/handshake/claim.js";
+import { ClusterHarness } from "../../support/cluster-harness.js";
+
+it("refuses a restored peer that calls before the initial members are in the log", async () => {
+  const restored = encodeClaim({ kind: "restored", snapshot: { digest: "d", revision: 3 }, isFresh: true });
+  const refusals: (string | undefined)[] = [];
+  const harness = new ClusterHarness({
+    ports: ({ network }) => ({
+      network: {
+        ...network,
+        receive(receiver: PeerReceiver) {
+          refusals.push(receiver.origins?.refusal(2n as MemberId, restored));
+          network.receive(receiver);
+        },
+      },
+    }),
+  });
+  onTestFinished(() => harness.dispose());
+  const first = harness.founders[0] as MemberId;
+  await harness.cluster.finished(harness.cluster.start(first));
+  expect(refusals).toEqual([expect.stringMatching(/was bootstrapped empty.* was restored from a snapshot/)]);
+  expect(harness.member(first).core.history().claim.kind).toBe("log");
+});
+
+// Without one, its members look like those of an older cluster, and keep out a member that has not started yet.
+it.each([1, 2, 3])("records a generation although the log keeps only one entry (seed %d)", async (seed) => {
+  const harness = await ClusterHarness.started({ seed, options: { snapshotCount: 2, catchUpEntries: 1 } });
+  onTestFinished(() => harness.dispose());
+  const leader = await harness.led();
+  expect(harness.member(leader).core.history().claim.generation).toMatch(/^[0-9a-f]{12}$/);
+  // One that was sent a snapshot learns it in a handshake, which this network does not have.
+  const generations = harness.founders.flatMap((id) => harness.member(id).core.history().claim.generation ?? []);
+  expect(new Set(generations).size).toBe(1);
+  expect(generations.length).toBeGreaterThanOrEqual(2);
+});

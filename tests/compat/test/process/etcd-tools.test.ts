@@ -50,6 +50,7 @@ describe("the log", () => {
     // A member that has not applied the removal yet would still accept the connection.
     for (const member of cluster.members.slice(0, 2)) await member.waitForLog("removed remote peer");
     expect(await verdictAfterStart(third)).toBe(removed);
+    expect(await third.exit).toMatchObject({ code: 0 });
   });
 
   it("tells a member that its peers belong to another cluster", async () => {

@@ -70,7 +70,7 @@ it.for(fileSystems)("a member outlasts another program that keeps its %s full", 
   if (disk === undefined) return context.skip(needs(type));
   await using member = await MemberProcess.launch({
     flags: [`--data-dir=${disk}/data`],
-    explained: [/the disk is full/],
+    explained: [/the disk is full/, /no space left for the WAL/],
   });
   const call = async (path: string, body: object): Promise<boolean> =>
     (await fetch(`${member.clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })).ok;

@@ -4,6 +4,8 @@ import fs from "node:fs";
 
 // Taken before a test can spy on them. `appendFileSync` would call the spy on `writeFileSync`.
 const { readFileSync, writeFileSync } = fs;
+/** @type {fs.WriteFileOptions} Without the encoding, Node writes through `fs.writeSync`, which a test may make fail. */
+const appending = { flag: "a", encoding: "utf8" };
 
 export const activeFile = new URL("active.log", import.meta.url);
 /** Lines of `file PATH`, `test ID`, `done MILLISECONDS` and `reached MUTANT`, in the order in which they happened. */
@@ -17,7 +19,7 @@ Reflect.set(globalThis, "mutantSwitch", state);
 export function begin(event) {
   state.reached.clear();
   if (event.startsWith("file")) delete state.active;
-  writeFileSync(eventFile, `${event}\n`, { flag: "a" });
+  writeFileSync(eventFile, `${event}\n`, appending);
 }
 
 /** @param {string} id */
@@ -25,7 +27,7 @@ export function isMutantActive(id) {
   state.active ??= new Set(readFileSync(activeFile, "utf8").split("\n"));
   if (!state.reached.has(id)) {
     state.reached.add(id);
-    writeFileSync(eventFile, `reached ${id}\n`, { flag: "a" });
+    writeFileSync(eventFile, `reached ${id}\n`, appending);
   }
   return state.active.has(id);
 }

@@ -128,7 +128,8 @@ export class LogCompaction {
       if (isDamage(error)) return; // The store has reported it.
       if (!isPassing(error)) throw error; // what is not durable in the database is in the log
     }
-    if (mvcc.durable.index <= this.#snapshotIndex) return;
+    // No leader is elected in the first term. A log that holds only a record of that term counts as restored.
+    if (mvcc.durable.index <= this.#snapshotIndex || mvcc.durable.term <= 1) return;
     // The record only shortens the next start: it is not worth waiting for free space.
     let timer: Timer | undefined;
     await new Promise<void>((done) => {

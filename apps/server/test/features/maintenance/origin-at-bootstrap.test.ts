@@ -36,3 +36,18 @@ it.each([1, 2, 3])("records a generation although the log keeps only one entry (
   expect(new Set(generations).size).toBe(1);
   expect(generations.length).toBeGreaterThanOrEqual(2);
 });
+
+it("records a generation although its members were stopped before their first election", async () => {
+  const harness = new ClusterHarness({});
+  onTestFinished(() => harness.dispose());
+  const { cluster, founders } = harness;
+  for (const id of founders) {
+    await cluster.finished(cluster.start(id));
+    await cluster.until(() => harness.member(id).state.membership.list().length === founders.length);
+    await cluster.finished(cluster.stop(id));
+  }
+  await cluster.finished(Promise.all(founders.map((id) => cluster.start(id))));
+  await cluster.finished(Promise.all(founders.map((id) => harness.member(id).ready)));
+  const generations = founders.map((id) => harness.member(id).core.history().claim.generation);
+  expect([...new Set(generations)]).toEqual([expect.stringMatching(/^[0-9a-f]{12}$/)]);
+});

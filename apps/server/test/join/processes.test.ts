@@ -95,8 +95,11 @@ describe("--join", () => {
     damaged.write("j", damaged.indexOf("hello"));
     writeFileSync(segment, damaged);
     member.explain("corruption");
+    // An earlier join may have logged this too, if a member had not yet applied the removal.
+    const advice = "Joining needs a quorum";
+    const next = member.log.split(advice).length;
     member.start();
-    await member.waitForLog("Joining needs a quorum");
+    await member.waitForLog(advice, next);
     expect(member.log).toContain("wal/corrupt");
     expect(readFileSync(segment).equals(damaged)).toBe(true);
     second.start();

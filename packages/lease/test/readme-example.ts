@@ -4,7 +4,10 @@ import { type LeaseId, type LogIndex, type MemberId, RealClock, RealRandom, type
 import { type Envelope, emptyConfState, MemoryLog, RaftNode, type Ready } from "@quorate/raft";
 import { type LeaseEntry, LeaseExpiry, type LeaseLog, Lessor } from "../src/index.js";
 
-type Command = { grant: { id: LeaseId; ttlSeconds: number } } | { work: LeaseEntry };
+type Command =
+  | { grant: { id: LeaseId; ttlSeconds: number } }
+  | { attach: { id: LeaseId; key: string } }
+  | { work: LeaseEntry };
 const [clock, random] = [new RealClock(), new RealRandom()];
 const confState = { ...emptyConfState, voters: [1n, 2n, 3n] as MemberId[] };
 const network: Envelope[] = [];
@@ -12,6 +15,7 @@ const network: Envelope[] = [];
 class Member {
   readonly log = new MemoryLog();
   readonly lessor = new Lessor();
+  readonly keys = new Map<string, LeaseId>(); // the application's data
   readonly node: RaftNode;
   readonly expiry: LeaseExpiry;
   readonly confirmations = new Map<string, (isConfirmed: boolean) => void>();
@@ -58,10 +62,28 @@ class Member {
     }
   }
 
+  // This must not throw: every member applies the same entry, and applies it again after a restart.
   apply(command: Command, index: LogIndex, term: Term): void {
-    if ("grant" in command) return void this.lessor.grant({ ...command.grant, grantedAt: index }, clock.monotonicMs());
-    const { expired, checkpoints } = this.lessor.validWork(command.work, term);
-    for (const id of expired) this.lessor.revoke(id); // delete the keys that it returns
+    if ("grant" in command) {
+      if (this.lessor.has(command.grant.id)) return; // a proposer that retries can commit a grant twice
+      this.lessor.grant({ ...command.grant, grantedAt: index }, clock.monotonicMs());
+    } else if ("attach" in command) {
+      const { id, key } = command.attach;
+      if (!this.lessor.has(id)) return; // the lease may have ended since the proposal
+      const previous = this.keys.get(key);
+      if (previous !== undefined) this.lessor.detach(previous, [Buffer.from(key)]);
+      this.lessor.attach(id, [Buffer.from(key)]);
+      this.keys.set(key, id);
+    } else {
+      this.applyWork(command.work, term);
+    }
+  }
+
+  applyWork(work: LeaseEntry, term: Term): void {
+    const { expired, checkpoints } = this.lessor.validWork(work, term);
+    for (const id of expired) {
+      for (const key of this.lessor.revoke(id).keys) this.keys.delete(Buffer.from(key).toString());
+    }
     for (const { id, remainingTtlSeconds } of checkpoints) this.lessor.checkpoint(id, remainingTtlSeconds);
   }
 }
@@ -87,13 +109,18 @@ const id = 7n as LeaseId;
 const leader = await until(({ expiry }) => expiry.isLeading);
 const renew = () => new Promise((done) => leader.expiry.renew(id, done));
 leader.propose({ grant: { id, ttlSeconds: 2 } });
+leader.propose({ attach: { id, key: "sessions/ann" } });
+leader.propose({ grant: { id, ttlSeconds: 2 } }); // a retry
+leader.propose({ attach: { id: 8n as LeaseId, key: "sessions/bob" } }); // there is no such lease
+await until(({ keys }) => keys.size > 0);
 await sleep(500);
+console.log("keys:", [...leader.keys.keys()]); // [ 'sessions/ann' ]
 const renewedAtMs = clock.monotonicMs();
 console.log("renewed for", await renew()); // 2
 
 isolated = leader.node.id;
 console.log("renewed by the isolated leader for", await renew()); // undefined: retry at the new leader
-await until(({ lessor }) => !lessor.has(id));
+await until(({ keys }) => keys.size === 0);
 console.log("expired early:", clock.monotonicMs() - renewedAtMs < 2000); // false
 
 clearInterval(ticker);

@@ -22,6 +22,7 @@ it("the second example in the README is the one that is compiled and run here", 
   const log = vi.spyOn(console, "log").mockImplementation(() => {});
   await import("./readme-example.js");
   expect(log.mock.calls).toEqual([
+    ["keys:", ["sessions/ann"]],
     ["renewed for", 2],
     ["renewed by the isolated leader for", undefined],
     ["expired early:", false],

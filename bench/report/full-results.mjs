@@ -1,5 +1,6 @@
 // bench/RESULTS.md, as text.
 import { cellsOf, figure, headings, markdownTable, median, shown } from "../table.mjs";
+import { diagnosisText } from "./diagnosis.ts";
 import { explanations } from "./explanations.mjs";
 import { kubernetesText } from "./kubernetes.mjs";
 import { earlierPlanesText } from "./earlier-planes.ts";
@@ -121,6 +122,7 @@ export function makeFullResults(data) {
     scaleText(scale),
     schedulingText(data.scheduling),
     witnessText(...data.witness),
+    diagnosisText(data.diagnosis),
     rulesText,
     microText(micro),
   ].join("\n\n")}\n`;

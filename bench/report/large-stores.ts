@@ -35,7 +35,7 @@ export function largeStoresText(result: PodsResult): string {
   return `## Goals for large stores
 
 [One alternating run](README.md#runs-outside-the-qualification) with ${shown(peer.fileGB)} GB of incompressible pods, in the page cache: ${conditionsOf(result)}.
-Each short row has had [three changes of design](../docs/decisions/0074-cost-of-a-compaction.md#large-stores-beside-etcd).
+[Decision 0074](../docs/decisions/0074-cost-of-a-compaction.md#large-stores-beside-etcd) says what limits the rows that fall short.
 
 ${markdownTable(["Quorate / etcd", "seconds", "ratio", "goal", "write p99, ms"], lines)}
 

@@ -33,6 +33,7 @@ export function makeReport() {
     grayFailures: results("gray-failures"),
     grayClients: results("gray-clients"),
     witness: ["witness-faults", "witness-cost"].map(results),
+    diagnosis: results("diagnosis"),
     pods: ["pods", "pods-random"].map(results),
     podsOnVolume: ["pods-volume", "pods-volume-random"].map(results),
     podsVariants: ["pods-3kb", "pods-three"].map(results),

@@ -95,7 +95,7 @@ One member holds ${dataOf(local[0])}, loaded through the official Go client. Dur
 
 ${tableOf(local, kindsOfValues, localSteps)}
 
-This machine evicts idle pages, which slows the reads of a large file: compare the times together with [the disk reads](../bench/RESULTS.md#disk-reads-of-the-pods-workload).
+These times depend on how much of each file stayed in the page cache, so compare them together with [the disk reads](../bench/RESULTS.md#disk-reads-of-the-pods-workload).
 
 ${volumeText(onVolume)}`.trimEnd();
 }
@@ -134,7 +134,7 @@ export function podsReadsText(results: PodsPair): string {
   ]);
   return `## Disk reads of the pods workload
 
-In [the main runs](../docs/performance.md#with-gigabytes-of-kubernetes-pods), a store that had to read more of its file again was at a disadvantage.
+The machine of [the main runs](../docs/performance.md#with-gigabytes-of-kubernetes-pods) evicts idle pages from its cache, so a store that had to read more of its file again was at a disadvantage.
 
 ${markdownTable(["MB, Quorate / etcd", ...kindsOfValues], lines)}`;
 }

@@ -25,12 +25,12 @@ const root = join(import.meta.dirname, "../..");
 const repository = openRepository(root);
 const pages: Readonly<Record<string, Sections>> = {
   "CONTRIBUTING.md": suiteSections(),
-  "docs/monitoring.md": probeSections(),
   "docs/reference/api.md": apiSections(repository),
   "docs/reference/cli.md": cliSections(),
   "docs/reference/differences.md": differenceSections(repository),
   "docs/reference/flags.md": flagSections(),
   "docs/reference/metrics.md": metricSections(repository),
+  "docs/reference/probes-and-alerts.md": probeSections(),
   "docs/reference/safety-rules.md": safetyRuleSections(repository),
   "docs/reference/suites.md": suiteListSections(),
 };

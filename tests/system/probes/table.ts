@@ -1,4 +1,4 @@
-// What each probe says in each state of a member. `main.ts` checks both columns, and docs/monitoring.md is generated from them.
+// What each probe says in each state of a member. `main.ts` checks both columns, and docs/reference/probes-and-alerts.md shows them.
 
 export const probes = ["/livez", "gRPC", "/readyz", "gRPC readiness", "/health", "READY=1"] as const;
 export type Probe = (typeof probes)[number];

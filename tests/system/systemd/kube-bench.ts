@@ -43,7 +43,7 @@ export async function checkBenchmark(directory: string, { inside, restart }: Mac
   const guide = (name: string): string => readFileSync(join(root, "docs", name), "utf8");
   const createCertificates = /^```sh\n(.*?)^```/ms.exec(guide("security.md"))?.[1];
   await run(["bash", "-ec", `${createCertificates} chown quorate ca.crt member.*`], { cwd: "/etc/quorate" });
-  const settings = /^## The CIS benchmark.*?^```ini\n(.*?)^```/ms.exec(guide("deploy.md"))?.[1] ?? "";
+  const settings = /^## Use TLS.*?^```ini\n(.*?)^```/ms.exec(guide("deploy.md"))?.[1] ?? "";
   const urls = [
     "ETCD_LISTEN_CLIENT_URLS=https://127.0.0.1:2379",
     "ETCD_ADVERTISE_CLIENT_URLS=https://127.0.0.1:2379",

@@ -80,7 +80,8 @@ const steps = {
   },
 
   "the drop-in allows etcd's directory, a WAL directory, a backup and a log file": async () => {
-    const dropIn = /^```ini\n(.*?)^```/ms.exec(readFileSync(join(root, "docs/deploy.md"), "utf8"))?.[1] ?? "";
+    const guide = readFileSync(join(root, "docs/deploy.md"), "utf8");
+    const dropIn = /^## Allow other directories.*?^```ini\n(.*?)^```/ms.exec(guide)?.[1] ?? "";
     await restart(dropIn, "ETCD_DATA_DIR=/var/lib/etcd", ...(dropIn.match(/ETCD_\w+=\S*\w/g) ?? []));
     await ctl("put", "greeting", "hello");
     await eventually(() => ctl("backup", "now"));

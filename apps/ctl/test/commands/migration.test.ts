@@ -2,9 +2,11 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import {
   AuthenticateResponse,
+  HashKVRequest,
   HashKVResponse,
   Member,
   MemberListResponse,
+  RangeRequest,
   RangeResponse,
   ResponseHeader,
   StatusResponse,
@@ -19,9 +21,14 @@ type Etcd = {
   errors?: string[];
   authRevision?: number;
   answersAs?: number;
+  /** The status with which HashKV fails. */
+  hashStatus?: number;
+  isCompacted?: boolean;
 };
 type Cluster = {
   all?: Etcd;
+  /** Gets the member and the revision of each HashKV request. */
+  hashed?: string[];
   last?: Etcd;
   v2?: string;
   v2Roles?: string;
@@ -41,7 +48,7 @@ const listOf = (name = "root") => Uint8Array.of(0x12, name.length, ...Buffer.fro
 /** Three etcd members on ports 1 to 3, of which the command is given the first. */
 function run(
   words: readonly string[],
-  { all, last, v2, v2Roles, token, v2Writes = 0, pages, names, certificates }: Cluster = {},
+  { all, last, hashed, v2, v2Roles, token, v2Writes = 0, pages, names, certificates }: Cluster = {},
 ) {
   const idAt = (endpoint: string) => BigInt(endpoint.at(-1) ?? 0);
   const at = (endpoint: string) => ({ version: "3.4.23", ...all, ...(idAt(endpoint) === 3n ? last : {}) });
@@ -58,9 +65,15 @@ function run(
   const settings: FakeSettings = {
     answers: {
       "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ members }),
-      "/etcdserverpb.KV/Range": (_, { url }) => RangeResponse.encode({ header: header(url) }),
-      "/etcdserverpb.Maintenance/HashKV": (_, { url }) =>
-        HashKVResponse.encode({ header: header(url), hash: at(url).hash ?? 1 }),
+      "/etcdserverpb.KV/Range": (request, { url }) =>
+        at(url).isCompacted && RangeRequest.decode(request).revision > 0n
+          ? refusal(11, "etcdserver: mvcc: required revision has been compacted")()
+          : RangeResponse.encode({ header: header(url) }),
+      "/etcdserverpb.Maintenance/HashKV": (request, { url }) => {
+        hashed?.push(`m${idAt(url)} at ${HashKVRequest.decode(request).revision}`);
+        const { hash = 1, hashStatus } = at(url);
+        return hashStatus ? refusal(hashStatus, "no response")() : HashKVResponse.encode({ header: header(url), hash });
+      },
       "/etcdserverpb.Maintenance/Status": (_, { url }) =>
         StatusResponse.encode({
           header: header(url),
@@ -92,13 +105,38 @@ function run(
 }
 
 test("a healthy 3.4.23 cluster passes, with the behaviours of that release", async () => {
-  const { exitCode, stdout } = await run(["check"]);
+  const { exitCode, stdout } = await run(["check", "--compare"]);
   expect(exitCode).toBe(0);
   expect(stdout).toMatch(/^ok +hashes +Equal at revision 9 on m1, m2, m3/m);
   expect(stdout).toMatch(/^warning +v2-keys +Cannot tell/m);
   expect(stdout).toMatch(/^warning +behaviour .*reversed range.*changed in 3\.4\.25/m);
   expect(stdout.match(/^\w+ +behaviour/gm)).toHaveLength(13);
-  expect((await run(["check"], { all: { version: "3.7.1" } })).stdout).not.toMatch(/behaviour|warning/);
+  expect((await run(["check", "--compare"], { all: { version: "3.7.1" } })).stdout).not.toMatch(/behaviour|warning/);
+});
+
+test.each([
+  ["check", /^warning +hashes +Not compared\. Add --compare .*2\.0 GB, about 20 s/m],
+  ["status", /^The data has not been compared\. Add --compare .*2\.0 GB, about 20 s/m],
+])("%s makes etcd scan its store only with --compare, and says what that costs", async (command, line) => {
+  const cluster = { all: { used: 2_000_000_000n }, hashed: [] };
+  expect(await run([command], cluster)).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(line) });
+  expect(cluster.hashed).toEqual([]);
+  expect((await run([command, "--compare"], cluster)).stderr).toMatch(/about 20 s.*its clients wait/);
+  expect(cluster.hashed).toEqual(["m2 at 9", "m3 at 9", "m1 at 9"]);
+});
+
+test.each([4, 14])("after HashKV has failed with status %d, no member is asked again", async (hashStatus) => {
+  const hashed: string[] = [];
+  const { stdout } = await run(["check", "--compare"], { last: { hashStatus }, hashed });
+  expect(stdout).toMatch(/^unsafe +hashes +The hashes cannot be compared: m3/m);
+  expect(hashed).toEqual(["m2 at 9", "m3 at 9"]);
+});
+
+test("a store that is compacted at its newest revision is hashed as the latest", async () => {
+  const hashed: string[] = [];
+  const { stdout } = await run(["check", "--compare"], { all: { isCompacted: true }, hashed });
+  expect(stdout).toMatch(/^ok +hashes +Equal at revision 9/m);
+  expect(hashed).toEqual(["m2 at 0", "m3 at 0", "m1 at 0"]);
 });
 
 test.each<[Cluster, RegExp]>([
@@ -116,7 +154,7 @@ test.each<[Cluster, RegExp]>([
   [{ v2: '{"node":{"dir":true,"nodes":[{"key":"/a"}]}}' }, /there are v2 keys \(\/a\)/],
   [{ v2: '{"node":{"dir":true}}', v2Roles: '{"roles":[{"role":"guest"},{"role":"root"}]}' }, /roles of the v2 API/],
 ])("%j is unsafe", async (cluster, cause) => {
-  const { exitCode, stdout, stderr } = await run(["check"], cluster);
+  const { exitCode, stdout, stderr } = await run(["check", "--compare"], cluster);
   expect(exitCode).toBe(1);
   expect(stdout + stderr).toMatch(cause);
 });
@@ -152,7 +190,7 @@ test.each([
 });
 
 test("an etcd endpoint gives a status, and a refusal to finish", async () => {
-  const { stdout } = await run(["status", "-w", "json"], { last: { hash: 2 } });
+  const { stdout } = await run(["status", "--compare", "-w", "json"], { last: { hash: 2 } });
   expect(JSON.parse(stdout)).toMatchObject({
     phase: "not-started",
     members: [{ runs: "etcd", role: "leader" }, { hash: "equal" }, { hash: "different" }],

@@ -28,6 +28,13 @@ export function serveMemberFacts(peers: EtcdPeers): void {
     });
   });
 
+  // This is the only route of etcd's peer port that does a linearizable read, so the member has caught up when it responds.
+  peers.translateQuestion(PeerQuestion.catchUp, async (to, _, { timeoutMs }) => {
+    const { status, body } = await peers.call(to, { method: "GET", path: "/downgrade/enabled", timeoutMs });
+    if (status !== 200) throw new Error(`status ${status}`);
+    return body;
+  });
+
   peers.route("/downgrade/enabled", ({ method }) => {
     if (method !== "GET") return methodNotAllowed();
     const response = text(String(state.membership.downgrade !== undefined));

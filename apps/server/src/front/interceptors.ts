@@ -6,6 +6,7 @@ import type { Front } from "./front.js";
 import { healthPath } from "./health-service.js";
 
 const learnerPaths: ReadonlySet<string> = new Set([
+  "/quoratepb.Migration/Status",
   "/etcdserverpb.Maintenance/Status",
   "/etcdserverpb.KV/Range",
   "/etcdserverpb.Maintenance/Snapshot",

@@ -9,7 +9,7 @@ import { decodeRequest, type Front } from "./front.js";
  * The message is copied, because the transport reuses its memory while the request is queued.
  */
 export function registerRpcs(services: GrpcServices, front: Front, rpcs: readonly Rpc[]): void {
-  for (const { path, request: codec, duration, metadataKey } of rpcs) {
+  for (const { path, request: codec, duration, isAbandonable, metadataKey } of rpcs) {
     const send = (call: CallInfo, serial: number, request: unknown): void => {
       const metadata = metadataKey === undefined ? undefined : call.metadata.get(metadataKey);
       const trace = call.span?.spanContext();
@@ -23,8 +23,10 @@ export function registerRpcs(services: GrpcServices, front: Front, rpcs: readonl
     } else {
       services.unary(path, (call, message) => {
         const request = decodeRequest(call, codec, new Uint8Array(message));
-        if (request !== undefined)
-          send(call, duration === "long" ? front.expectLong(call) : front.expect(call), request);
+        if (request === undefined) return;
+        const serial = duration === "long" ? front.expectLong(call) : front.expect(call);
+        if (isAbandonable) call.context = { kind: "rpc", serial };
+        send(call, serial, request);
       });
     }
   }

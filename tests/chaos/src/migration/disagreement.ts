@@ -22,7 +22,7 @@ export async function disagreement(cluster: MixedCluster): Promise<void> {
   if (isSplit) quorate.process.explain(/found members with different data/);
   deepEqual(hasKey, [false, false, isSplit]);
   // The status makes the Quorate member compare, which is when it would stop.
-  const { members } = JSON.parse((await cluster.migration(quorate, "status", "-w", "json")).stdout);
+  const { members } = JSON.parse((await cluster.migration(quorate, "status", "--compare", "-w", "json")).stdout);
   const hashes = members.map(({ name, hash }: Record<string, string>) => `${name} ${hash}`).sort();
   deepEqual(hashes, ["m1 equal", "m2 equal", `m3 ${isSplit ? "different" : "equal"}`]);
   await cluster.client(quorate).text.put("last", "");

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { inspect, parseArgs } from "node:util";
 import { makeCertificates, report, skip } from "@quorate/tests-harness";
+import { comparisons } from "./comparisons.js";
 import { differences, jwtFlags } from "./differences.js";
 import { disagreement } from "./disagreement.js";
 import { files } from "./files.js";
@@ -32,6 +33,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   features: { run: features },
   "features-tls": { run: features, hasTls: true },
   differences: { run: differences, flags: jwtFlags },
+  comparisons: { run: comparisons },
   disagreement: { run: disagreement },
   "updated-learner": { run: updatedLearner, isOptional: true },
   files: { run: files, size: 1, isOptional: true },

@@ -73,7 +73,8 @@ export async function goBack(cluster: MixedCluster, seed: number): Promise<void>
 /** Finishing is refused while etcd remains or a member is down, and then lasts. */
 export async function finishing(cluster: MixedCluster, seed: number): Promise<void> {
   const [m1, m2, m3] = cluster.members as Three;
-  const status = async (member: ChaosMember) => JSON.parse(await succeeds(cluster, member, "status", "-w", "json"));
+  const status = async (member: ChaosMember) =>
+    JSON.parse(await succeeds(cluster, member, "status", "--compare", "-w", "json"));
   await using steps = await CheckedSteps.start(cluster, seed);
   await steps.step("check", () => succeeds(cluster, m1, "check"));
   equal((await status(m1)).phase, "not-started");

@@ -4,6 +4,7 @@ import { defineCommand } from "../../frame/command.js";
 import { harmless } from "../../output/terminal-text.js";
 import { certificateFindings } from "./certificate-findings.js";
 import { clusterFindings, findAuthentication } from "./cluster-findings.js";
+import { compareFlag, costOfComparison } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
 import { peerFindings } from "./peer-findings.js";
 import { releaseFindings } from "./release-findings.js";
@@ -12,19 +13,22 @@ import { clusterVersionOf, connectWithoutArguments, surveyCluster } from "./surv
 export const migrationCheck = defineCommand({
   name: "check",
   short: "Checks whether Quorate can safely join an etcd cluster",
-  long: `Asks every member of an etcd cluster and changes nothing. Reports versions, health, hashes, v2 keys, alarms, quota,
+  long: `Asks every member of an etcd cluster and changes nothing. Reports versions, health, v2 keys, alarms, quota,
 authentication, certificates, peer URLs, and the requests that these etcd releases apply differently from Quorate. Fails if migration is unsafe.
 
-One endpoint is enough if the members' advertised client URLs are reachable. With authentication, it needs the root role.`,
+One endpoint is enough if the members' advertised client URLs are reachable. With authentication, it needs the root role.
+The members' data is compared only with --compare, because etcd applies no writes while it computes a hash.`,
+  flags: compareFlag,
   async run(context) {
     const survey = await surveyCluster(context, await connectWithoutArguments(context));
+    if (context.flags.compare) context.warn(costOfComparison(survey));
     const authentication = await findAuthentication(survey);
     const clusterVersion = await clusterVersionOf(survey);
     const releases = survey.reached.filter(({ runs }) => runs === "etcd").map(({ status }) => status.version);
     const ofReleases = releaseFindings(releases, clusterVersion, authentication.isEnabled);
     const findings = [
       ...ofReleases.filter(({ check }) => check === "versions"),
-      ...(await clusterFindings(survey, authentication)),
+      ...(await clusterFindings(survey, authentication, context.flags)),
       ...(await certificateFindings(survey)),
       ...(await peerFindings(survey)),
       ...ofReleases.filter(({ check }) => check !== "versions"),

@@ -1,6 +1,6 @@
 import { ClientError, rpcs } from "@quorate/client";
 import { errorText } from "../../connection/go-error.js";
-import { compareHashes, readThrough } from "./compare-hashes.js";
+import { compareHashes, costOfComparison, readThrough } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
 import { nameFindings } from "./name-findings.js";
 import { quotaFinding } from "./quota-finding.js";
@@ -13,12 +13,16 @@ type Verdict = readonly [result: Finding["result"], message: string];
 export type Authentication = Readonly<{ isEnabled: boolean; tokenType: "simple" | "jwt" | "unknown" }>;
 
 /** What follows from the members' state. Apart from a login and the lists of users and roles, none of the requests enters the log. */
-export async function clusterFindings(survey: Survey, authentication: Authentication): Promise<Finding[]> {
+export async function clusterFindings(
+  survey: Survey,
+  authentication: Authentication,
+  { compare }: Readonly<{ compare: boolean }>,
+): Promise<Finding[]> {
   const as = (check: Finding["check"], verdicts: readonly Verdict[]) =>
     verdicts.map(([result, message]): Finding => ({ check, result, message }));
   return [
     ...as("health", await health(survey)),
-    ...as("hashes", [await hashes(survey)]),
+    ...as("hashes", [compare ? await hashes(survey) : notCompared(survey)]),
     await v2Finding(survey),
     ...as("alarms", [alarms(survey)]),
     await quotaFinding(survey),
@@ -56,6 +60,10 @@ async function health(survey: Survey): Promise<Verdict[]> {
   const healthy: Verdict = ["ok", `All members respond: ${survey.reached.map(nameOf).join(", ")}.`];
   if (voters > 2) return [healthy];
   return [healthy, ["warning", "With fewer than three voting members, the cluster is unavailable during each swap."]];
+}
+
+function notCompared(survey: Survey): Verdict {
+  return ["warning", `Not compared. Add --compare at a quiet time before the first swap. ${costOfComparison(survey)}`];
 }
 
 async function hashes(survey: Survey): Promise<Verdict> {

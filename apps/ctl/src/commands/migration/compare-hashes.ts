@@ -1,25 +1,67 @@
 import { rpcs } from "@quorate/client";
+import { formatGoBytes } from "@quorate/common";
 import { errorText } from "../../connection/go-error.js";
+import type { FlagTable } from "../../frame/flag-table.js";
 import { nameOf, orFailure, type Reached, type Survey } from "./survey.js";
 
 /** Hashing a large database takes minutes. */
 const hashMs = 300_000;
-const attemptsMax = 4;
+/** About what a cloud volume delivers when the database is not in the page cache. */
+const scannedBytesPerSecond = 100_000_000;
+
+/** The client repeats a read after some failures, but never a write. */
+const hashKvOnce = { ...rpcs.hashKv, effect: "write" } as const;
+
+export const compareFlag = {
+  compare: {
+    kind: "bool",
+    isOwn: true,
+    help: "compare all data now; each etcd member pauses while it scans its database",
+  },
+} as const satisfies FlagTable;
 
 /** The voters' hashes at one revision, or why there are none. Learners do not serve HashKV. */
 export type Hashes =
   | Readonly<{ revision: bigint; hashes: ReadonlyMap<Reached, number> }>
   | Readonly<{ reason: string }>;
 
-/** Compares while clients write and compact. */
+/** What a comparison of all data costs the cluster's clients, as sentences. */
+export function costOfComparison({ reached }: Survey): string {
+  const etcd = reached.filter(({ runs }) => runs === "etcd");
+  const bytes = Math.max(0, ...(etcd.length > 0 ? etcd : reached).map(({ status }) => Number(status.dbSizeInUse)));
+  const scan = `${formatGoBytes(bytes)}, about ${Math.ceil(bytes / scannedBytesPerSecond)} s at 100 MB/s`;
+  if (etcd.length === 0) return `Each member reads its whole database (${scan}) and keeps serving.`;
+  return `Each etcd member in turn reads its whole database (${scan}), and its clients wait meanwhile. The leader is last.`;
+}
+
+/**
+ * Asks one voter at a time, followers first, because etcd applies no entry while it computes a hash. It ends at the first
+ * failure and repeats nothing: after a timeout, that member is still scanning.
+ */
 export async function compareHashes(survey: Survey): Promise<Hashes> {
+  const isLeader = ({ member, status }: Reached): number => Number(status.leader === member.ID);
   const voters = survey.reached.filter(({ member }) => !member.isLearner);
-  let outcome: Hashes = { reason: "no voting member responds" };
-  for (let attempt = 0; attempt < attemptsMax && voters.length > 0 && "reason" in outcome; attempt++) {
-    // An idle store can be compacted at its last revision, which etcd 3.4 hashes only as "the latest".
-    outcome = await hashOnce(survey, voters, attempt % 2 === 1);
+  let revision: bigint | undefined;
+  for (const voter of voters) {
+    const read = await readThrough(survey, voter);
+    if (read instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(read)}` };
+    revision ??= read.header?.revision ?? 0n;
   }
-  return outcome;
+  if (revision === undefined || voters[0] === undefined) return { reason: "no voting member responds" };
+  // At the revision of a compaction, etcd 3.4 hashes only "the latest", and later releases can give a recorded hash instead.
+  const isLatest = await isCompactedAt(survey, voters[0], revision);
+  const hashes = new Map<Reached, number>();
+  const spans = new Set<string>();
+  for (const voter of voters.toSorted((one, other) => isLeader(one) - isLeader(other))) {
+    const options = { endpoint: voter.endpoint, timeoutMs: Math.max(hashMs, survey.timeoutMs) };
+    const request = { revision: isLatest ? 0n : revision };
+    const answer = await orFailure(survey.session.client.call(hashKvOnce, request, options));
+    if (answer instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(answer)}` };
+    hashes.set(voter, answer.hash);
+    spans.add(`${answer.compactRevision} to ${isLatest ? answer.header?.revision : revision}`);
+    if (spans.size > 1) return { reason: `they cover different revisions: ${[...spans].join(", ")}; try again` };
+  }
+  return { revision, hashes: new Map(voters.map((voter) => [voter, hashes.get(voter) as number])) };
 }
 
 /** A linearizable read: afterwards the member has applied everything that was committed before. */
@@ -28,31 +70,12 @@ export function readThrough({ session, timeoutMs }: Survey, { endpoint }: Reache
   return orFailure(session.client.call(rpcs.range, request, { endpoint, timeoutMs }));
 }
 
-async function hashOnce(survey: Survey, voters: readonly Reached[], isLatest: boolean): Promise<Hashes> {
-  const revisions: bigint[] = [];
-  for (const voter of voters) {
-    const read = await readThrough(survey, voter);
-    if (read instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(read)}` };
-    revisions.push(read.header?.revision ?? 0n);
-  }
-  const [first = 0n] = revisions;
-  const request = { revision: isLatest ? 0n : first };
-  const answers = await Promise.all(
-    voters.map(async (voter) => {
-      const options = { endpoint: voter.endpoint, timeoutMs: Math.max(hashMs, survey.timeoutMs) };
-      return { voter, answer: await orFailure(survey.session.client.call(rpcs.hashKv, request, options)) };
-    }),
-  );
-  const hashes = new Map<Reached, number>();
-  const spans = new Set<string>();
-  let revision = first;
-  for (const { voter, answer } of answers) {
-    if (answer instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(answer)}` };
-    if (isLatest) revision = answer.header?.revision ?? 0n;
-    hashes.set(voter, answer.hash);
-    spans.add(`${answer.compactRevision} to ${revision}`);
-  }
-  return spans.size === 1
-    ? { revision, hashes }
-    : { reason: `they cover different revisions: ${[...spans].join(", ")}` };
+async function isCompactedAt(
+  { session, timeoutMs }: Survey,
+  { endpoint }: Reached,
+  revision: bigint,
+): Promise<boolean> {
+  const request = { key: Buffer.from("health"), countOnly: true, revision: revision - 1n };
+  const read = await orFailure(session.client.call(rpcs.range, request, { endpoint, timeoutMs }));
+  return read instanceof Error && read.code === "etcd/compacted";
 }

@@ -12,7 +12,7 @@ import { defineCommand } from "../../frame/command.js";
 import type { Forms } from "../../output/forms.js";
 import { drawTable } from "../../output/table.js";
 import { harmless } from "../../output/terminal-text.js";
-import { compareHashes } from "./compare-hashes.js";
+import { compareFlag, compareHashes, costOfComparison } from "./compare-hashes.js";
 import {
   clusterVersionOf,
   connectWithoutArguments,
@@ -23,8 +23,8 @@ import {
   surveyCluster,
 } from "./survey.js";
 
-/** Hashing a large database takes minutes. */
-const hashMs = 300_000;
+/** The member limits the time of each scan itself. Those of a large database take many minutes. */
+const comparisonMs = 3_600_000;
 
 const phases: Record<number, string> = { [Phase.MIGRATING]: "migrating", [Phase.FINISHED]: "finished" };
 const kinds: Record<number, string> = { [Kind.ETCD]: "etcd", [Kind.QUORATE]: "quorate" };
@@ -33,15 +33,22 @@ const hashStates: Record<number, string> = { [Hash.EQUAL]: "equal", [Hash.DIFFER
 export const migrationStatus = defineCommand({
   name: "status",
   short: "Shows which member runs what, whether their hashes agree, and the next step",
+  long: `Shows the last comparison of the members' data. Quorate members compare the hashes that compactions record, which costs
+nothing, with each other and with etcd 3.5.16 or later.`,
+  flags: compareFlag,
   async run(context) {
+    const { compare } = context.flags;
     const session = await connectWithoutArguments(context);
     const survey = await surveyCluster(context, session);
+    const hint = compare ? undefined : `Add --compare to compare it now. ${costOfComparison(survey)}`;
+    if (compare) context.warn(costOfComparison(survey));
     const quorate = survey.reached.filter(({ runs }) => runs === "quorate");
     const asked = quorate.find(({ member }) => !member.isLearner) ?? quorate[0];
-    if (asked === undefined) return formsOf(await statusOfEtcd(survey), "not-started");
-    const options = { endpoint: asked.endpoint, timeoutMs: Math.max(hashMs, context.timeoutMs) };
-    const status = await session.call(rpcs.migrationStatus, { compareHashes: true }, options);
-    return formsOf(status, phases[status.phase] ?? "none");
+    if (asked === undefined) return formsOf(await statusOfEtcd(survey, compare), "not-started", hint);
+    const timeoutMs = Math.max(compare ? comparisonMs : 0, context.timeoutMs);
+    const rpc = compare ? ({ ...rpcs.migrationStatus, effect: "write" } as const) : rpcs.migrationStatus;
+    const status = await session.call(rpc, { compareHashes: compare }, { endpoint: asked.endpoint, timeoutMs });
+    return formsOf(status, phases[status.phase] ?? "none", hint);
   },
 });
 
@@ -49,12 +56,15 @@ export const migrationFinish = defineCommand({
   name: "finish",
   short: "Ends the migration for good; refused while an etcd member remains",
   long: `Enables Quorate's own log entries and shuts etcd's peer protocol down. Afterwards no etcd member can join the cluster.
-It is refused unless every member is running Quorate.`,
+It is refused unless every member is running Quorate and has the same data. For that comparison, each member reads its whole
+database and keeps serving.`,
   async run(context) {
     const session = await connectWithoutArguments(context);
-    const answer = await orFailure(
-      session.call(rpcs.migrationFinish, {}, { timeoutMs: context.timeoutMs, isQuiet: true }),
+    context.warn(
+      "If all members run Quorate, they compare their data first. Each reads its whole database and keeps serving.",
     );
+    const timeoutMs = Math.max(comparisonMs, context.timeoutMs);
+    const answer = await orFailure(session.call(rpcs.migrationFinish, {}, { timeoutMs, isQuiet: true }));
     if (isEtcdResponse(answer)) {
       const { reached } = await surveyCluster(context, session);
       const names = reached.filter(({ runs }) => runs === "etcd").map(nameOf);
@@ -71,8 +81,8 @@ It is refused unless every member is running Quorate.`,
 });
 
 /** The status of a cluster in which no Quorate member responds. */
-async function statusOfEtcd(survey: Survey): Promise<MigrationStatusResponse> {
-  const found = await compareHashes(survey);
+async function statusOfEtcd(survey: Survey, compare: boolean): Promise<MigrationStatusResponse> {
+  const found = compare ? await compareHashes(survey) : { reason: "it was not requested" };
   const [reference] = "hashes" in found ? found.hashes.values() : [];
   const members = survey.reached.map((one) => {
     const { ID, name, isLearner } = one.member;
@@ -95,7 +105,19 @@ async function statusOfEtcd(survey: Survey): Promise<MigrationStatusResponse> {
   });
 }
 
-function formsOf(status: MigrationStatusResponse, phase: string): Forms {
+/** The sentence about the data that has not been compared. */
+function uncheckedText({ hashRevision, uncheckedSince }: MigrationStatusResponse): string {
+  if (uncheckedSince === 0n) return "The data has not been compared.";
+  const time = timeText(uncheckedSince);
+  return `The data has not been compared since ${hashRevision > 0n ? time : `the responding member started at ${time}`}.`;
+}
+
+function timeText(seconds: bigint): string {
+  return new Date(Number(seconds) * 1000).toISOString().replace(".000", "");
+}
+
+/** @param hint how to get a comparison; undefined if one was requested. */
+function formsOf(status: MigrationStatusResponse, phase: string, hint: string | undefined): Forms {
   const members = status.members.map(({ ID, name, kind, version, isLeader, isLearner, hash }) => ({
     id: ID.toString(16),
     name,
@@ -111,6 +133,8 @@ function formsOf(status: MigrationStatusResponse, phase: string): Forms {
       page.line(`Migration: ${phase}, cluster version ${harmless(status.clusterVersion) || "unknown"}`);
       page.text(drawTable(table));
       if (status.hashRevision > 0n) page.line(`Hashes compared at revision ${status.hashRevision}.`);
+      const isPending = phase === "migrating" || phase === "not-started";
+      if (isPending && hint !== undefined) page.line(`${uncheckedText(status)} ${hint}`);
       page.line(`Next step: ${harmless(status.nextStep)}`);
     },
     table: () => table,
@@ -119,6 +143,7 @@ function formsOf(status: MigrationStatusResponse, phase: string): Forms {
       cluster_version: status.clusterVersion,
       members,
       hash_revision: status.hashRevision,
+      unchecked_since: status.uncheckedSince === 0n ? null : timeText(status.uncheckedSince),
       can_finish: status.canFinish,
       next_step: status.nextStep,
     }),

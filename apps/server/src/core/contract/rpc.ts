@@ -15,6 +15,8 @@ export type Rpc = Readonly<{
   permission: Permission;
   /** Absent: the request timeout applies. "long": only the caller's deadline does. "stream": also, and it has many responses. */
   duration?: "long" | "stream";
+  /** The core is told when the caller has gone, so that it can drop what it has not begun. */
+  isAbandonable?: true;
   /** The key of the one metadata value that the handler gets. */
   metadataKey?: string;
 }>;

@@ -8,8 +8,8 @@ import { PeerQuestion } from "./peer-questions.js";
 /** A hash of the history up to one revision. `compacted` is -1 before the first compaction. */
 export type HistoryHash = Readonly<{ hash: number; compacted: number }>;
 
-/** Only etcd members state `newestRevision`; it is 0 for others. */
-export type PeerHash = HistoryHash & Readonly<{ member: MemberId; newestRevision: number }>;
+/** `revision` is the one that was hashed. `newestRevision` is 0 for members of Quorate 0.5.0, which do not state it. */
+export type PeerHash = HistoryHash & Readonly<{ member: MemberId; revision: number; newestRevision: number }>;
 
 /** @throws MvccError if the revision is compacted or not yet reached. */
 export async function ownHash(mvcc: Pick<Mvcc, "hashKv">, revision: Revision): Promise<HistoryHash> {
@@ -21,10 +21,11 @@ export async function ownHash(mvcc: Pick<Mvcc, "hashKv">, revision: Revision): P
 export async function peerHashes(others: OtherMembers, revision: Revision, options: AskOptions): Promise<PeerHash[]> {
   const question = HashKVRequest.encode({ revision: BigInt(revision) });
   const answers = await others.ask(PeerQuestion.hashKv, question, HashKVResponse, options);
-  return answers.map(({ member, answer: { hash, compactRevision, header } }) => ({
+  return answers.map(({ member, answer: { hash, compactRevision, hashRevision, header } }) => ({
     member,
     hash,
     compacted: Number(compactRevision),
+    revision: Number(hashRevision),
     newestRevision: Number(header?.revision ?? 0n),
   }));
 }

@@ -29,6 +29,7 @@ export const PeerQuestion = {
   witnessProbe: 25,
   witnessCheck: 26,
   witnessReadBack: 27,
+  catchUp: 28,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

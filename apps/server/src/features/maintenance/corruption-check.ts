@@ -6,6 +6,7 @@ import {
   AlarmType,
   HashKVRequest,
   HashKVResponse,
+  ResponseHeader,
 } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { MaintenanceOptions } from "../../core/contract/core-options.js";
@@ -147,11 +148,13 @@ export class CorruptionCheck {
   /** This member's own hash first; members that cannot answer are left out. */
   async #gather(revision: Revision): Promise<readonly MemberHash[]> {
     const { state, others } = this.#parts;
-    const { member, mvcc } = state;
+    const { member, mvcc, compatibility } = state;
+    // etcd applies no entry while it scans its store, so only an operator's command asks it for that.
+    const members = others.ids.filter((id) => !compatibility.isMigrating || compatibility.peer(id)?.kind !== "etcd");
     const failed = (id: MemberId, error: unknown): undefined => this.#notNow(id, error);
     const [own, heard] = await Promise.all([
       ownHash(mvcc, revision).catch((error: unknown) => failed(member, error)),
-      peerHashes(others, revision, { timeoutMs: answerMs, failed }),
+      peerHashes(others, revision, { members, timeoutMs: answerMs, failed }),
     ]);
     return own === undefined ? [] : [{ ...own, member }, ...heard];
   }
@@ -169,6 +172,7 @@ export class CorruptionCheck {
     try {
       const result = await this.#parts.state.mvcc.hashKv(revision);
       return HashKVResponse.encode({
+        header: ResponseHeader.create({ revision: BigInt(result.revision) }),
         hash: result.hash,
         compactRevision: BigInt(result.compactRevision ?? -1),
         hashRevision: BigInt(result.hashRevision),

@@ -1,23 +1,14 @@
-import {
-  type MemberId,
-  quotaForConverted,
-  type Revision,
-  type Timer,
-  type Wait,
-  type SpanContext,
-} from "@quorate/common";
+import { type MemberId, quotaForConverted, type Timer, type Wait, type SpanContext } from "@quorate/common";
 import {
   AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
   AuthStatusResponse,
-  MigrationFinishResponse,
   MigrationStatusResponse,
   MigrationStatusResponse_Phase as Phase,
 } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import {
   databaseBytesOf,
-  encodeMigrationFinish,
   EntryField,
   type EtcdFacts,
   type EtcdRuling,
@@ -33,6 +24,7 @@ import type { MigrationParts, MigrationWork } from "./feature.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
 import { type Comparison, DivergenceCheck } from "./divergence-check.js";
 import { EntryWatch } from "./entry-watch.js";
+import { FinishRequests } from "./finish-request.js";
 import { findObstacle, surveyMembers } from "./migration-survey.js";
 import { screenEntry, screenMemberRequest } from "./screen-request.js";
 
@@ -40,10 +32,6 @@ const lookMs = 1000;
 /** How long entries wait, in all, for a first answer about the etcd members' release. */
 const releaseWaitMs = 5000;
 const releasePollMs = 50;
-/** Each hash request of etcd's makes all members hash. Further ones are declined, which etcd skips. */
-const vouchingMax = 2;
-/** etcd waits for the response, so a member that seems connected but is silent must not hold it up. */
-const [vouchMsMin, vouchMsMax] = [500, 3000];
 
 /** What a member does only while it is migrating. Other members do not load this file. */
 export class ActiveMigration implements MigrationWork {
@@ -52,9 +40,9 @@ export class ActiveMigration implements MigrationWork {
   readonly #ports: CorePorts;
   readonly #entries: EntryWatch;
   readonly #divergence: DivergenceCheck;
+  readonly #finishRequests: FinishRequests;
   #timer: Timer | undefined;
   #releaseDeadlineMs = Number.POSITIVE_INFINITY;
-  #vouching = 0;
   #reportedV2Key: string | undefined;
   #isCaughtUp = false;
   #isStopped = false;
@@ -67,7 +55,19 @@ export class ActiveMigration implements MigrationWork {
     const halt = (reason: string): void => this.#halt(reason);
     const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
     this.#entries = new EntryWatch(state, ports.logger);
-    this.#divergence = new DivergenceCheck({ state, others, caughtUp, halt }, ports);
+    const leader = (): MemberId | undefined => parts.leadership.leader;
+    const isConnected = (id: MemberId): boolean => ports.network?.status(id)?.isConnected === true;
+    this.#divergence = new DivergenceCheck({ state, others, leader, isConnected, caughtUp, halt }, ports);
+    const steps = {
+      catchUp: () => this.#catchUp(),
+      survey: (comparison: Comparison) => this.#survey(comparison),
+      compareAll: () => this.#divergence.compareAll(),
+    };
+    this.#finishRequests = new FinishRequests({ ...parts, ...steps }, options.limits, ports.clock);
+    parts.questions.register(PeerQuestion.catchUp, async () => {
+      if (!(await caughtUp())) throw new Error("the member has not caught up");
+      return new Uint8Array(0);
+    });
     parts.questions.register(PeerQuestion.etcdFacts, async () =>
       Buffer.from(JSON.stringify(state.compatibility.etcdFacts)),
     );
@@ -78,7 +78,6 @@ export class ActiveMigration implements MigrationWork {
     this.#parts.publishMember.published.then(() => {
       this.#isCaughtUp = true;
       this.#run(this.#checkQuota());
-      this.#divergence.start();
     });
   }
 
@@ -86,6 +85,7 @@ export class ActiveMigration implements MigrationWork {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#divergence.stop();
+    this.#finishRequests.stop();
   }
 
   /** etcd's directory does not name its release, and a swapped member gets entries before it has asked any peer. */
@@ -104,19 +104,12 @@ export class ActiveMigration implements MigrationWork {
     return this.#entries.examine(entry);
   }
 
-  async vouchesFor(revision: Revision | undefined): Promise<boolean> {
-    // An etcd asks while it starts. It is not connected then, and would not respond to a comparison.
-    const connected = this.#parts.others.ids.filter((id) => this.#ports.network?.status(id)?.isConnected === true);
-    if (this.#vouching >= vouchingMax || !connected.some((id) => this.#isEtcd(id))) return false;
-    this.#vouching++;
-    const check = this.#divergence.check(revision || undefined, connected).finally(() => this.#vouching--);
-    const comparison = await new Promise<Comparison | undefined>((resolve, reject) => {
-      const waitMs = Math.min(vouchMsMin + this.#divergence.hashMs * 3, vouchMsMax);
-      const limit = this.#ports.clock.after(waitMs, () => resolve(undefined));
-      check.then(resolve, reject).finally(() => limit.cancel());
-    });
-    const reference = [...(comparison?.members ?? [])].filter(([id]) => this.#isEtcd(id));
-    return reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
+  vouchesFor(revision: number): boolean {
+    const { last } = this.#divergence;
+    const reference = [...last.members].filter(([id]) => this.#isEtcd(id));
+    // Below the newest compaction, the response is the recorded hash that was compared, and cannot change.
+    const isRecorded = revision === last.revision && revision < (this.#parts.state.mvcc.compactedRevision ?? 0);
+    return isRecorded && reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
   }
 
   /**
@@ -133,7 +126,7 @@ export class ActiveMigration implements MigrationWork {
   }
 
   finish(serial: number, trace?: SpanContext): void {
-    this.#run(this.#finish(serial, trace));
+    this.#run(this.#finishRequests.serve(serial, trace));
   }
 
   admit(message: ToCore): ToCore | undefined {
@@ -172,7 +165,7 @@ export class ActiveMigration implements MigrationWork {
 
   async #status(serial: number, comparesHashes: boolean): Promise<void> {
     const { state, requests, headers } = this.#parts;
-    const comparison = comparesHashes ? await this.#divergence.check() : this.#divergence.last;
+    const comparison = comparesHashes ? await this.#divergence.compareAll() : this.#divergence.last;
     const members = await this.#survey(comparison);
     const obstacle = findObstacle(members);
     const status = MigrationStatusResponse.encode({
@@ -180,27 +173,14 @@ export class ActiveMigration implements MigrationWork {
       clusterVersion: state.membership.clusterVersion ?? "",
       members,
       hashRevision: BigInt(comparison.revision),
+      uncheckedSince: BigInt(Math.floor(this.#divergence.uncheckedSinceMs / 1000)),
       canFinish: obstacle === undefined,
       nextStep: obstacle?.nextStep ?? 'Run "quoratectl migration finish". After that, etcd cannot join again.',
     });
     requests.reply(serial, [headers.now(), status]);
   }
 
-  async #finish(serial: number, trace: SpanContext | undefined): Promise<void> {
-    const { state, requests, headers, ids, proposals } = this.#parts;
-    const fault = await this.#catchUp();
-    if (fault !== undefined) return requests.fail(serial, fault);
-    const members = await this.#survey(this.#divergence.last);
-    if (state.compatibility.isFinished) {
-      return requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
-    }
-    const reason = findObstacle(members)?.reason;
-    if (reason !== undefined) return requests.fail(serial, { code: "server/migration-not-ready", reason });
-    const surveyed = members.map(({ ID }) => ID as MemberId);
-    proposals.propose(serial, encodeMigrationFinish(surveyed, { proposer: ids.proposer, serial }), trace);
-  }
-
-  #survey(comparison: DivergenceCheck["last"]) {
+  #survey(comparison: Comparison) {
     const { state, others, leadership } = this.#parts;
     return surveyMembers({ state, others, version: this.#options.version, leader: leadership.leader }, comparison);
   }
@@ -227,6 +207,7 @@ export class ActiveMigration implements MigrationWork {
     this.#parts.dropUnreplayable();
     this.#run(this.#learnFacts());
     this.#lookForV2Data();
+    if (this.#isCaughtUp) this.#run(this.#divergence.compareRecorded());
   }
 
   /**

@@ -1,15 +1,8 @@
-import type { Clock, Logger, MemberId, Revision, Timer } from "@quorate/common";
-import { MvccError } from "@quorate/mvcc";
-import type { MemberState } from "@quorate/state-machine";
+import type { Clock, Logger, MemberId, Revision } from "@quorate/common";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
-import { compareHashes, type HistoryHash, ownHash, type PeerHash, peerHashes } from "../../core/peers/history-hash.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
+import { compareHashes, type HistoryHash, type PeerHash } from "../../core/peers/history-hash.js";
+import { type Hashes, type HashSources, recordedHashes, scannedHashes } from "./gather-hashes.js";
 
-const intervalMsMin = 5000;
-/** Every member reads its whole history for a hash, so comparisons get about 2% of the time. */
-const restFactor = 50;
-const answerMsMin = 2000;
-const answerFactor = 10;
 /** The wait for a member that lags, and before a difference is confirmed. */
 const pauseMs = 300;
 
@@ -22,15 +15,14 @@ export type Comparison = Readonly<{
 /** A compaction at revision 0 changes no hash, and members differ in whether they report it. */
 const comparable = ({ hash, compacted }: HistoryHash): HistoryHash => ({ hash, compacted: Math.max(compacted, 0) });
 
-type CheckParts = Readonly<{
-  state: MemberState;
-  others: OtherMembers;
-  /** Resolves to true once all that is committed now is applied; to false if that cannot be known. */
-  caughtUp(): Promise<boolean>;
-  halt(reason: string): void;
-}>;
+type CheckParts = Omit<HashSources, "pause"> &
+  Readonly<{
+    /** Resolves to true once all that is committed now is applied; to false if that cannot be known. */
+    caughtUp(): Promise<boolean>;
+    halt(reason: string): void;
+  }>;
 
-const unchecked: Comparison = { revision: 0, members: new Map() };
+export const unchecked: Comparison = { revision: 0, members: new Map() };
 
 /**
  * Compares this member's revision and HashKV with the other members', whoever leads, and stops this
@@ -38,54 +30,61 @@ const unchecked: Comparison = { revision: 0, members: new Map() };
  * costs it. etcd members count like any other: they can disagree about an entry among themselves.
  */
 export class DivergenceCheck {
-  readonly #parts: CheckParts;
-  readonly #ports: { clock: Clock; logger: Logger; fatal(error: Error): void };
+  readonly #parts: CheckParts & HashSources;
+  readonly #ports: { clock: Clock; logger: Logger };
   #last = unchecked;
-  /** The applied index at which all members were last found equal. */
-  #settledIndex = 0;
-  #hashMs = 0;
-  #timer: Timer | undefined;
+  #uncheckedSinceMs: number;
+  /** The newest compaction that `compareRecorded` has seen. */
+  #compacted: Revision | undefined;
+  #isComparingRecorded = false;
+  #scanning: Promise<Comparison> | undefined;
   #isStopped = false;
 
-  constructor(parts: CheckParts, ports: { clock: Clock; logger: Logger; fatal(error: Error): void }) {
-    this.#parts = parts;
+  constructor(parts: CheckParts, ports: { clock: Clock; logger: Logger }) {
+    this.#parts = { ...parts, pause: () => this.#pause() };
     this.#ports = ports;
+    this.#uncheckedSinceMs = ports.clock.wallMs();
   }
 
+  /** The comparison of the highest revision in which another member took part. */
   get last(): Comparison {
     return this.#last;
   }
 
-  /** How long this member's last hash took. */
-  get hashMs(): number {
-    return this.#hashMs;
-  }
-
-  /** Compares now, and then periodically. */
-  start(): void {
-    if (this.#isStopped) return;
-    const { state, others } = this.#parts;
-    const { index } = state.mvcc.applied;
-    const round = async (): Promise<void> => {
-      const { members } = index === this.#settledIndex ? this.#last : await this.check();
-      if (others.ids.every((id) => members.get(id)?.isEqual === true)) this.#settledIndex = index;
-      const restMs = Math.max(intervalMsMin, this.#hashMs * restFactor);
-      if (!this.#isStopped) this.#timer = this.#ports.clock.after(restMs, () => this.start());
-    };
-    round().catch(this.#ports.fatal);
+  /** The wall-clock time of that comparison, or else of this member's start. */
+  get uncheckedSinceMs(): number {
+    return this.#uncheckedSinceMs;
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#timer?.cancel();
   }
 
-  /** Compares at a revision, by default the present one. A difference counts when it is found twice. */
-  async check(revision?: Revision, among = this.#parts.others.ids): Promise<Comparison> {
-    let comparison = await this.#compare(revision, among);
+  /** If there is a new compaction, compares the hashes that the previous one has recorded. No member scans its store. */
+  async compareRecorded(): Promise<void> {
+    const [previous, newest] = [this.#compacted, this.#parts.state.mvcc.compactedRevision];
+    if (this.#isComparingRecorded || previous === newest) return;
+    this.#compacted = newest;
+    if (previous === undefined) return;
+    this.#isComparingRecorded = true;
+    await this.#check(() => recordedHashes(this.#parts, previous));
+    this.#isComparingRecorded = false;
+  }
+
+  /** Makes every member scan its store, so it is only for an operator's command. Concurrent callers share one comparison. */
+  compareAll(): Promise<Comparison> {
+    this.#scanning ??= this.#check(() => scannedHashes(this.#parts)).finally(() => {
+      this.#scanning = undefined;
+    });
+    return this.#scanning;
+  }
+
+  /** This member stops only for a difference that is found twice. */
+  async #check(gather: () => Promise<Hashes | undefined>): Promise<Comparison> {
+    let comparison = await this.#compare(gather);
     if (this.#outvotedBy(comparison).length > 0) {
       await this.#pause();
-      comparison = await this.#compare(revision, among);
+      comparison = await this.#compare(gather);
       this.#haltIfOutvoted(comparison);
     }
     const differing = [...comparison.members].filter(([, { isEqual }]) => !isEqual);
@@ -93,7 +92,10 @@ export class DivergenceCheck {
       const members = differing.map(([id]) => this.#parts.others.nameOf(id));
       this.#ports.logger.error("found members with different data", { revision: comparison.revision, members });
     }
-    if (revision === undefined && comparison.revision !== 0) this.#last = comparison;
+    if (comparison !== unchecked && comparison.revision >= this.#last.revision) {
+      this.#last = comparison;
+      this.#uncheckedSinceMs = this.#ports.clock.wallMs();
+    }
     return comparison;
   }
 
@@ -114,41 +116,21 @@ export class DivergenceCheck {
     return [];
   }
 
-  async #compare(at: Revision | undefined, among: readonly MemberId[]): Promise<Comparison> {
-    const { state, caughtUp } = this.#parts;
-    const { clock } = this.#ports;
-    const revision = at ?? state.mvcc.revision;
-    if (this.#isStopped || among.length === 0) return unchecked;
-    const startMs = clock.monotonicMs();
-    const own = await ownHash(state.mvcc, revision).catch((error: unknown) => {
-      if (error instanceof MvccError) return undefined; // compacted or replaced meanwhile
-      throw error;
-    });
-    if (own === undefined) return unchecked;
-    this.#hashMs = clock.monotonicMs() - startMs;
-    const answers = await this.#ask(revision, among);
+  async #compare(gather: () => Promise<Hashes | undefined>): Promise<Comparison> {
+    const { state, others, caughtUp } = this.#parts;
+    const hashes = this.#isStopped || others.ids.length === 0 ? undefined : await gather();
+    if (hashes === undefined) return unchecked;
+    const { revision, own, peers } = hashes;
     // Equal hashes miss a write that only the other member has applied, until the next write.
     const isAhead = (one: PeerHash): boolean => one.newestRevision > state.mvcc.revision;
-    const isCaughtUp = answers.some(isAhead) && !this.#isStopped && (await caughtUp());
+    const isCaughtUp = peers.some(isAhead) && !this.#isStopped && (await caughtUp());
     const members = new Map<MemberId, { hash: number; isEqual: boolean }>();
-    for (const one of answers) {
-      const verdict = isCaughtUp && isAhead(one) ? "different" : compareHashes(comparable(own), comparable(one));
+    for (const one of peers) {
+      const byHash = one.revision === revision ? compareHashes(comparable(own), comparable(one)) : "incomparable";
+      const verdict = isCaughtUp && isAhead(one) ? "different" : byHash;
       if (verdict !== "incomparable") members.set(one.member, { hash: one.hash, isEqual: verdict === "equal" });
     }
-    return { revision, members };
-  }
-
-  /** A member that has not reached the revision yet is asked once more. */
-  async #ask(revision: Revision, among: readonly MemberId[]): Promise<readonly PeerHash[]> {
-    const { others } = this.#parts;
-    const timeoutMs = Math.max(answerMsMin, this.#hashMs * answerFactor);
-    const ask = async (members: readonly MemberId[]) =>
-      this.#isStopped ? [] : peerHashes(others, revision, { members, timeoutMs });
-    const first = await ask(among);
-    const missing = among.filter((id) => !first.some(({ member }) => member === id));
-    if (missing.length === 0) return first;
-    await this.#pause();
-    return [...first, ...(await ask(missing))];
+    return members.size === 0 ? unchecked : { revision, members };
   }
 
   #pause(): Promise<void> {

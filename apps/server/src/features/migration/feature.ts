@@ -1,4 +1,4 @@
-import type { LogIndex, MemberId, Revision, Wait, SpanContext } from "@quorate/common";
+import type { LogIndex, MemberId, Wait, SpanContext } from "@quorate/common";
 import {
   MigrationFinishResponse,
   MigrationMember,
@@ -40,7 +40,7 @@ export interface MigrationWork extends LogGuard {
   stop(): void;
   status(serial: number, comparesHashes: boolean): void;
   finish(serial: number, trace?: SpanContext): void;
-  vouchesFor(revision: Revision | undefined): Promise<boolean>;
+  vouchesFor(revision: number): boolean;
 }
 
 /** Builds that work. Its code is loaded only for a member that is migrating. */
@@ -105,10 +105,10 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
 
   /**
    * Whether etcd may be told this member's hash at a revision. An etcd leader that finds it different
-   * raises the CORRUPT alarm, so this member compares first.
+   * raises the CORRUPT alarm, so this member gives only a hash that it has already found equal.
    */
-  async vouchesFor(revision: Revision | number | undefined): Promise<boolean> {
-    return (await this.#work?.vouchesFor(revision as Revision | undefined)) ?? false;
+  vouchesFor(revision: number): boolean {
+    return this.#work?.vouchesFor(revision) ?? false;
   }
 
   /** Another member has received this member's snapshot. */

@@ -37,11 +37,7 @@ export async function surveyMembers(parts: SurveyParts, comparison: Comparison):
 export function findObstacle(
   members: readonly MigrationMember[],
 ): Readonly<{ reason: string; nextStep: string }> | undefined {
-  const names = (test: (member: MigrationMember) => boolean): string =>
-    members
-      .filter(test)
-      .map(({ ID, name }) => name || ID.toString(16))
-      .join(", ");
+  const names = (test: (member: MigrationMember) => boolean): string => namesOf(members.filter(test));
   const different = names(({ hash }) => hash === Hash.DIFFERENT);
   const unknown = names(({ kind }) => kind === Kind.UNKNOWN);
   const etcd = names(({ kind }) => kind === Kind.ETCD);
@@ -60,4 +56,15 @@ export function findObstacle(
   const name = next === undefined ? etcd : names((member) => member === next);
   const nextStep = `Stop the etcd member ${name}, and start Quorate with the same flags and data directory, plus --migrate-from-etcd.`;
   return { reason, nextStep };
+}
+
+/** Why a full comparison does not show that all members have the same data; undefined when it does. */
+export function findUnchecked(members: readonly MigrationMember[]): string | undefined {
+  const unchecked = namesOf(members.filter(({ hash }) => hash === Hash.UNCHECKED));
+  if (members.length === 1 || unchecked === "") return undefined;
+  return `the data of ${unchecked} could not be compared, because of a compaction or a member that lags; try again`;
+}
+
+function namesOf(members: readonly MigrationMember[]): string {
+  return members.map(({ ID, name }) => name || ID.toString(16)).join(", ");
 }

@@ -6,5 +6,11 @@ const service = "/quoratepb.Migration/";
 export const migrationRpcs = {
   // Hashing a large database takes longer than the request timeout.
   status: { path: `${service}Status`, request: MigrationStatusRequest, permission: "admin", duration: "long" },
-  finish: { path: `${service}Finish`, request: MigrationFinishRequest, permission: "admin" },
+  finish: {
+    path: `${service}Finish`,
+    request: MigrationFinishRequest,
+    permission: "admin",
+    duration: "long",
+    isAbandonable: true,
+  },
 } as const satisfies Rpcs;

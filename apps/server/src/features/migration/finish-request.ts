@@ -1,0 +1,79 @@
+import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
+import { MigrationFinishResponse, type MigrationMember } from "@quorate/proto";
+import { encodeMigrationFinish, type Fault } from "@quorate/state-machine";
+import { type Comparison, unchecked } from "./divergence-check.js";
+import type { MigrationParts } from "./feature.js";
+import { findObstacle, findUnchecked } from "./migration-survey.js";
+
+type Parts = Pick<MigrationParts, "state" | "requests" | "headers" | "ids" | "proposals"> &
+  Readonly<{
+    /** Waits until all that is committed now is applied. @returns why that cannot be known. */
+    catchUp(): Promise<Fault | undefined>;
+    survey(comparison: Comparison): Promise<readonly MigrationMember[]>;
+    compareAll(): Promise<Comparison>;
+  }>;
+
+/** Serves `Migration/Finish`: proposes the end of the migration if all members run Quorate and have the same data. */
+export class FinishRequests {
+  readonly #parts: Parts;
+  readonly #timeoutMs: number;
+  readonly #clock: Clock;
+  readonly #timers = new Set<Timer>();
+
+  constructor(parts: Parts, { requestTimeoutMs }: Readonly<{ requestTimeoutMs: number }>, clock: Clock) {
+    this.#parts = parts;
+    this.#timeoutMs = requestTimeoutMs;
+    this.#clock = clock;
+  }
+
+  async serve(serial: number, trace: SpanContext | undefined): Promise<void> {
+    const { state, requests, headers } = this.#parts;
+    // The comparison can take minutes, and a command that the operator has interrupted must not take effect afterwards.
+    let isWanted = true;
+    const cancel = (): void => {
+      isWanted = false;
+    };
+    requests.enter(serial, { isAbandonable: true, cancel });
+    const outcome = await this.#check();
+    if (!isWanted) return;
+    if (state.compatibility.isFinished) {
+      return requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
+    }
+    if ("code" in outcome) return requests.fail(serial, outcome);
+    const refusal = requests.recheckPermission(serial);
+    if (refusal === undefined) this.#propose(serial, outcome, trace);
+    else requests.fail(serial, refusal);
+  }
+
+  stop(): void {
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  /** Compares the data only when nothing else is in the way, so etcd never scans for it. @returns all members. */
+  async #check(): Promise<readonly MemberId[] | Fault> {
+    const { catchUp, survey, compareAll } = this.#parts;
+    const fault = await catchUp();
+    if (fault !== undefined) return fault;
+    let members = await survey(unchecked);
+    let reason = findObstacle(members)?.reason;
+    if (reason === undefined) {
+      members = await survey(await compareAll());
+      reason = findObstacle(members)?.reason ?? findUnchecked(members);
+    }
+    if (reason !== undefined) return { code: "server/migration-not-ready", reason };
+    return members.map(({ ID }) => ID as MemberId);
+  }
+
+  /** The request has no timeout of its own, so the proposal gets the usual one here. */
+  #propose(serial: number, members: readonly MemberId[], trace: SpanContext | undefined): void {
+    const { requests, ids, proposals } = this.#parts;
+    const cancel = (): void => proposals.cancel(serial);
+    requests.enter(serial, { isAbandonable: true, cancel, giveUp: () => proposals.giveUp(serial, this.#timeoutMs) });
+    const timer = this.#clock.after(this.#timeoutMs, () => {
+      this.#timers.delete(timer);
+      requests.giveUp(serial, this.#timeoutMs);
+    });
+    this.#timers.add(timer);
+    proposals.propose(serial, encodeMigrationFinish(members, { proposer: ids.proposer, serial }), trace);
+  }
+}

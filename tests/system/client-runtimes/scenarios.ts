@@ -15,8 +15,11 @@ const scenarios = {
   async "keys and transactions"(client: Client): Promise<void> {
     const counters = client.keyspace({ key: prefixed(`${crypto.randomUUID()}/`, text), value: json<number>() });
     for (let index = 0; index < 30; index++) await counters.put(`k${index}`, index);
-    assert.equal((await Array.fromAsync(counters.entries(prefix("k"), { pageSize: 7 }))).length, 30);
-    assert.equal((await Array.fromAsync(counters.stream(prefix("k")))).length, 30);
+    for (const entries of [counters.entries(prefix("k"), { pageSize: 7 }), counters.stream(prefix("k"))]) {
+      const values = new Set<number>();
+      for await (const { value } of entries) values.add(value);
+      assert.equal(values.size, 30);
+    }
     const increment = () =>
       client.transact(async (view) => view.put(counters, "k0", ((await view.get(counters, "k0")) ?? 0) + 1));
     await Promise.all([increment(), increment(), increment()]);

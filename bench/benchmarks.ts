@@ -36,6 +36,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["snapshot", "recovery/snapshot.mjs", "saving and restoring a snapshot", "--gigabytes 0.02 --seconds 0.5"],
   ["restore", "recovery/restore.ts", "a base backup and its restore", "--sizes 10"],
   ["migration", "migration/main.ts", "a rolling swap of etcd members", "--peer ETCD --size 10MB", ["etcd"]],
+  ["beside-etcd", "migration/beside-etcd.ts", "what a Quorate learner or voter costs etcd's clients", "--peer ETCD --size 10MB --minutes 0.1", ["etcd", "cgroups"]],
 
   ["scale", "scale/main.mjs", "many watchers, leases, connections and keys", "--kinds leases --most 10000 --seconds 0.2"],
   ["memory", "scale/memory.ts", "peak memory under a container's limit", "--keys 10000 --limits 0 --seconds 0.2"],

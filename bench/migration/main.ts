@@ -1,26 +1,14 @@
 // A rolling swap of three etcd members for Quorate, against a rolling restart of etcd itself:
 // `pnpm bench migration [--peer PATH] [--size 2GB] [--value 4000] [--memory-limit 256MiB] [--json FILE]`.
 import { statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { versionOf } from "../machine.mjs";
+import { databaseOf, leaderLast, type Member, parseSize, post, serving, stepMsMax } from "./etcd-members.ts";
 import { fillEtcdFiles } from "./fill-etcd.ts";
 import { WriteGaps } from "./write-gaps.ts";
 import { quorateBinary, Server } from "../server.mjs";
 
-type Member = {
-  binary: string;
-  client: string;
-  directory: string;
-  hasEnded: boolean;
-  spawn(initialCluster: string, environment: Record<string, string>): void;
-  stop(): Promise<void>;
-  memory(kind: string): number;
-  lastError(): string;
-};
-
-const stepMsMax = 900_000;
 /** Writes go on this long after each step. */
 const settleMs = 1000;
 
@@ -33,42 +21,12 @@ const { values } = parseArgs({
     json: { type: "string" },
   },
 });
-const [, amount, unit = "G"] = /^([\d.]+)\s*(?:([MG])B?)?$/i.exec(values.size) ?? [];
-const bytes = Number(amount) * (unit.toUpperCase() === "M" ? 1e6 : 1e9);
+const bytes = parseSize(values.size);
 const valueBytes = Number(values.value);
-if (!(bytes > 0)) throw new Error("--size must be a size such as 2GB or 200MB");
 if (!Number.isInteger(valueBytes) || valueBytes < 1) throw new Error("--value must be a positive integer");
-
-async function post(member: Member, path: string, request: object): Promise<Record<string, unknown>> {
-  const options = { method: "POST", body: JSON.stringify(request), signal: AbortSignal.timeout(60_000) };
-  const response = await fetch(`${member.client}/v3/${path}`, options);
-  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
-  return (await response.json()) as Record<string, unknown>;
-}
-
-/** Waits for a linearizable read, which needs the member to have caught up. */
-async function serving(member: Member): Promise<void> {
-  const untilMs = performance.now() + stepMsMax;
-  while (!member.hasEnded && performance.now() < untilMs) {
-    if (await post(member, "kv/range", { key: btoa("any") }).then(Boolean, () => false)) return;
-    await sleep(100);
-  }
-  throw new Error(`${member.binary} does not serve: ${member.lastError()}`);
-}
-
-/** Both procedures replace the followers first, as etcd's upgrade guide has it. */
-async function leaderLast(members: readonly Member[]): Promise<Member[]> {
-  const statuses = await Promise.all(members.map((member) => post(member, "maintenance/status", {})));
-  const leads = (member: Member): number => {
-    const { leader, header } = statuses[members.indexOf(member)] as { leader: string; header: { member_id: string } };
-    return Number(leader === header.member_id);
-  };
-  return members.toSorted((a, b) => leads(a) - leads(b));
-}
 
 const server = new Server("migration", values.peer, { members: 3 });
 const members = (await server.prepare()) as Member[];
-const databaseOf = ({ directory }: Member): string => join(directory, "data/member/snap/db");
 const rounded = (value: number, digits = 0): number => Number(value.toFixed(digits));
 
 /** Stops and starts each member while clients write to the others. */

@@ -42,6 +42,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["memory", "scale/memory.ts", "peak memory under a container's limit", "--keys 10000 --limits 0 --seconds 0.2"],
   ["connections", "connections/main.ts", "TLS connections under memory and CPU limits", "--most 50 --rounds 1", ["go", "openssl", "cgroups"]],
   ["connection-churn", "connections/churn.ts", "whether memory levels off over short connections", "--connections 100 --warm-up-minutes 0", ["go", "openssl"]],
+  ["leaks", "leaks/main.ts", "what repeated operations leave behind, projected to a year", "--quick --only planted", ["openssl"]],
 
   ["release", "builds/release.ts", "CPU time per request against another build", "--peer BUILD --rows put-8 --copies 1"],
   ["footprint", "builds/footprint.ts", "CPU time, memory, disk use and start time against another build", "--peer BUILD --seconds 1"],

@@ -1,0 +1,57 @@
+// How the instrumented build differs from the real one. A history that is missing here looks like a leak until it is full.
+
+type Edit = readonly [pattern: RegExp, replacement: string];
+
+/** The bundler appends `$1` to names that several modules use. */
+const constant = (name: string, value: string, small: number): Edit => [
+  new RegExp(`(const ${name}(?:\\$\\d+)?) = ${value};`),
+  `$1 = ${small};`,
+];
+
+const plant = (kind: string, place: RegExp): Edit => [place, `$& globalThis.planted?.leak("${kind}");`];
+
+// The bundler inlines some constants, so those are edited where they are used.
+export const edits: readonly Edit[] = [
+  plant("requests", /received\(request\) \{(?=\s+this\.#countLatest)/),
+  plant("connections", /this\.options\.scheduler\?\.accepted\?\.\(\);/),
+  plant("elections", /#record\(leader, term, previous, known\) \{/),
+
+  // The load of the last 15 minutes, for `top`.
+  constant("recentSeconds", "60", 0),
+  constant("stepSeconds", "10", 1),
+  [/this\.#second - 900 - stepSeconds/, "this.#second - 1"],
+  // The slow, failed and traced requests of the last hour.
+  constant("slowMax", "16", 1),
+  [/requests\[15\]\.tookMs/, "requests[0].tookMs"],
+  [/const hourMs(\S*) = 36e5;(?=\s+const pieceMs)/, "const hourMs$1 = 0;"],
+  [
+    /(?<=shelf\.failed\.length > )2 \* failedMax\) shelf\.failed = shelf\.failed\.slice\(-300\)/,
+    "1) shelf.failed.shift()",
+  ],
+  [
+    /(?<=this\.#asked\.length > )2 \* askedMax\S*\) this\.#asked = this\.#asked\.slice\(-300\)/,
+    "1) this.#asked.shift()",
+  ],
+  // When and by whom revisions were made, in memory and in a file.
+  constant("runsMax", "131072", 8),
+  constant("authorsMax", "4096", 8),
+  [/(const proposalsMax\S*) = 16384;(?=\s+const runsMax)/, "$1 = 16;"],
+  constant("bytesMax", "4194304", 256),
+  // The backup's times of revisions, and its pause between two runs of the retention.
+  constant("pointsMax", "16384", 16),
+  constant("pruneEveryMsMin", "\\w+", 0),
+  // The terms of compacted log entries.
+  constant("runsMax", "16384", 4),
+  // What is remembered of recent connections, refused clients and certificates.
+  constant("flowsMax", "16384", 4),
+  constant("requestsMax", "16384", 2),
+  constant("resumableChainsMax", "256", 1),
+  constant("knownChainsMax", "64", 1),
+  constant("cacheEntriesMax", "256", 2),
+  [/this\.#entries\.size > 128\)/, "this.#entries.size > 1)"],
+  [/this\.#entries\.size <= 128\)/, "this.#entries.size <= 1)"],
+  // Created and deleted keys, the hashes of compactions, and the interruptions that explain slow requests.
+  [/(?<=while \(this\.#keys\.length > )entriesMax\S*/, "8"],
+  constant("hashesKept", "10", 2),
+  constant("keptMax", "96", 2),
+];

@@ -1,0 +1,42 @@
+// Tells growth from fluctuation in a series of checkpoints with equally many repetitions between them.
+import type { Holding } from "./heap-census.ts";
+
+/** A rise of at most `noise` between two checkpoints does not count. */
+export type Gauge = Readonly<{ value: number; noise: number }>;
+
+export type Checkpoint = Readonly<{
+  holders: ReadonlyMap<string, Holding>;
+  gauges: ReadonlyMap<string, Gauge>;
+}>;
+
+/** `added` is in bytes for a holder, and otherwise in the gauge's unit. */
+export type Growth = Readonly<{ name: string; isHolder: boolean; added: number; series: readonly number[] }>;
+
+const risesOf = (series: readonly number[]): number[] => series.slice(1).map((value, at) => value - Number(series[at]));
+const netOf = (series: readonly number[]): number => Number(series.at(-1)) - Number(series[0]);
+
+/** A collection of numbers has no references, but its capacity grows at least whenever the rounds have doubled. */
+function growsInSteps(bytes: readonly number[]): boolean {
+  const atHalfTheRounds = (at: number): number => Number(bytes[Math.floor((at + 1) / 2) - 1]);
+  return risesOf(bytes).every((rise, at) => rise >= 0 && Number(bytes[at + 1]) > atHalfTheRounds(at + 1));
+}
+
+/** What has grown in every round. With few rounds, that includes some fluctuations. */
+export function findGrowth(checkpoints: readonly Checkpoint[]): Growth[] {
+  const last = checkpoints.at(-1);
+  if (last === undefined || checkpoints.length < 2) return [];
+  const found: Growth[] = [];
+  for (const name of last.holders.keys()) {
+    const references = checkpoints.map(({ holders }) => holders.get(name)?.references ?? 0);
+    const bytes = checkpoints.map(({ holders }) => holders.get(name)?.bytes ?? 0);
+    const hasMoreEntries = risesOf(references).every((rise) => rise > 0);
+    if (hasMoreEntries || growsInSteps(bytes))
+      found.push({ name, isHolder: true, added: netOf(bytes), series: hasMoreEntries ? references : bytes });
+  }
+  for (const [name, { noise }] of last.gauges) {
+    const series = checkpoints.map(({ gauges }) => gauges.get(name)?.value ?? 0);
+    if (risesOf(series).every((rise) => rise > noise))
+      found.push({ name, isHolder: false, added: netOf(series), series });
+  }
+  return found;
+}

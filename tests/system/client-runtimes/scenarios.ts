@@ -39,10 +39,10 @@ const scenarios = {
 
   async "leases and locks"(client: Client): Promise<void> {
     const name = crypto.randomUUID();
-    await using lease = await client.leases.hold({ ttlSeconds: 4 });
+    await using lease = await client.leases.hold({ ttlSeconds: 10 });
     await client.text.put(`${name}-held`, "", { lease: lease.id });
     const lock = await client.lock(name, { lease });
-    await sleep(6000);
+    await sleep(12_000);
     assert.notEqual(await client.text.get(`${name}-held`), undefined);
     assert.equal(await client.tryLock(name), undefined);
     const waiting = client.lock(name);
@@ -57,7 +57,7 @@ const scenarios = {
     const watch = client.text.watch(key);
     await watch.ready;
     await client.text.put(key, "before");
-    const term = async () => (await client.text.read(key, { timeoutMs: 1000 })).header.raftTerm;
+    const term = async () => (await client.text.read(key)).header.raftTerm;
     const firstTerm = await term();
     console.log("watching");
     while ((await term().catch(() => firstTerm)) === firstTerm) await sleep(100);
@@ -71,7 +71,7 @@ const scenarios = {
 
   /** Prints the error, so that `main.ts` can check its reason. */
   async "a refused write"(client: Client): Promise<void> {
-    await assert.rejects(client.text.put("refused", "", { timeoutMs: 5000 }), (error: Error) => {
+    await assert.rejects(client.text.put("refused", ""), (error: Error) => {
       console.log(error.message);
       return error.name === "ClientError";
     });

@@ -7,6 +7,9 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+    inputs:
+      version:
+        description: Run the gate of this version instead of the nightly run
 
 permissions:
   contents: read
@@ -36,15 +39,15 @@ jobs:
       - if: github.event_name == 'push'
         run: RAFT_TESTDATA="$RUNNER_TEMP/raft" npm test -- heavy
 
-  # Hosted runners have cgroup v2, so the suites that need v1 (kubelet, managers, systemd) cannot run here.
-  nightly:
+  # The nightly run, or the gate of a release (scripts/release/README.md).
+  stages:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
-        sections: ["--all", "tools etcd-releases"]
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -62,13 +65,22 @@ jobs:
       - name: Fetch etcd's Raft test scripts
         run: git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
       # As root, it installs what it needs and can use namespaces and cgroups.
-      - name: Run .ci/run ${{ matrix.sections }}
+      # Hosted runners have only cgroup v2. No stage of the gate needs v1.
+      - name: Run part ${{ matrix.shard }} of the stages
         env:
-          SECTIONS: ${{ matrix.sections }}
+          TARGET: ${{ inputs.version || 'nightly' }}
+          SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
         run: |
-          read -ra sections <<<"$SECTIONS"
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "RAFT_TESTDATA=$RUNNER_TEMP/raft" .ci/run "${sections[@]}"
+          sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "RAFT_TESTDATA=$RUNNER_TEMP/raft" \
+            npm run qualify -- "$TARGET" --shard "$SHARD" --without cgroup-v1
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: stages-${{ matrix.shard }}
+          path: |
+            bench/results/gate
+            dist/qualification
 
   release-files:
     if: github.event_name == 'push'
@@ -93,9 +105,9 @@ jobs:
           files=$RUNNER_TEMP/files
           name=quorate-${GITHUB_REF_NAME#v}-linux-$(node -p process.arch)-executable
           mkdir "$files"
-          report=bench/results/qualification.json
-          QUORATE_COMMIT=$(jq -r .commit "$report") sh scripts/release/binary.sh "$RUNNER_TEMP/$name"
-          [ "$RUNNER_ARCH" != X64 ] || grep "^$(jq -r .sha256 "$report") " "$RUNNER_TEMP/$name/quorate.sha256"
+          candidate=bench/results/gate/candidate.json
+          QUORATE_COMMIT=$(jq -r .commit "$candidate") sh scripts/release/binary.sh "$RUNNER_TEMP/$name"
+          [ "$RUNNER_ARCH" != X64 ] || grep "^$(jq -r .sha256 "$candidate") " "$RUNNER_TEMP/$name/quorate.sha256"
           tar -czf "$files/$name.tar.gz" --owner=0 --group=0 -C "$RUNNER_TEMP" "$name"
           QUORATE_BUILT=true sh scripts/release/archive.sh "$files"
           QUORATE_BUILT=true sh scripts/release/command-line.sh "$files"

@@ -2,11 +2,12 @@
 //
 // The cost of a witness in SeaweedFS while both members are well, against two members without one. Needs weed.
 // The clusters run side by side and get their bursts in rotating order. A second one without a witness shows the noise.
-// Exits with 1 if a median ratio of latency or CPU time is above 1.1 and above the noise.
+// Exits with 3 if a median ratio of latency or CPU time is above 1.1 and above the noise.
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { createClient, rpcs } from "@quorate/client";
+import { missedGoalsStatus } from "../../scripts/qualify/regressions.ts";
 import { prepareS3Target, until } from "@quorate/tests-harness";
 import { runLoad } from "../load/unary.mjs";
 import { machineFacts, ownVersion } from "../machine.mjs";
@@ -98,7 +99,8 @@ if (values.json !== undefined) {
     version: ownVersion,
     settings: { ...values, json: undefined },
     costs,
+    missedGoals: missed.map(({ name }) => name),
   };
   writeFileSync(values.json, `${JSON.stringify(run, undefined, 2)}\n`);
 }
-process.exitCode = values.goals && missed.length > 0 ? 1 : 0;
+process.exitCode = values.goals && missed.length > 0 ? missedGoalsStatus : 0;

@@ -84,6 +84,9 @@ export function missesOf(scenario: string, result: Result, peer?: Result): strin
   return [...overall, ...kinds.flatMap(ofKind)].filter((miss) => miss !== false);
 }
 
+/** Only a miss of time can be accepted for a release. Lost leases, failed requests, elections and wrong results cannot. */
+export const isTimingGoal = (miss: string): boolean => /: (downtime|watch lag|put latency)$/.test(miss);
+
 const surviving = 3;
 /**
  * Of two members with a witness. The victim may be the member that continues, if it still reaches the witness and the clients.

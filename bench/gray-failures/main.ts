@@ -4,7 +4,8 @@
 // pnpm bench gray-failures --witness                    two members and a witness in SeaweedFS; needs weed
 //
 // What clients experience while one member or link is faulty. Each run has its own network and process namespaces.
-// The peer runs each scenario once. Exits with 1 if Quorate misses a goal, a drawn client is worse off, or a run does not finish.
+// The peer runs each scenario once. Exits with 3 if Quorate misses only timing goals, and with 1 if it misses
+// another goal, a drawn client is worse off, or a run does not finish.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,9 +13,10 @@ import { dirname, join, resolve } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { parseArgs } from "node:util";
 import { buildGoProgram, isolated, memberBinary, prepareS3Target } from "@quorate/tests-harness";
+import { missedGoalsStatus } from "../../scripts/qualify/regressions.ts";
 import { machineFacts, ownVersion, versionOf } from "../machine.mjs";
 import { markdownTable } from "../table.mjs";
-import { goals, kinds, medianOf, missesOf, type Result, witnessGoals, witnessMissesOf } from "./goals.ts";
+import { goals, isTimingGoal, kinds, medianOf, missesOf, type Result, witnessGoals, witnessMissesOf } from "./goals.ts";
 import { compareSeed, describeSeed, type PlanResult, type SeedResult } from "./random.ts";
 
 const bin = dirname(memberBinary());
@@ -180,5 +182,5 @@ const missed = rows.flatMap(({ scenario, side, median }) =>
   side === "quorate" ? judge(scenario, median).map((miss) => `${scenario}: ${miss}`) : [],
 );
 console.log([`\nmissed goals: ${missed.length}`, ...missed].join("\n"));
-writeJson({ rows });
-process.exitCode = missed.length > 0 ? 1 : 0;
+writeJson({ rows, missedGoals: missed });
+if (missed.length > 0) process.exitCode = missed.every(isTimingGoal) ? missedGoalsStatus : 1;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { drawPlan } from "../gray-failures/draw-plan.ts";
-import { medianOf, missesOf, witnessMissesOf } from "../gray-failures/goals.ts";
+import { isTimingGoal, medianOf, missesOf, witnessMissesOf } from "../gray-failures/goals.ts";
 import { compareSeed } from "../gray-failures/random.ts";
 
 const fine = { down_s: 0, failed: 0, failed_reads: 0, put_ms: 9, get_ms: 5, watch_lag_s: 0, lost_leases: 0 };
@@ -12,6 +12,17 @@ describe("the goals of gray-failures", () => {
     const result = { elections: 4, wrong: 0, balanced: bad, victim: bad, others: { ...fine, failed: 1 }, library: bad };
     const expected = ["elections", "balanced: downtime", "others: failed requests", "library: failed reads"];
     assert.deepEqual(missesOf("leader-isolated", result), expected);
+  });
+
+  it("counts only downtime, watch lag and latency as timing goals", () => {
+    const bad = Object.fromEntries(Object.keys(fine).map((figure) => [figure, 1000]));
+    const misses = missesOf("quiet", { elections: 1, wrong: 1, diagnosis: "cut", others: bad, library: bad });
+    const timing = ["downtime", "watch lag", "put latency"];
+    assert.deepEqual(
+      misses.filter(isTimingGoal),
+      ["others", "library"].flatMap((kind) => timing.map((goal) => `${kind}: ${goal}`)),
+    );
+    assert.equal(misses.length, 13);
   });
 
   it("compares the downtime beside a starved member with the peer's", () => {

@@ -67,8 +67,8 @@ export function buildCandidate(clone: string, commit: string, defect: string | u
   return { ...env, QUORATE_BINARY: join(bin, "quorate"), QUORATE_DIST: join(clone, "dist") };
 }
 
-/** Found by the subject of its commit, because a clone may have no tags. */
-export function previousRelease(root: string, version: string): Release {
+/** The newest release other than `version`. It is found by the subject of its commit, because a clone may have no tags. */
+export function previousRelease(root: string, version?: string): Release {
   const log = git(root, "log", "--format=%H %s", "--grep=^Release ");
   for (const [, commit = "", found = ""] of log.matchAll(/^(\w+) Release (\d+\.\d+\.\d+)$/gm)) {
     if (found !== version) return { commit, version: found };

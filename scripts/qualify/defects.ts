@@ -1,8 +1,8 @@
-// Defects that a qualification must find. They are planted in the bundle of a temporary clone.
+// Defects that the gate must find. They are planted in the bundle of a temporary clone.
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** The code runs before each put is applied. `stage` is the one that should fail. */
+/** The code runs before each put is applied. `stage` names the stage of the gate that should fail, or its group. */
 export const defects: Readonly<Record<string, Readonly<{ stage: string; code: string }>>> = {
   leak: { stage: "soak", code: "(globalThis.leaked ??= []).push(Buffer.alloc(50_000, 1));" },
   slowdown: {

@@ -1,142 +1,124 @@
-// Builds the single executable of a clean commit and tests that file (scripts/release/README.md).
+// Builds the single executable of a clean commit, and runs stages on that file (scripts/release/README.md).
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
-import { install, isMet } from "../suites/needs.ts";
+import { versionOf } from "../release/version-copies.ts";
+import { install, isMet, type Place } from "../suites/needs.ts";
 import { suiteEnvironment } from "../suites/run-suite.ts";
 import { runAll } from "../suites/schedule.ts";
-import { changedSince, readTasks, select } from "../suites/select.ts";
 import { needsOf } from "../suites/suite.ts";
 import { buildCandidate, cloneCandidate, newestEtcd, previousExecutable, previousRelease } from "./candidate.ts";
-import { defects } from "./defects.ts";
+import { batchesOf, choose, minutesOf } from "./choose.ts";
 import { checksumOf, fingerprintOf } from "./fingerprint.ts";
+import { gateOf } from "./gate.ts";
+import { readOptions } from "./options.ts";
 import { figureText } from "./regressions.ts";
-import { pendingStages, problemOf, type Report, readReport, record, reportFile, writeReport } from "./report.ts";
+import { fileNameOf, gateDirectory, Results, readChangelog } from "./results.ts";
 import { runStage } from "./run-stage.ts";
-import { omittedStages, type Stage, stages } from "./stages.ts";
+import { type Stage, stages } from "./stages.ts";
 
-const usage = `usage: npm run qualify -- VERSION [STAGE...] [--status] [--again] [--short] [--plant ${Object.keys(defects).join("|")}]`;
 const root = join(import.meta.dirname, "../..");
-const logs = join(root, "dist/qualification");
+const generateManual = ["bench/report/main.mjs"];
 
-function readOptions() {
-  const flag = { type: "boolean", default: false } as const;
-  const options = { status: flag, again: flag, short: flag, help: flag, plant: { type: "string" } } as const;
-  const { values, positionals: names } = parseArgs({ options, allowPositionals: true });
-  if (values.help || (values.plant !== undefined && !Object.hasOwn(defects, values.plant))) throw new Error(usage);
-  const version = names.shift() ?? "";
-  if (!/^v?\d/.test(version)) throw new Error(usage);
-  const defect = defects[values.plant ?? ""];
-  if (defect !== undefined && names.length === 0) names.push(defect.stage);
-  const isShort = values.short || defect !== undefined;
-  const { status: isStatus, again: isAgain } = values;
-  return { version, defect: defect?.code, isShort, isStatus, isAgain, chosen: choose(names, isShort) };
+/** How the three commands differ. Without a `directory` for its results, a run cannot resume. */
+function planOf(target: string) {
+  const current = versionOf(root);
+  if (target === "nightly") return { version: current, previous: previousRelease(root), all: stages };
+  if (target === "figures") {
+    const all = stages.filter(({ publishes }) => publishes !== undefined);
+    return { version: current, previous: previousRelease(root, current), all, directory: "dist/figures" };
+  }
+  const previous = previousRelease(root, target);
+  return { version: target, previous, all: gateOf(target, previous.version), directory: gateDirectory };
 }
 
-/** A name selects one stage, or a group such as `ci`. */
-function choose(names: readonly string[], isShort: boolean): Stage[] {
-  const named = names.flatMap((name) => {
-    const found = stages.filter((stage) => `${stage.name}/`.startsWith(`${name}/`));
-    if (found.length === 0) throw new Error(`there is no stage ${name}; --status lists them\n${usage}`);
-    return found;
-  });
-  const chosen = names.length > 0 ? [...new Set(named)] : stages.filter(({ short }) => !isShort || short);
-  return chosen.map((stage) =>
-    isShort && stage.short ? { ...stage, command: `${stage.command} ${stage.short}` } : stage,
-  );
+function provideNeeds(pending: readonly Stage[], place: Place): void {
+  const tools = pending.flatMap((stage) => (stage.suite ? needsOf(stage.suite) : stage.needs));
+  const missing = install(tools, place);
+  if (missing.length > 0) throw new Error(`could not install ${missing.join(", ")}`);
+  // A suite would skip the tests that need these, and still pass.
+  const lacking = [...new Set(pending.flatMap(({ needs }) => needs))].filter((need) => !isMet(need, place));
+  if (lacking.length > 0) throw new Error(`this machine lacks ${lacking.join(", ")}; see scripts/suites/needs.ts`);
+}
+
+const problemOf = (stage: Stage, results: Results | undefined): string | undefined =>
+  results === undefined ? "has not run" : results.problemOf(stage, readChangelog(root));
+
+function show(stage: Stage, results: Results | undefined): void {
+  const { seconds, summary = "", figures = [], missedGoals = [] } = results?.read(stage) ?? {};
+  console.log(`${stage.name.padEnd(26)} ${problemOf(stage, results) ?? `passed in ${seconds} s`}`);
+  const lines = [...summary.split("\n"), ...figures.map(figureText), ...missedGoals.map((goal) => `missed ${goal}`)];
+  for (const line of lines) if (line !== "") console.log(`    ${line}`);
 }
 
 /** @returns whether the chosen stages have passed. */
-async function qualify({
-  version,
-  defect,
-  isShort,
-  isStatus,
-  isAgain,
-  chosen,
-}: ReturnType<typeof readOptions>): Promise<boolean> {
+async function run({ target, choice, defect, isStatus, isAgain }: ReturnType<typeof readOptions>): Promise<boolean> {
+  const { version, previous, all, directory } = planOf(target);
+  const chosen = choose(all, choice);
   using work = mkdtempDisposableSync(join(tmpdir(), "qualify-"));
   chmodSync(work.path, 0o755); // Some suites start members as other users.
+  const store = directory === undefined || defect !== undefined ? join(work.path, "results") : join(root, directory);
   const clone = join(work.path, "quorate");
-  const commit = cloneCandidate(root, version, clone);
-  const previous = previousRelease(root, version);
+  const head = cloneCandidate(root, version, clone);
   const product = fingerprintOf(clone);
-  const saved = isShort ? undefined : readReport(root);
-  const findAffected = () => select(changedSince(root, previous.commit), readTasks(root)).chosen;
-  const fresh = {
-    version,
-    previousVersion: previous.version,
-    commit,
-    node: process.version,
-    product,
-    sha256: "",
-    omitted: isShort ? [] : omittedStages(version, previous.version, findAffected),
-    stages: {},
-  };
-  let report: Report = saved?.product === product ? saved : fresh;
-  const problem = (stage: Stage): string | undefined => problemOf(root, report, stage);
-  const show = (stage: Stage): void => {
-    const { seconds, summary = "", figures = [] } = report.stages[stage.name] ?? {};
-    const state = seconds === undefined ? "is not needed for this patch release" : `passed in ${seconds} s`;
-    console.log(`${stage.name.padEnd(26)} ${problem(stage) ?? state}`);
-    for (const line of [...summary.split("\n"), ...figures.map(figureText)])
-      if (line !== "") console.log(`    ${line}`);
-  };
+  const saved = Results.open(store);
+  let results = saved?.candidate.product === product ? saved : undefined;
 
-  const pending = isStatus ? [] : pendingStages(root, report, chosen, isAgain);
-  for (const stage of chosen) if (!pending.includes(stage)) show(stage);
+  const pending = isStatus ? [] : chosen.filter((stage) => isAgain || problemOf(stage, results) !== undefined);
+  for (const stage of chosen) if (!pending.includes(stage)) show(stage, results);
   if (pending.length > 0) {
-    if (!isShort) Reflect.deleteProperty(process.env, "TURBO_CACHE_DIR"); // No result may come from another run.
-    const needs = (variable: string): boolean => pending.some(({ command }) => command.includes(variable));
-    const PEER_ETCD = needs("$PEER_ETCD") || pending.some(({ suite }) => suite) ? newestEtcd(root) : "";
-    const PREVIOUS = needs("$PREVIOUS") ? previousExecutable(root, previous, join(work.path, "previous")) : "";
-    const env = { ...suiteEnvironment(buildCandidate(clone, report.commit, defect), work.path), PEER_ETCD, PREVIOUS };
+    console.log(`Running ${pending.length} stages, about ${minutesOf(pending)} minutes on two cores.`);
+    if (defect === undefined) Reflect.deleteProperty(process.env, "TURBO_CACHE_DIR"); // No result may come from another run.
+    const uses = (variable: string): boolean => pending.some(({ command }) => command.includes(variable));
+    const PEER_ETCD = uses("$PEER_ETCD") || pending.some(({ suite }) => suite) ? newestEtcd(root) : "";
+    const PREVIOUS = uses("$PREVIOUS") ? previousExecutable(root, previous, join(work.path, "previous")) : "";
+    const commit = results?.candidate.commit ?? head;
+    const env = { ...suiteEnvironment(buildCandidate(clone, commit, defect), work.path), PEER_ETCD, PREVIOUS };
     const checksum = (): string => checksumOf(join(clone, "dist/quorate"));
-    report = { ...report, sha256: report.sha256 || checksum() };
+    const candidate = { version, previousVersion: previous.version, commit, node: process.version, product };
+    const current = results ?? Results.begin(store, { ...candidate, sha256: checksum() });
+    results = current;
     const requireSameFile = (): void => {
-      if (checksum() !== report.sha256)
-        throw new Error(`the executable is not the one in ${reportFile}; delete that to start again`);
+      if (checksum() !== current.candidate.sha256)
+        throw new Error(`the executable is not the one that ${store} names; delete that directory to start again`);
     };
     requireSameFile();
-    const tools = pending.flatMap((stage) => (stage.suite ? needsOf(stage.suite) : (stage.needs ?? [])));
-    const missing = install(tools, { cwd: clone, env });
-    if (missing.length > 0) throw new Error(`could not install ${missing.join(", ")}`);
-    // A suite would skip the tests that need these, and still pass.
-    const required = new Set(pending.flatMap((stage) => (stage.suite ?? stage).needs ?? []));
-    const lacking = [...required].filter((need) => !isMet(need, { cwd: clone, env }));
-    if (lacking.length > 0) throw new Error(`this machine lacks ${lacking.join(", ")}; see scripts/suites/needs.ts`);
-    const jobs = pending.map((stage) => ({ stage, ...(stage.suite ?? { lock: "machine" as const }) }));
-    await runAll(jobs, async ({ stage }) => {
-      const [logFile, resultFile] = [join(logs, `${stage.name.replace("/", "-")}.log`), join(work.path, "result.json")];
+    provideNeeds(pending, { cwd: clone, env });
+    const runAndRecord = async (stage: Stage): Promise<void> => {
+      const logFile = join(root, "dist/qualification", `${fileNameOf(stage)}.log`);
+      const resultFile = join(work.path, "result.json");
       console.log(`\n=== ${stage.name}\nlog: ${logFile}`);
       const outcome = await runStage(stage, { cwd: clone, env, logFile }, resultFile);
       requireSameFile();
-      record(report, stage, commit, outcome);
-      show(stage);
-      if (isShort) return;
-      if (stage.results && outcome.hasSucceeded) {
-        copyFileSync(resultFile, join(root, `bench/results/${stage.results}.json`));
+      if (target === "figures" && outcome.hasSucceeded) {
+        copyFileSync(resultFile, join(root, `bench/results/${stage.publishes}.json`));
         // An interrupted run must leave a manual that matches the results. A failure is reported at the end.
-        spawnSync(process.execPath, ["bench/report/main.mjs"], { cwd: root });
+        spawnSync(process.execPath, generateManual, { cwd: root });
       }
-      writeReport(root, report);
-    });
+      current.record(stage, head, outcome);
+      show(stage, current);
+    };
+    for (const batch of batchesOf(pending)) await runAll(batch, runAndRecord);
   }
 
-  if (!isShort && !isStatus) execFileSync(process.execPath, ["bench/report/main.mjs"], { cwd: root, stdio: "inherit" });
-  const left = stages.filter(problem).length;
-  if (isShort) console.log("\nA shortened run is not recorded, and qualifies nothing.");
-  else
+  if (target === "figures" && !isStatus)
+    execFileSync(process.execPath, generateManual, { cwd: root, stdio: "inherit" });
+  const expected = directory === undefined ? chosen : all;
+  const left = expected.filter((stage) => problemOf(stage, results) !== undefined);
+  if (defect !== undefined) console.log("\nA run with a planted defect is not recorded.");
+  else if (left.length === 0) console.log(`\nAll ${expected.length} stages have passed for ${version}.`);
+  else {
     console.log(
-      left === 0 ? `\n${version} is qualified.` : `\n${version} is not qualified: ${left} stages have not passed.`,
+      `\n${left.length} of ${expected.length} stages have not passed, about ${minutesOf(left)} minutes on two cores:`,
     );
-  return !chosen.some(problem);
+    console.log(left.map(({ name }) => name).join(" "));
+  }
+  return !chosen.some((stage) => left.includes(stage));
 }
 
 try {
-  process.exitCode = (await qualify(readOptions())) ? 0 : 1;
+  process.exitCode = (await run(readOptions())) ? 0 : 1;
 } catch (error) {
   console.error(`qualify: ${(error as Error).message}`);
   process.exitCode = 2;

@@ -1,7 +1,8 @@
 // Runs one stage: a suite or a measurement.
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { countsText, execute, type Run, runSuite } from "../suites/run-suite.ts";
-import type { Outcome } from "./report.ts";
+import { missedGoalsStatus } from "./regressions.ts";
+import type { Outcome } from "./results.ts";
 import type { Stage } from "./stages.ts";
 
 /** A suite that has skipped all its tests has not passed. @throws after a signal, once the command has ended. */
@@ -17,6 +18,7 @@ export async function runStage({ suite, command }: Stage, run: Run, resultFile: 
   // `pnpm bench` lists the rows that it could not measure, and still exits with 0.
   const skipped = Object.keys(result?.skipped ?? {});
   const summary = skipped.length > 0 ? `skipped: ${skipped.join(", ")}` : result?.summary;
-  const hasSucceeded = status === 0 && !isMissing && !skipped.some((row) => row.startsWith("quorate "));
-  return { hasSucceeded, seconds, summary, figures: result?.comparison };
+  const isCorrect = status === 0 || (status === missedGoalsStatus && result?.missedGoals?.length > 0);
+  const hasSucceeded = isCorrect && !isMissing && !skipped.some((row) => row.startsWith("quorate "));
+  return { hasSucceeded, seconds, summary, figures: result?.comparison, missedGoals: result?.missedGoals };
 }

@@ -1,4 +1,6 @@
-// The stages of a qualification, in the order in which they run.
+// Every stage: a suite or a measurement that runs on the single executable. The nightly run has all of them.
+import { benchmarks } from "../../bench/benchmarks.ts";
+import { goals } from "../../bench/gray-failures/goals.ts";
 import type { Need } from "../suites/needs.ts";
 import type { Suite } from "../suites/suite.ts";
 import { everything } from "../suites/table.ts";
@@ -7,84 +9,76 @@ export type Stage = Readonly<{
   name: string;
   /** A shell command. It finds the other programs in $PEER_ETCD and $PREVIOUS, and may write JSON to $RESULT. */
   command: string;
-  /** What `--short` appends to the command. Without it, such a run has the stage only if it is named. */
-  short?: string;
-  /** The file in bench/results that keeps $RESULT. */
-  results?: string;
-  /** What a stage without a suite needs from the machine. */
-  needs?: readonly Need[];
+  /** Its usual duration on two cores. */
+  seconds: number;
+  /** What the machine must have. */
+  needs: readonly Need[];
+  /** The file in bench/results in which `npm run figures` publishes $RESULT. */
+  publishes?: string;
   suite?: Suite;
 }>;
 
 const peer = '--peer "$PEER_ETCD"';
+const soak = 'soak --previous "$PREVIOUS"';
 const pods = `pods ${peer}`;
 const plane = `control-plane ${peer} --scenario`;
+/** The goals of a starved member are relative to etcd's downtime, which the short run does not measure. */
+const absoluteGoals = Object.keys(goals).filter((scenario) => !scenario.endsWith("-starved"));
 
-/** By the name of their file in bench/results. */
-const benchmarks: Readonly<Record<string, string>> = {
-  "control-plane-one": `${plane} one`,
-  "control-plane-three": `${plane} three`,
-  "control-plane-small": `${plane} small`,
-  "control-plane-tiny": `${plane} tiny`,
-  bench: `requests ${peer}`,
-  connections: `connections ${peer}`,
-  "connection-churn": "connection-churn",
-  diagnosis: "diagnosis",
-  failover: `failover ${peer}`,
-  latency: `latency ${peer}`,
-  "gray-clients": `gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`,
-  neighbors: `neighbors ${peer}`,
-  flood: `neighbors ${peer} --members 3 --seconds 8 --scenarios puts,puts,puts,puts,puts`,
-  kubernetes: `kubernetes ${peer} --seconds 10`,
-  pods,
-  "pods-random": `${pods} --random`,
-  "pods-3kb": `${pods} --pod-bytes 3000`,
-  "pods-three": `${pods} --members 3 --pods 20000`,
-  "pods-volume": `${pods} --volume`,
-  "pods-volume-random": `${pods} --volume --random`,
-  // These look inside a process, which the executable does not allow. They run the same code on the same Node.
-  scale: "scale --minutes 60",
-  micro: "micro",
-  profile: "profile",
-  scheduling: "scheduling",
-};
-
-function measurement(name: string, words: string, more: Pick<Stage, "short" | "results" | "needs">): Stage {
-  return { name, command: `node bench/main.ts ${words} --json "$RESULT"`, ...more };
+/** @param words the arguments of `pnpm bench`. */
+function measurement(name: string, seconds: number, words: string, more: Partial<Stage> = {}): Stage {
+  const benchmark = benchmarks.find((one) => one.name === words.split(" ")[0]);
+  if (benchmark === undefined) throw new Error(`the stage ${name} names no benchmark`);
+  const needs = [...benchmark.needs, ...(more.needs ?? [])];
+  return { name, seconds, command: `node bench/main.ts ${words} --json "$RESULT"`, ...more, needs };
 }
 
+const published = (file: string, seconds: number, words: string, ...needs: Need[]): Stage =>
+  measurement(`bench/${file}`, seconds, words, { publishes: file, needs });
+
+// biome-ignore format: one row for each stage
 export const stages: readonly Stage[] = [
-  { name: "reproducible", command: "sh scripts/qualify/build-again.sh" },
-  measurement("previous/footprint", 'footprint --peer "$PREVIOUS"', { short: "--seconds 10" }),
-  measurement("previous/requests", 'release --peer "$PREVIOUS"', { short: "--rows put-8", results: "release" }),
-  measurement("soak", 'soak --previous "$PREVIOUS"', { short: "--minutes 3 --nodes 2" }),
-  // Unlike a benchmark, it fails when a goal is missed. Its 48 runs take about 40 minutes.
-  measurement("gray-failures", `gray-failures ${peer} --runs 3 --warm-up 5s`, { results: "gray-failures" }),
-  // It fails when a client is worse off than on etcd. A seed takes half a minute, or three times that if it shows a harm.
-  measurement("random-faults", `gray-failures ${peer} --seeds 1-30`, { needs: ["nginx", "haproxy"] }),
-  measurement("witness/gray-failures", "gray-failures --witness --warm-up 3s --fault 10s", {
-    results: "witness-faults",
-    needs: ["weed"],
-  }),
-  measurement("witness/cost", "witness", { results: "witness-cost", needs: ["weed"] }),
+  { name: "reproducible", seconds: 60, command: "sh scripts/qualify/build-again.sh", needs: [] },
   // `copies` checks test data against files outside the repository.
-  ...everything
-    .filter(({ name }) => name !== "copies")
-    .map((suite) => ({ name: `ci/${suite.name}`, command: suite.command, suite })),
-  ...Object.entries(benchmarks).map(([results, script]) => measurement(`bench/${results}`, script, { results })),
-];
+  ...everything.filter(({ name }) => name !== "copies").map((suite) => {
+    return { name: suite.name, seconds: suite.seconds, command: suite.command, needs: suite.needs ?? [], suite };
+  }),
 
-/** A patch release keeps the published figures, and omits the slow suites that its changes cannot break. */
-export function omittedStages(
-  version: string,
-  previousVersion: string,
-  findAffected: () => readonly Suite[],
-): string[] {
-  if (!version.startsWith(previousVersion.replace(/\d+$/, ""))) return [];
-  const affected = findAffected();
-  const isNeeded = (suite: Suite) =>
-    suite.tier === "default" || suite.name === "long-tests" || affected.includes(suite);
-  const isComparison = (name: string) =>
-    /^(bench|witness)\//.test(name) || ["gray-failures", "random-faults"].includes(name);
-  return stages.filter(({ name, suite }) => (suite ? !isNeeded(suite) : isComparison(name))).map(({ name }) => name);
-}
+  measurement("previous/footprint", 190, 'footprint --peer "$PREVIOUS"'),
+  measurement("previous/requests", 410, 'release --peer "$PREVIOUS"', { publishes: "release" }),
+  measurement("soak/short", 300, `${soak} --minutes 3 --nodes 2`),
+  measurement("soak/medium", 840, `${soak} --minutes 10`),
+  measurement("soak/long", 3000, soak),
+  measurement("gray-failures/short", 420, `gray-failures --warm-up 5s --fault 20s --scenarios ${absoluteGoals}`),
+  measurement("gray-failures/long", 2990, `gray-failures ${peer} --runs 3 --warm-up 5s`, { publishes: "gray-failures" }),
+  measurement("random-faults", 1210, `gray-failures ${peer} --seeds 1-30`, { needs: ["nginx", "haproxy"] }),
+  measurement("witness/gray-failures", 370, "gray-failures --witness --warm-up 3s --fault 10s", { publishes: "witness-faults", needs: ["weed"] }),
+  measurement("witness/cost", 450, "witness", { publishes: "witness-cost" }),
+
+  published("control-plane-one", 610, `${plane} one`),
+  published("control-plane-three", 750, `${plane} three`),
+  published("control-plane-small", 420, `${plane} small`, "cgroups"),
+  published("control-plane-tiny", 440, `${plane} tiny`, "cgroups"),
+  published("bench", 1860, `requests ${peer}`, "go"),
+  published("connections", 200, `connections ${peer}`),
+  published("connection-churn", 1250, "connection-churn"),
+  published("diagnosis", 1800, "diagnosis"),
+  published("failover", 160, `failover ${peer}`),
+  published("latency", 170, `latency ${peer}`),
+  published("gray-clients", 990, `gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`),
+  published("neighbors", 390, `neighbors ${peer}`),
+  published("flood", 130, `neighbors ${peer} --members 3 --seconds 8 --scenarios puts,puts,puts,puts,puts`),
+  published("kubernetes", 260, `kubernetes ${peer} --seconds 10`),
+  published("pods", 780, pods),
+  published("pods-random", 840, `${pods} --random`),
+  published("pods-3kb", 350, `${pods} --pod-bytes 3000`),
+  published("pods-three", 370, `${pods} --members 3 --pods 20000`),
+  published("pods-volume", 380, `${pods} --volume`, "fuse"),
+  published("pods-volume-random", 500, `${pods} --volume --random`, "fuse"),
+  // These look inside a process, which the executable does not allow. They run the same code on the same Node.
+  published("scale", 1020, "scale --minutes 60"),
+  published("leaks", 600, "leaks"),
+  published("micro", 30, "micro"),
+  published("profile", 30, "profile"),
+  published("scheduling", 170, "scheduling"),
+];

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { checksumOf } from "../qualify/fingerprint.ts";
-import { requireQualification } from "../qualify/report.ts";
+import { requireQualification } from "../qualify/results.ts";
 import { freezeTypes } from "../released/freeze-types.ts";
 import { cutRelease } from "./cut.ts";
 import { checkAdvisories, checkNode, registryCommandIn } from "./shipped-code.ts";

@@ -98,7 +98,7 @@ async function run({ chosen, installs, bail, plan }: ReturnType<typeof readOptio
   // Briefly once more, because the summary alone can fill the part of a log that is kept.
   console.log(`${quote()}\n${summary.join("\n")}\n${quote("--brief")}`);
   const left = everything.filter((suite) => !chosen.includes(suite)).map(({ name }) => name);
-  if (process.argv.length === 2) console.log(`Left to .ci/run --all and the qualification: ${left.join(" ")}\n`);
+  if (process.argv.length === 2) console.log(`Left to .ci/run --all and the nightly run: ${left.join(" ")}\n`);
   if (plan !== undefined) console.log(`${leftText(plan)}\n`);
   console.log(`${Math.round(process.uptime())} s in all\n${countsText(total)}`);
   process.exitCode = total.failed > 0 ? 1 : 0;

@@ -70,8 +70,7 @@ export function leftText({ left }: Plan): string {
   const lines: [string, string[]][] = [
     ["the nightly run, heavy tests of", left.heavy],
     ["the nightly run, at full size", names(({ name }) => name.includes(":"))],
-    ["the nightly run, suites", names(({ name, tier }) => !name.includes(":") && tier !== "release")],
-    ["the qualification", names(({ tier }) => tier === "release")],
+    ["the nightly run, suites", names(({ name }) => !name.includes(":"))],
   ];
   const texts = lines.filter(([, list]) => list.length > 0).map(([to, list]) => `Left to ${to}: ${list.join(" ")}`);
   return texts.length === 0 ? "No suite that the change can break is left out." : texts.join("\n");

@@ -30,8 +30,8 @@ export async function runAll<T extends Job>(jobs: readonly T[], run: (job: T) =>
 }
 
 /** How long `runAll` takes if each suite takes its usual time. */
-export function estimateSeconds(suites: readonly Suite[]): number {
-  const [waiting, ends] = [[...suites], new Map<Suite, number>()];
+export function estimateSeconds<T extends Job & Pick<Suite, "seconds">>(suites: readonly T[]): number {
+  const [waiting, ends] = [[...suites], new Map<T, number>()];
   let now = 0;
   while (waiting.length + ends.size > 0) {
     const suite = takeNext(waiting, ends.keys());

@@ -6,7 +6,7 @@ export type Suite = Readonly<{
   command: string;
   /** Its usual duration on two cores. The time limit follows from it. */
   seconds: number;
-  /** `slow` runs with --all, and `release` in a qualification. A `part` of another suite runs when a change selects it. */
+  /** `slow` runs with --all, and `release` only in the nightly run or by name. A `part` of another suite runs when a change selects it. */
   tier: "default" | "slow" | "release" | "part";
   /** The changes that select it: globs, and `@NAME` for the source of a package and of its dependencies. */
   inputs: readonly string[];

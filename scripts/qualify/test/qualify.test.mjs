@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync } from "node:fs";
+import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { cutRelease } from "../../release/cut.ts";
 import { repository } from "../../release/test/repository.mjs";
 import { cloneCandidate, previousRelease } from "../candidate.ts";
-import { filesToPlantIn } from "../defects.ts";
 import { fingerprintOf, partOf } from "../fingerprint.ts";
+import { gateOf } from "../gate.ts";
 import { unexplainedRegressions } from "../regressions.ts";
-import { pendingStages, record, requireQualification, writeReport } from "../report.ts";
+import { gateDirectory, Results, requireQualification } from "../results.ts";
 import { runStage } from "../run-stage.ts";
-import { omittedStages, stages } from "../stages.ts";
 
-const project = join(import.meta.dirname, "../../..");
 const passed = { hasSucceeded: true, seconds: 1 };
+const gate = gateOf("1.0.0", "0.9.0");
+const named = (wanted) => gate.find(({ name }) => name === wanted);
 
-/** A repository at 0.9.0, with a report in which all stages have passed for 1.0.0. */
-function qualified(test) {
+/** A repository at 0.9.0, in which these stages have passed for `version`. */
+function qualified(test, version = "1.0.0", stages = gate) {
   const { root, git, write } = repository(test);
   const commit = (file, text) => {
     write(file, text);
@@ -26,16 +26,16 @@ function qualified(test) {
     git("commit", "--allow-empty", "--message=Change");
   };
   const clone = join(root, ".git/candidate");
-  cloneCandidate(root, "1.0.0", clone);
-  const report = { version: "1.0.0", previousVersion: "0.9.0", product: fingerprintOf(clone), stages: {} };
-  for (const stage of stages) record(report, stage, "a1", passed);
-  mkdirSync(join(root, "bench/results"), { recursive: true });
-  const release = (version = "1.0.0") => {
-    writeReport(root, report);
+  cloneCandidate(root, version, clone);
+  const candidate = { version, previousVersion: "0.9.0", product: fingerprintOf(clone), sha256: "a".repeat(64) };
+  const directory = join(root, gateDirectory);
+  const results = Results.begin(directory, candidate);
+  for (const stage of stages) results.record(stage, "a1", passed);
+  const release = (released = version) => {
     commit("bench/results/pods.json", "new figures");
-    cutRelease(root, version, () => requireQualification(root, version));
+    cutRelease(root, released, () => requireQualification(root, released));
   };
-  return { root, write, commit, report, release };
+  return { root, write, commit, directory, results, release };
 }
 
 it("a qualification outlasts its figures, changes to the manual or to tests, and the new version", (test) => {
@@ -45,6 +45,7 @@ it("a qualification outlasts its figures, changes to the manual or to tests, and
   release();
   assert.equal(requireQualification(root, "1.0.0").version, "1.0.0");
   assert.equal(previousRelease(root, "1.1.0").version, "1.0.0");
+  assert.equal(previousRelease(root).version, "1.0.0");
 });
 
 it("other dependencies, versions or another Node are not qualified", (test) => {
@@ -69,30 +70,59 @@ it("the scripts that build the executable belong to the product, and those that 
 });
 
 it("a stage that is missing, failed, shortened or slower prevents the release", (test) => {
-  const { commit, report, release } = qualified(test);
-  const soak = stages.find(({ name }) => name === "soak");
-  delete report.stages.soak;
-  assert.throws(release, /soak has not run/);
-  record(report, { ...soak, command: `${soak.command} ${soak.short}` }, "a1", passed);
-  assert.throws(release, /soak ran with another command/);
-  record(report, soak, "a1", { ...passed, hasSucceeded: false });
-  assert.throws(release, /soak failed/);
-  record(report, soak, "a1", { ...passed, figures: [{ name: "size", unit: "MB", own: [2], previous: [1] }] });
-  assert.equal(report.stages.soak.runs, 3);
+  const soak = named("soak/medium");
+  const { commit, results, release } = qualified(test, "1.0.0", gate.toSpliced(gate.indexOf(soak), 1));
+  assert.throws(release, /soak\/medium has not run/);
+  results.record({ ...soak, command: `${soak.command} --minutes 1` }, "a1", passed);
+  assert.throws(release, /soak\/medium ran with another command/);
+  results.record(soak, "a1", passed);
+  results.record(soak, "a1", { ...passed, hasSucceeded: false });
+  assert.throws(release, /soak\/medium failed/);
+  results.record(soak, "a1", { ...passed, figures: [{ name: "size", unit: "MB", own: [2], previous: [1] }] });
+  assert.equal(results.read(soak).runs, 4);
   assert.throws(release, /size: 2 MB, previously 1/);
   commit("CHANGELOG.md", "## Unreleased\n\n- Regression in `size`: Node has grown.\n");
   release();
 });
 
-it("a passed stage runs only with --again, and a failed repetition revokes its pass", (test) => {
-  const { root, report, release } = qualified(test);
-  const chosen = stages.filter(({ name }) => ["ci/npm-test", "ci/sim"].includes(name));
-  const pending = (isAgain) => pendingStages(root, report, chosen, isAgain).map(({ name }) => name);
-  assert.deepEqual(pending(false), []);
-  assert.deepEqual(pending(true), ["ci/npm-test", "ci/sim"]);
-  record(report, chosen[1], "a2", { ...passed, hasSucceeded: false });
-  assert.deepEqual(pending(false), ["ci/sim"]);
-  assert.throws(release, /ci\/sim failed/);
+it("the changelog can accept a missed timing goal by its name, but never a failure", (test) => {
+  const { commit, results, release } = qualified(test);
+  const [stage, missedGoals] = [named("gray-failures/short"), ["leader-mtu: others: downtime"]];
+  const line = "- Missed goal `leader-mtu: others: downtime`: the probe takes longer.\n";
+  results.record(stage, "a1", { ...passed, missedGoals });
+  for (const notes of [
+    line.replace("others", "balanced"),
+    "- Missed goal `leader-mtu: others: downtime`:\n- Another change.\n",
+    `- A change.\n\n## 0.9.0 - 2026-01-01\n\n${line}`,
+  ]) {
+    commit("CHANGELOG.md", `## Unreleased\n\n${notes}`);
+    assert.throws(release, /needs a reason in the changelog \(missed goal `leader-mtu: others: downtime`/);
+  }
+  commit("CHANGELOG.md", `## Unreleased\n\n${line}`);
+  results.record(stage, "a1", { ...passed, missedGoals, hasSucceeded: false });
+  assert.throws(release, /gray-failures\/short failed/);
+  results.record(stage, "a1", { ...passed, missedGoals });
+  release();
+});
+
+it("the results of another machine count only if it has tested the same executable", (test) => {
+  const { root, directory, results, release } = qualified(test, "1.0.0", gate.slice(1));
+  const other = join(root, ".git/other");
+  const contribute = (sha256) => {
+    Results.begin(other, { ...results.candidate, sha256 }).record(gate[0], "a2", passed);
+    cpSync(join(other, sha256), join(directory, sha256), { recursive: true });
+  };
+  contribute("b".repeat(64));
+  assert.throws(release, /reproducible has not run/);
+  contribute(results.candidate.sha256);
+  assert.deepEqual(readdirSync(other).sort(), [results.candidate.sha256, "candidate.json"]);
+  release();
+});
+
+it("a patch release needs only its own gate, which does not suffice for a minor release", (test) => {
+  const patch = gateOf("0.9.1", "0.9.0");
+  qualified(test, "0.9.1", patch).release();
+  assert.throws(qualified(test, "0.10.0", patch).release, /etcd-e2e has not run/);
 });
 
 it("a regression exceeds a tenth and the noise, and needs a reason under its own release", () => {
@@ -106,33 +136,6 @@ it("a regression exceeds a tenth and the noise, and needs a reason under its own
   assert.equal(fails([120, 121, 900], [99, 100, 101]), true);
   assert.equal(fails([2], [1], "Regression in `cpu`: \n- Other."), true);
   assert.equal(fails([2], [1], "\n## 0.9.0 - 2026-01-01\nRegression in `cpu`: an old reason"), true);
-});
-
-it("a patch release omits the benchmarks and the slow suites that it cannot break", (test) => {
-  const findAffected = () => [stages.find(({ name }) => name === "ci/sim").suite];
-  assert.deepEqual(omittedStages("0.10.0", "0.1.0", findAffected), []);
-  const omitted = omittedStages("0.9.1", "0.9.0", findAffected);
-  const names = [
-    "soak",
-    "gray-failures",
-    "random-faults",
-    "previous/requests",
-    "ci/chaos",
-    "ci/long-tests",
-    "ci/sim",
-    "ci/kubelet",
-    "bench/pods",
-  ];
-  assert.deepEqual(
-    names.filter((name) => omitted.includes(name)),
-    ["gray-failures", "random-faults", "ci/kubelet", "bench/pods"],
-  );
-  const { report, release } = qualified(test);
-  report.omitted = omitted;
-  report.stages["ci/kubelet"].hasSucceeded = false;
-  assert.throws(release, /kubelet failed/);
-  for (const name of omitted) delete report.stages[name];
-  release();
 });
 
 it("a measurement passes only with status 0 and a complete result, and a suite only with a passed test", {
@@ -149,6 +152,11 @@ it("a measurement passes only with status 0 and a complete result, and a suite o
   for (const command of ["false", 'true "$RESULT"', `echo '{"skipped":{"quorate cluster":""}}' >"$RESULT"`]) {
     assert.equal(await passes(command), false, command);
   }
+  const missing = (goals, status) => `sh -c 'echo "$0" >"$RESULT"; exit ${status}' '{"missedGoals":${goals}}'`;
+  const outcome = await runStage({ command: missing('["a: downtime"]', 3) }, place, place.resultFile);
+  assert.deepEqual([outcome.hasSucceeded, outcome.missedGoals], [true, ["a: downtime"]]);
+  assert.equal(await passes(missing('["a: downtime"]', 1)), false);
+  assert.equal(await passes(missing("[]", 3)), false);
 });
 
 it("a process in another group ends with its stage", {
@@ -161,20 +169,4 @@ it("a process in another group ends with its stage", {
   const stage = 'timeout 60 sh -c "$0" & until grep -q started log; do sleep 0.05; done';
   await runStage({ command: `sh -c '${stage}' "${section}"` }, place, place.resultFile);
   while (!read("log").includes("ended")) await sleep(20);
-});
-
-it("the stages renew the published results and include the slow sections, and defects can be planted", () => {
-  // A full run supersedes the partial ones. The large database and the earlier release are measured on demand.
-  const exempt = /^(go-client|headline|qualification|pods-large|(pods|control-plane)-earlier|pods-goals)/;
-  const files = readdirSync(join(project, "bench/results")).filter((file) => !exempt.test(file));
-  assert.deepEqual(
-    files.filter((file) => !stages.some(({ results }) => `${results}.json` === file)),
-    [],
-  );
-  for (const name of ["ci/npm-test", "ci/sim", "ci/kubelet", "ci/rollback", "random-faults"])
-    assert.ok(
-      stages.some((stage) => stage.name === name),
-      name,
-    );
-  assert.ok(filesToPlantIn(project).length > 0);
 });

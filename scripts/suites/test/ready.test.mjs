@@ -84,7 +84,7 @@ it("whatever --since selects is either run or named as left", () => {
     for (const name of namesOf(select([path], graph).chosen)) assert.ok(named.includes(name), `${path}: ${name}`);
   }
   const everything = plan("pnpm-lock.yaml");
-  assert.match(leftText(everything), /^Left to the qualification: kubelet etcd-releases$/m);
+  assert.match(leftText(everything), /^Left to the nightly run, suites: .* kubelet etcd-releases$/m);
   for (const [name, { heavy }] of Object.entries(files))
     assert.equal([...everything.tasks.heavy, ...everything.left.heavy].includes(name), heavy.length > 0, name);
 });

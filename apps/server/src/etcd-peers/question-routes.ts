@@ -23,7 +23,7 @@ export type QuestionAnswerer = Readonly<{
   answer(question: Uint8Array): Promise<Uint8Array>;
   revision(): number;
   /** False unless this member is known to agree with the etcd members, which raise CORRUPT for a different hash. */
-  vouchesFor(revision: number): boolean;
+  vouchesFor(revision: number): Promise<boolean>;
 }>;
 
 /** Answers an etcd member's lease renewal, TTL, promotion or HashKV request. Never rejects. */
@@ -74,7 +74,7 @@ async function hashKv(body: Uint8Array, local: QuestionAnswerer): Promise<Respon
   const header = { revision: local.revision() };
   try {
     // etcd skips a member that answers 404.
-    if (!local.vouchesFor(revision)) return notFound();
+    if (!(await local.vouchesFor(revision))) return notFound();
     const question = encodeQuestion(PeerQuestion.hashKv, HashKVRequest.encode({ revision: BigInt(revision) }));
     const { hash, compactRevision, hashRevision } = HashKVResponse.decode(await local.answer(question));
     return json(

@@ -94,7 +94,7 @@ const sameBackup = "Check that --data-dir and --wal-dir belong to the same membe
 const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "migration/stopped": (_, { config }) => ({
     cause: `member ${config.name} has stopped itself to protect the etcd cluster, and does not start on this data again`,
-    advice: `Run "quoratectl migration check" against an etcd member. Then ${replaceMember(config)}, either as etcd or as Quorate with --migrate-from-etcd. If the remaining members have no quorum, restart one etcd member with --force-new-cluster, which removes all others; then ${emptyDirectories(config)}, ${addMember(config)}.`,
+    advice: `Run "quoratectl migration check --compare" against an etcd member. Then ${replaceMember(config)}, either as etcd or as Quorate with --migrate-from-etcd. If the remaining members have no quorum, restart one etcd member with --force-new-cluster, which removes all others; then ${emptyDirectories(config)}, ${addMember(config)}.`,
   }),
   "migration/over-quota": ({ bytes, quotaBytes }, { config }) => ({
     cause: `the cluster's data takes ${formatGoBytes(bytes)} of this member's quota of ${formatGoBytes(quotaBytes)}, and a full member stops all writes`,

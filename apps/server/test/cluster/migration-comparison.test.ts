@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import type { MemberId, Revision } from "@quorate/common";
 import { MigrationMember_Hash as Hash } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerQuestion, PeerQuestions, unknownQuestion } from "../../src/core/peers/peer-questions.js";
@@ -107,20 +107,32 @@ describe("without an operator's command", () => {
     expect(hashKv.mock.calls.length > 0).toBe(hash === Hash.EQUAL);
   });
 
-  it("etcd gets only a recorded hash that was found equal to its own", async () => {
+  it("etcd gets the recorded hash of a compaction if its leader has the same, and no other hash", async () => {
     const { harness } = await besideEtcd();
-    confirmCatchUp();
-    const vouches = (revision: number) => harness.member(second).core.migration.vouchesFor(revision);
-    const older = await compact(harness);
-    const newest = await compact(harness);
-    expect([0, older, newest].map(vouches)).toEqual([false, true, false]);
-    await hashesAt(harness, second, true);
-    expect(vouches(newest)).toBe(false);
+    const leader = await harness.led();
+    if (leader !== third) await harness.must(leader, "Maintenance/MoveLeader", { targetID: third });
+    await harness.level();
+    const vouches = (revision: number) =>
+      harness.cluster.finished(harness.member(second).core.migration.vouchesFor(revision));
+    const [older, newest] = [await compact(harness), await compact(harness)];
+    expect([await vouches(older), await vouches(newest)]).toEqual([true, true]);
+    await harness.must(second, "KV/Put", { key: "later" });
+    const scans = harness.founders.map((id) => watchScans(harness, id));
+    expect([await vouches(0), await vouches(newest + 1)]).toEqual([false, false]);
+    expect(scans).toEqual([[], [], []]);
     diverge(harness, third);
-    const differing = await compact(harness);
-    await compact(harness);
-    expect(await hashesAt(harness, second)).toEqual([Hash.EQUAL, Hash.EQUAL, Hash.DIFFERENT]);
-    expect(vouches(differing)).toBe(false);
+    expect(await vouches(await compact(harness))).toBe(false);
+  });
+
+  it("a known difference of etcd stays in the status while only the others are compared", async () => {
+    const { harness } = await besideEtcd("3.4.23");
+    diverge(harness, third);
+    await harness.must(second, "KV/Put", { key: "a" });
+    await harness.level();
+    const { uncheckedSince } = await harness.must(first, "Migration/Status", { compareHashes: true });
+    for (let count = 0; count < 3; count++) await compact(harness);
+    expect(await hashesAt(harness, first)).toEqual([Hash.EQUAL, Hash.EQUAL, Hash.DIFFERENT]);
+    expect(await harness.must(first, "Migration/Status", {})).toMatchObject({ uncheckedSince });
   });
 });
 
@@ -210,6 +222,15 @@ describe("a full comparison", () => {
     expect(await hashesAt(harness, first)).toEqual([Hash.EQUAL, Hash.EQUAL, Hash.EQUAL]);
   });
 
+  it("asks no further etcd member once its callers have gone", async () => {
+    const { harness, scans, calls } = await slowEtcd();
+    for (const call of calls) harness.cluster.enter(first, ({ member }) => member.front.abandon(call));
+    await harness.cluster.advance(100);
+    scans[0]?.end();
+    await harness.cluster.advance(10_000);
+    expect(scans.map(({ id }) => id)).toEqual([third]);
+  });
+
   it("asks no etcd member again after a timeout", async () => {
     const { harness, scans, calls } = await slowEtcd();
     await harness.cluster.advance(300_000);
@@ -219,22 +240,38 @@ describe("a full comparison", () => {
 });
 
 describe("finishing", () => {
-  it("is refused if only a scan can find the difference", async () => {
-    const { harness } = await migratingCluster(mustStart, "3.4.23");
-    diverge(harness, third);
-    await harness.must(first, "KV/Put", { key: "a" });
+  it.each([
+    ["another value", "KV/Put", [third], first],
+    ["one more write", "Lease/LeaseGrant", [third], first],
+    ["one more write", "Lease/LeaseGrant", [third], third],
+    ["one write less", "Lease/LeaseGrant", [first, second], first],
+    ["one write less", "Lease/LeaseGrant", [first, second], third],
+  ])("is refused, and stops a member with %s (%s, diverging: %s, asked: %s)", async (_, method, diverging, asked) => {
+    const { harness, stopped } = await migratingCluster(mustStart, "3.4.23");
+    for (const id of diverging) diverge(harness, id);
+    await harness.must(first, method, method === "KV/Put" ? { key: "a" } : { TTL: 600n });
     await harness.level();
-    expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("different data: quorate3"));
+    const call = harness.begin(asked, "Migration/Finish", {});
+    await harness.cluster.advance(5000);
+    expect([...stopped]).toEqual([[third, expect.stringContaining("differs from that of quorate1, quorate2")]]);
+    if (asked === first) expect(call.status?.message).toContain("different data: quorate3");
+    expect(harness.member(first).state.compatibility.isMigrating).toBe(true);
   });
 
-  it("is refused if a member has applied a write that the others have refused", async () => {
-    const { harness } = await migratingCluster(mustStart, "3.4.23");
-    diverge(harness, third);
+  it("is refused at a member that lacks the last write of members that do not state their revision", async () => {
+    const { harness, stopped } = await migratingCluster(mustStart, "3.4.23");
+    for (const id of [first, second]) {
+      diverge(harness, id);
+      const { mvcc } = harness.member(id).state;
+      const hashKv = mvcc.hashKv.bind(mvcc);
+      vi.spyOn(mvcc, "hashKv").mockImplementation(async (at) => ({ ...(await hashKv(at)), revision: 0 as Revision }));
+    }
     await harness.must(first, "Lease/LeaseGrant", { TTL: 600n });
     await harness.level();
-    expect(harness.founders.map((id) => harness.member(id).state.mvcc.revision)).toEqual([1, 1, 2]);
-    expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("different data: quorate3"));
-    expect(await harness.ask(third, "Migration/Finish", {})).toMatchObject(failure("could not be compared"));
+    harness.begin(third, "Migration/Finish", {});
+    await harness.cluster.advance(5000);
+    expect([...stopped.keys()]).toEqual([third]);
+    expect(harness.member(first).state.compatibility.isMigrating).toBe(true);
   });
 
   it("succeeds on a store that is compacted at its newest revision, after one member's restart", async () => {

@@ -17,7 +17,7 @@ function local(answer: Uint8Array | Error, asked: Uint8Array[] = []): QuestionAn
   return {
     cluster: 0xabn,
     revision: () => 12,
-    vouchesFor: () => true,
+    vouchesFor: async () => true,
     answer: async (question) => {
       asked.push(question);
       if (answer instanceof Error) throw answer;
@@ -77,7 +77,7 @@ test("a hash is withheld from another cluster, and when it might differ", async 
   const request = { method: "GET", path: "/members/hashkv", body: Buffer.from("{}") };
   const answerer = local(new Uint8Array(0));
   expect((await answerEtcdQuestion({ ...request, clusterId: "ac" }, answerer)).status).toBe(412);
-  expect((await answerEtcdQuestion(request, { ...answerer, vouchesFor: () => false })).status).toBe(404);
+  expect((await answerEtcdQuestion(request, { ...answerer, vouchesFor: async () => false })).status).toBe(404);
 });
 
 test("random bytes get a response or a refusal", async () => {

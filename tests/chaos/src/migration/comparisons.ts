@@ -30,10 +30,10 @@ export async function comparisons(cluster: MixedCluster): Promise<void> {
     await sleep(betweenCompactionsMs);
     return revision;
   };
-  const expectCompared = async (revision: bigint, ofEtcd: readonly string[]): Promise<void> => {
+  const expectCompared = async (revision: bigint): Promise<void> => {
     if (recordsHashes) await until("a comparison", async () => (await status()).revision === revision);
     const unchecked = { revision: 0n, ofEtcd: etcd.map(() => "unchecked") };
-    deepEqual(await status(), recordsHashes ? { revision, ofEtcd } : unchecked);
+    deepEqual(await status(), recordsHashes ? { revision, ofEtcd: etcd.map(() => "equal") } : unchecked);
   };
 
   await succeeds(cluster, asked, "check");
@@ -53,7 +53,7 @@ export async function comparisons(cluster: MixedCluster): Promise<void> {
   let previous: bigint | undefined;
   for (const change of changes) {
     const revision = await compact(change());
-    if (previous !== undefined) await expectCompared(previous, ["equal", "equal", "equal"]);
+    if (previous !== undefined) await expectCompared(previous);
     previous = revision;
   }
   deepEqual(await scans(), [0, 0, 0]);
@@ -63,8 +63,9 @@ export async function comparisons(cluster: MixedCluster): Promise<void> {
   restarted.process.start();
   await cluster.chaos.waitUntilServing(restarted);
   await sleep(betweenCompactionsMs);
+  const before = await status();
   await compact(client.text.put("d", "5"));
-  await expectCompared(previous as bigint, ["equal", "equal", "unchecked"]);
+  deepEqual(await status(), before);
   match(await succeeds(cluster, asked, "status"), /The data has not been compared since .*20\d\d-/);
   await cluster.control(learner, "diagnose");
   await cluster.control(learner, "du");

@@ -29,7 +29,7 @@ export type Hashes =
 export function costOfComparison({ reached }: Survey): string {
   const etcd = reached.filter(({ runs }) => runs === "etcd");
   const bytes = Math.max(0, ...(etcd.length > 0 ? etcd : reached).map(({ status }) => Number(status.dbSizeInUse)));
-  const scan = `${formatGoBytes(bytes)}, about ${Math.ceil(bytes / scannedBytesPerSecond)} s at 100 MB/s`;
+  const scan = `${formatGoBytes(bytes)}, about ${Math.ceil(bytes / scannedBytesPerSecond)} s if its disk delivers 100 MB/s`;
   if (etcd.length === 0) return `Each member reads its whole database (${scan}) and keeps serving.`;
   return `Each etcd member in turn reads its whole database (${scan}), and its clients wait meanwhile. The leader is last.`;
 }

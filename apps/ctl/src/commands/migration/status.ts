@@ -8,7 +8,8 @@ import {
 } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
+import { type CommandContext, defineCommand } from "../../frame/command.js";
+import type { FlagTable } from "../../frame/flag-table.js";
 import type { Forms } from "../../output/forms.js";
 import { drawTable } from "../../output/table.js";
 import { harmless } from "../../output/terminal-text.js";
@@ -40,12 +41,12 @@ nothing, with each other and with etcd 3.5.16 or later.`,
     const { compare } = context.flags;
     const session = await connectWithoutArguments(context);
     const survey = await surveyCluster(context, session);
-    const hint = compare ? undefined : `Add --compare to compare it now. ${costOfComparison(survey)}`;
+    const hint = compare ? undefined : `Add --compare to compare all data now. ${costOfComparison(survey)}`;
     if (compare) context.warn(costOfComparison(survey));
     const quorate = survey.reached.filter(({ runs }) => runs === "quorate");
     const asked = quorate.find(({ member }) => !member.isLearner) ?? quorate[0];
     if (asked === undefined) return formsOf(await statusOfEtcd(survey, compare), "not-started", hint);
-    const timeoutMs = Math.max(compare ? comparisonMs : 0, context.timeoutMs);
+    const timeoutMs = compare ? comparisonTimeoutOf(context) : context.timeoutMs;
     const rpc = compare ? ({ ...rpcs.migrationStatus, effect: "write" } as const) : rpcs.migrationStatus;
     const status = await session.call(rpc, { compareHashes: compare }, { endpoint: asked.endpoint, timeoutMs });
     return formsOf(status, phases[status.phase] ?? "none", hint);
@@ -57,13 +58,13 @@ export const migrationFinish = defineCommand({
   short: "Ends the migration for good; refused while an etcd member remains",
   long: `Enables Quorate's own log entries and shuts etcd's peer protocol down. Afterwards no etcd member can join the cluster.
 It is refused unless every member is running Quorate and has the same data. For that comparison, each member reads its whole
-database and keeps serving.`,
+database and keeps serving. Unless --command-timeout is given, the command waits up to an hour for that.`,
   async run(context) {
     const session = await connectWithoutArguments(context);
     context.warn(
       "If all members run Quorate, they compare their data first. Each reads its whole database and keeps serving.",
     );
-    const timeoutMs = Math.max(comparisonMs, context.timeoutMs);
+    const timeoutMs = comparisonTimeoutOf(context);
     const answer = await orFailure(session.call(rpcs.migrationFinish, {}, { timeoutMs, isQuiet: true }));
     if (isEtcdResponse(answer)) {
       const { reached } = await surveyCluster(context, session);
@@ -105,11 +106,19 @@ async function statusOfEtcd(survey: Survey, compare: boolean): Promise<Migration
   });
 }
 
-/** The sentence about the data that has not been compared. */
-function uncheckedText({ hashRevision, uncheckedSince }: MigrationStatusResponse): string {
-  if (uncheckedSince === 0n) return "The data has not been compared.";
-  const time = timeText(uncheckedSince);
-  return `The data has not been compared since ${hashRevision > 0n ? time : `the responding member started at ${time}`}.`;
+function comparisonTimeoutOf(context: CommandContext<FlagTable>): number {
+  const isGiven = context.isGiven("command-timeout") || (context.world.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
+  return isGiven ? context.timeoutMs : comparisonMs;
+}
+
+/** The sentence about the data that has not been compared. Members of 0.5.0 do not state a time. */
+function uncheckedText({ members, hashRevision, uncheckedSince }: MigrationStatusResponse): string {
+  const since = uncheckedSince === 0n ? "" : ` since ${timeText(uncheckedSince)}`;
+  const names = members.filter(({ hash }) => hash === Hash.UNCHECKED).map(({ ID, name }) => name || ID.toString(16));
+  if (names.length === 0)
+    return since === "" ? "Later writes have not been compared." : `The data has not been compared${since}.`;
+  const data = hashRevision === 0n ? "The data" : `The data of ${harmless(names.join(", "))}`;
+  return `${data} has not been compared${since && `${since}, when the responding member started`}.`;
 }
 
 function timeText(seconds: bigint): string {

@@ -30,6 +30,7 @@ export const PeerQuestion = {
   witnessCheck: 26,
   witnessReadBack: 27,
   catchUp: 28,
+  outvoted: 29,
 } as const;
 
 /** How a member refuses a question of a later release. Other members rely on this text. */

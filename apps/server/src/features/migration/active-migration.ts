@@ -1,4 +1,11 @@
-import { type MemberId, quotaForConverted, type Timer, type Wait, type SpanContext } from "@quorate/common";
+import {
+  type MemberId,
+  type Revision,
+  quotaForConverted,
+  type Timer,
+  type Wait,
+  type SpanContext,
+} from "@quorate/common";
 import {
   AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
@@ -22,9 +29,10 @@ import { isQuorum, listedVoters, toleratesFailure } from "../../core/contract/qu
 import type { WaitingRead } from "../../core/lead/read-gate.js";
 import type { MigrationParts, MigrationWork } from "./feature.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
-import { type Comparison, DivergenceCheck } from "./divergence-check.js";
+import { DivergenceCheck } from "./divergence-check.js";
+import type { Comparison } from "./known-comparisons.js";
 import { EntryWatch } from "./entry-watch.js";
-import { FinishRequests } from "./finish-request.js";
+import { enterAbandonable, FinishRequests } from "./finish-request.js";
 import { findObstacle, surveyMembers } from "./migration-survey.js";
 import { screenEntry, screenMemberRequest } from "./screen-request.js";
 
@@ -51,23 +59,19 @@ export class ActiveMigration implements MigrationWork {
     this.#parts = parts;
     this.#options = options;
     this.#ports = ports;
-    const { state, others } = parts;
+    const { state, others, questions } = parts;
     const halt = (reason: string): void => this.#halt(reason);
     const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
     this.#entries = new EntryWatch(state, ports.logger);
     const leader = (): MemberId | undefined => parts.leadership.leader;
     const isConnected = (id: MemberId): boolean => ports.network?.status(id)?.isConnected === true;
-    this.#divergence = new DivergenceCheck({ state, others, leader, isConnected, caughtUp, halt }, ports);
+    this.#divergence = new DivergenceCheck({ state, others, questions, leader, isConnected, caughtUp, halt }, ports);
     const steps = {
       catchUp: () => this.#catchUp(),
       survey: (comparison: Comparison) => this.#survey(comparison),
-      compareAll: () => this.#divergence.compareAll(),
+      compareAll: (isWanted: () => boolean) => this.#divergence.compareAll(isWanted),
     };
     this.#finishRequests = new FinishRequests({ ...parts, ...steps }, options.limits, ports.clock);
-    parts.questions.register(PeerQuestion.catchUp, async () => {
-      if (!(await caughtUp())) throw new Error("the member has not caught up");
-      return new Uint8Array(0);
-    });
     parts.questions.register(PeerQuestion.etcdFacts, async () =>
       Buffer.from(JSON.stringify(state.compatibility.etcdFacts)),
     );
@@ -104,12 +108,8 @@ export class ActiveMigration implements MigrationWork {
     return this.#entries.examine(entry);
   }
 
-  vouchesFor(revision: number): boolean {
-    const { last } = this.#divergence;
-    const reference = [...last.members].filter(([id]) => this.#isEtcd(id));
-    // Below the newest compaction, the response is the recorded hash that was compared, and cannot change.
-    const isRecorded = revision === last.revision && revision < (this.#parts.state.mvcc.compactedRevision ?? 0);
-    return isRecorded && reference.length > 0 && reference.every(([, { isEqual }]) => isEqual);
+  vouchesFor(revision: number): Promise<boolean> {
+    return this.#divergence.agreesWithLeader(revision as Revision);
   }
 
   /**
@@ -165,15 +165,18 @@ export class ActiveMigration implements MigrationWork {
 
   async #status(serial: number, comparesHashes: boolean): Promise<void> {
     const { state, requests, headers } = this.#parts;
-    const comparison = comparesHashes ? await this.#divergence.compareAll() : this.#divergence.last;
+    const { known } = this.#divergence;
+    const isWanted = enterAbandonable(requests, serial);
+    const comparison = comparesHashes ? known.withDifferences(await this.#divergence.compareAll(isWanted)) : known.all;
     const members = await this.#survey(comparison);
+    if (!isWanted()) return;
     const obstacle = findObstacle(members);
     const status = MigrationStatusResponse.encode({
       phase: Phase.MIGRATING,
       clusterVersion: state.membership.clusterVersion ?? "",
       members,
       hashRevision: BigInt(comparison.revision),
-      uncheckedSince: BigInt(Math.floor(this.#divergence.uncheckedSinceMs / 1000)),
+      uncheckedSince: BigInt(Math.floor(known.uncheckedSinceMs / 1000)),
       canFinish: obstacle === undefined,
       nextStep: obstacle?.nextStep ?? 'Run "quoratectl migration finish". After that, etcd cannot join again.',
     });

@@ -1,59 +1,55 @@
 import type { Clock, Logger, MemberId, Revision } from "@quorate/common";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import { compareHashes, type HistoryHash, type PeerHash } from "../../core/peers/history-hash.js";
-import { type Hashes, type HashSources, recordedHashes, scannedHashes } from "./gather-hashes.js";
+import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { type Hashes, type HashSources, hashesOfLeader, recordedHashes, scannedHashes } from "./gather-hashes.js";
+import { type Comparison, KnownComparisons, unchecked } from "./known-comparisons.js";
 
 /** The wait for a member that lags, and before a difference is confirmed. */
 const pauseMs = 300;
-
-/** The members that could be compared with this one at a revision, with their hashes. */
-export type Comparison = Readonly<{
-  revision: number;
-  members: ReadonlyMap<MemberId, Readonly<{ hash: number; isEqual: boolean }>>;
-}>;
+/** Stands for the hash of a member that has applied all entries and still lacks the revision. */
+const hashOfMissingRevision = -1;
 
 /** A compaction at revision 0 changes no hash, and members differ in whether they report it. */
 const comparable = ({ hash, compacted }: HistoryHash): HistoryHash => ({ hash, compacted: Math.max(compacted, 0) });
 
 type CheckParts = Omit<HashSources, "pause"> &
   Readonly<{
+    questions: PeerQuestions;
     /** Resolves to true once all that is committed now is applied; to false if that cannot be known. */
     caughtUp(): Promise<boolean>;
     halt(reason: string): void;
   }>;
 
-export const unchecked: Comparison = { revision: 0, members: new Map() };
-
 /**
- * Compares this member's revision and HashKV with the other members', whoever leads, and stops this
- * member if a majority of the voters agrees on other data. That majority is a quorum, so a stop never
- * costs it. etcd members count like any other: they can disagree about an entry among themselves.
+ * Compares this member's revision and HashKV with the other members', whoever leads. A Quorate member stops if a majority
+ * of the voters agrees on other data. That majority is a quorum, so a stop never costs it. etcd members count like any
+ * other: they can disagree about an entry among themselves.
  */
 export class DivergenceCheck {
+  readonly known: KnownComparisons;
   readonly #parts: CheckParts & HashSources;
   readonly #ports: { clock: Clock; logger: Logger };
-  #last = unchecked;
-  #uncheckedSinceMs: number;
   /** The newest compaction that `compareRecorded` has seen. */
   #compacted: Revision | undefined;
   #isComparingRecorded = false;
+  #isAskingLeader = false;
   #scanning: Promise<Comparison> | undefined;
+  readonly #callers = new Set<() => boolean>();
   #isStopped = false;
 
   constructor(parts: CheckParts, ports: { clock: Clock; logger: Logger }) {
     this.#parts = { ...parts, pause: () => this.#pause() };
     this.#ports = ports;
-    this.#uncheckedSinceMs = ports.clock.wallMs();
-  }
-
-  /** The comparison of the highest revision in which another member took part. */
-  get last(): Comparison {
-    return this.#last;
-  }
-
-  /** The wall-clock time of that comparison, or else of this member's start. */
-  get uncheckedSinceMs(): number {
-    return this.#uncheckedSinceMs;
+    this.known = new KnownComparisons(parts.others, ports.clock.wallMs());
+    parts.questions.register(PeerQuestion.catchUp, async () => {
+      if (!(await parts.caughtUp())) throw new Error("the member has not caught up");
+      return new Uint8Array(0);
+    });
+    parts.questions.register(PeerQuestion.outvoted, async (reason) => {
+      if (!this.#isStopped) parts.halt(Buffer.from(reason).toString());
+      return new Uint8Array(0);
+    });
   }
 
   stop(): void {
@@ -71,60 +67,90 @@ export class DivergenceCheck {
     this.#isComparingRecorded = false;
   }
 
-  /** Makes every member scan its store, so it is only for an operator's command. Concurrent callers share one comparison. */
-  compareAll(): Promise<Comparison> {
-    this.#scanning ??= this.#check(() => scannedHashes(this.#parts)).finally(() => {
+  /**
+   * Makes every member scan its store, so it is only for an operator's command. Concurrent callers share one comparison.
+   * @param isWanted once it is false for all callers, no further member is asked.
+   */
+  async compareAll(isWanted: () => boolean): Promise<Comparison> {
+    this.#callers.add(isWanted);
+    const goesOn = (): boolean => !this.#isStopped && [...this.#callers].some((wants) => wants());
+    this.#scanning ??= this.#check(() => scannedHashes(this.#parts, goesOn)).finally(() => {
       this.#scanning = undefined;
+      this.#callers.clear();
     });
     return this.#scanning;
   }
 
-  /** This member stops only for a difference that is found twice. */
+  /** Whether this member and an etcd leader have recorded the same hash for the compaction at this revision. */
+  async agreesWithLeader(revision: Revision): Promise<boolean> {
+    if (this.#isAskingLeader || this.#isStopped) return false;
+    this.#isAskingLeader = true;
+    const hashes = await hashesOfLeader(this.#parts, revision).finally(() => {
+      this.#isAskingLeader = false;
+    });
+    return hashes?.peers.some((leader) => compareHashes(hashes.own, leader) === "equal") === true;
+  }
+
+  /** A member stops only for a difference that is found twice. */
   async #check(gather: () => Promise<Hashes | undefined>): Promise<Comparison> {
     let comparison = await this.#compare(gather);
-    if (this.#outvotedBy(comparison).length > 0) {
+    const suspects = this.#outvoted(comparison);
+    if (suspects.size > 0) {
+      this.known.add(comparison, this.#ports.clock.wallMs());
       await this.#pause();
       comparison = await this.#compare(gather);
-      this.#haltIfOutvoted(comparison);
+      for (const [id, majority] of this.#outvoted(comparison)) {
+        if (suspects.has(id)) await this.#stopMember(id, majority, comparison.revision);
+      }
     }
     const differing = [...comparison.members].filter(([, { isEqual }]) => !isEqual);
     if (differing.length > 0) {
       const members = differing.map(([id]) => this.#parts.others.nameOf(id));
       this.#ports.logger.error("found members with different data", { revision: comparison.revision, members });
     }
-    if (comparison !== unchecked && comparison.revision >= this.#last.revision) {
-      this.#last = comparison;
-      this.#uncheckedSinceMs = this.#ports.clock.wallMs();
-    }
+    this.known.add(comparison, this.#ports.clock.wallMs());
     return comparison;
   }
 
-  #haltIfOutvoted(comparison: Comparison): void {
-    const names = this.#outvotedBy(comparison).map(this.#parts.others.nameOf);
-    if (names.length === 0 || this.#isStopped) return;
-    this.#parts.halt(`its data differs from that of ${names.join(", ")} at revision ${comparison.revision}`);
+  /** Another member is told the result, because a comparison of its own would make etcd scan again. */
+  async #stopMember(member: MemberId, majority: readonly MemberId[], revision: number): Promise<void> {
+    const { state, others, halt } = this.#parts;
+    const reason = `its data differs from that of ${majority.map(others.nameOf).join(", ")} at revision ${revision}`;
+    if (this.#isStopped) return;
+    if (member === state.member) return halt(reason);
+    await others.ask(PeerQuestion.outvoted, Buffer.from(reason), { decode: () => true }, { members: [member] });
   }
 
-  #outvotedBy({ members }: Comparison): readonly MemberId[] {
-    const { state } = this.#parts;
-    const voters = [...members].filter(([id]) => state.membership.get(id)?.isLearner === false);
-    const differing = voters.filter(([, { isEqual }]) => !isEqual);
-    for (const [, { hash }] of differing) {
-      const alike = differing.filter(([, other]) => other.hash === hash);
-      if (isMajorityOfCopies(alike.length, state.membership.voters().length)) return alike.map(([id]) => id);
+  /** The Quorate members that a majority of the voters contradicts, each with that majority. */
+  #outvoted({ members }: Comparison): ReadonlyMap<MemberId, readonly MemberId[]> {
+    const { member, membership, compatibility } = this.#parts.state;
+    const idsWhere = (test: (result: Readonly<{ hash: number; isEqual: boolean }>) => boolean): MemberId[] =>
+      [...members].filter(([, result]) => test(result)).map(([id]) => id);
+    const majorityOf = (ids: readonly MemberId[]): readonly MemberId[] | undefined => {
+      const voters = ids.filter((id) => membership.get(id)?.isLearner === false);
+      return isMajorityOfCopies(voters.length, membership.voters().length) ? voters : undefined;
+    };
+    const agreeing = majorityOf([member, ...idsWhere(({ isEqual }) => isEqual)]);
+    if (agreeing !== undefined) {
+      const differing = idsWhere(({ isEqual }) => !isEqual).filter((id) => compatibility.peer(id)?.kind !== "etcd");
+      return new Map(differing.map((id) => [id, agreeing]));
     }
-    return [];
+    for (const { hash } of members.values()) {
+      const against = majorityOf(idsWhere((other) => !other.isEqual && other.hash === hash));
+      if (against !== undefined) return new Map([[member, against]]);
+    }
+    return new Map();
   }
 
   async #compare(gather: () => Promise<Hashes | undefined>): Promise<Comparison> {
     const { state, others, caughtUp } = this.#parts;
     const hashes = this.#isStopped || others.ids.length === 0 ? undefined : await gather();
     if (hashes === undefined) return unchecked;
-    const { revision, own, peers } = hashes;
+    const { revision, own, peers, lacking = [] } = hashes;
     // Equal hashes miss a write that only the other member has applied, until the next write.
     const isAhead = (one: PeerHash): boolean => one.newestRevision > state.mvcc.revision;
     const isCaughtUp = peers.some(isAhead) && !this.#isStopped && (await caughtUp());
-    const members = new Map<MemberId, { hash: number; isEqual: boolean }>();
+    const members = new Map(lacking.map((id) => [id, { hash: hashOfMissingRevision, isEqual: false }]));
     for (const one of peers) {
       const byHash = one.revision === revision ? compareHashes(comparable(own), comparable(one)) : "incomparable";
       const verdict = isCaughtUp && isAhead(one) ? "different" : byHash;

@@ -40,7 +40,7 @@ export interface MigrationWork extends LogGuard {
   stop(): void;
   status(serial: number, comparesHashes: boolean): void;
   finish(serial: number, trace?: SpanContext): void;
-  vouchesFor(revision: number): boolean;
+  vouchesFor(revision: number): Promise<boolean>;
 }
 
 /** Builds that work. Its code is loaded only for a member that is migrating. */
@@ -105,10 +105,10 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
 
   /**
    * Whether etcd may be told this member's hash at a revision. An etcd leader that finds it different
-   * raises the CORRUPT alarm, so this member gives only a hash that it has already found equal.
+   * raises the CORRUPT alarm, so this member gives only the recorded hash of a compaction, and compares it first.
    */
-  vouchesFor(revision: number): boolean {
-    return this.#work?.vouchesFor(revision) ?? false;
+  async vouchesFor(revision: number): Promise<boolean> {
+    return (await this.#work?.vouchesFor(revision)) ?? false;
   }
 
   /** Another member has received this member's snapshot. */

@@ -1,7 +1,7 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
 import { MigrationFinishResponse, type MigrationMember } from "@quorate/proto";
 import { encodeMigrationFinish, type Fault } from "@quorate/state-machine";
-import { type Comparison, unchecked } from "./divergence-check.js";
+import { type Comparison, unchecked } from "./known-comparisons.js";
 import type { MigrationParts } from "./feature.js";
 import { findObstacle, findUnchecked } from "./migration-survey.js";
 
@@ -10,8 +10,18 @@ type Parts = Pick<MigrationParts, "state" | "requests" | "headers" | "ids" | "pr
     /** Waits until all that is committed now is applied. @returns why that cannot be known. */
     catchUp(): Promise<Fault | undefined>;
     survey(comparison: Comparison): Promise<readonly MigrationMember[]>;
-    compareAll(): Promise<Comparison>;
+    compareAll(isWanted: () => boolean): Promise<Comparison>;
   }>;
+
+/** Enters a request that ends when its caller goes. @returns a function that says whether the caller is still there. */
+export function enterAbandonable(requests: Parts["requests"], serial: number): () => boolean {
+  let isWanted = true;
+  const cancel = (): void => {
+    isWanted = false;
+  };
+  requests.enter(serial, { isAbandonable: true, cancel });
+  return () => isWanted;
+}
 
 /** Serves `Migration/Finish`: proposes the end of the migration if all members run Quorate and have the same data. */
 export class FinishRequests {
@@ -29,13 +39,9 @@ export class FinishRequests {
   async serve(serial: number, trace: SpanContext | undefined): Promise<void> {
     const { state, requests, headers } = this.#parts;
     // The comparison can take minutes, and a command that the operator has interrupted must not take effect afterwards.
-    let isWanted = true;
-    const cancel = (): void => {
-      isWanted = false;
-    };
-    requests.enter(serial, { isAbandonable: true, cancel });
-    const outcome = await this.#check();
-    if (!isWanted) return;
+    const isWanted = enterAbandonable(requests, serial);
+    const outcome = await this.#check(isWanted);
+    if (!isWanted()) return;
     if (state.compatibility.isFinished) {
       return requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
     }
@@ -50,14 +56,14 @@ export class FinishRequests {
   }
 
   /** Compares the data only when nothing else is in the way, so etcd never scans for it. @returns all members. */
-  async #check(): Promise<readonly MemberId[] | Fault> {
+  async #check(isWanted: () => boolean): Promise<readonly MemberId[] | Fault> {
     const { catchUp, survey, compareAll } = this.#parts;
     const fault = await catchUp();
     if (fault !== undefined) return fault;
     let members = await survey(unchecked);
     let reason = findObstacle(members)?.reason;
     if (reason === undefined) {
-      members = await survey(await compareAll());
+      members = await survey(await compareAll(isWanted));
       reason = findObstacle(members)?.reason ?? findUnchecked(members);
     }
     if (reason !== undefined) return { code: "server/migration-not-ready", reason };

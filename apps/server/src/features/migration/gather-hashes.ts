@@ -1,4 +1,4 @@
-// The two ways to get the members' hashes during a migration. etcd applies no entry while it scans its store for a hash.
+// The ways to get the members' hashes during a migration. etcd applies no entry while it scans its store for a hash.
 import type { MemberId, Revision } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
@@ -6,7 +6,15 @@ import { type HistoryHash, ownHash, type PeerHash, peerHashes } from "../../core
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
 
-export type Hashes = Readonly<{ revision: Revision; own: HistoryHash; peers: readonly PeerHash[] }>;
+export type Hashes = Readonly<{
+  revision: Revision;
+  own: HistoryHash;
+  peers: readonly PeerHash[];
+  /** The members that have applied all entries, and have still not reached the revision. */
+  lacking?: readonly MemberId[];
+}>;
+
+type Scanned = Readonly<{ member: MemberId; outcome: PeerHash | "lacking" | "not-scanned" | "unknown" }>;
 
 export type HashSources = Readonly<{
   state: MemberState;
@@ -17,7 +25,8 @@ export type HashSources = Readonly<{
   pause(): Promise<void>;
 }>;
 
-const recordedMs = 5000;
+/** For requests that need no scan. */
+const shortMs = 5000;
 /** A member has this long to scan its store, plus the time to read it at this speed. */
 const [scanMs, scannedBytesPerMs] = [300_000, 10_000];
 const attemptsMax = 10;
@@ -34,10 +43,26 @@ export async function recordedHashes(sources: HashSources, revision: Revision): 
   if (revision <= 0 || revision >= (state.mvcc.compactedRevision ?? 0)) return undefined;
   const own = await ownHashIfAvailable(state, revision);
   if (own === undefined) return undefined;
-  const options = { members: others.ids.filter((id) => recordsHashes(state, id)), timeoutMs: recordedMs };
-  const caughtUp = await others.ask(PeerQuestion.catchUp, new Uint8Array(0), { decode: () => true }, options);
-  const members = caughtUp.map(({ member }) => member);
-  return { revision, own, peers: await peerHashes(others, revision, { ...options, members }) };
+  const members = await caughtUpAmong(
+    others,
+    others.ids.filter((id) => recordsHashes(state, id)),
+  );
+  return { revision, own, peers: await peerHashes(others, revision, { members, timeoutMs: shortMs }) };
+}
+
+/**
+ * The hashes that this member and an etcd leader have recorded for a compaction about which etcd has asked. That is the
+ * leader's own check of compaction hashes, which asks only about hashes that the leader has.
+ */
+export async function hashesOfLeader(sources: HashSources, revision: Revision): Promise<Hashes | undefined> {
+  const { state, others } = sources;
+  const leader = sources.leader();
+  if (leader === undefined || !isEtcd(state, leader) || !recordsHashes(state, leader)) return undefined;
+  if (revision <= 0 || revision > (state.mvcc.compactedRevision ?? 0)) return undefined;
+  const own = await ownHashIfAvailable(state, revision);
+  // A recorded hash names the compaction before its own.
+  if (own === undefined || own.compacted === revision) return undefined;
+  return { revision, own, peers: await peerHashes(others, revision, { members: [leader], timeoutMs: shortMs }) };
 }
 
 /**
@@ -46,53 +71,79 @@ export async function recordedHashes(sources: HashSources, revision: Revision): 
  * etcd members scan one after the other, the leader last. Quorate members go on applying entries during a scan, so they
  * all begin at once: a compaction between two of their turns would make the hashes incomparable.
  */
-export async function scannedHashes(sources: HashSources): Promise<Hashes | undefined> {
+export async function scannedHashes(sources: HashSources, goesOn: () => boolean): Promise<Hashes | undefined> {
   const { state, others } = sources;
+  if (!goesOn()) return undefined;
   const { revision, compactedRevision } = state.mvcc;
   // At the revision of a compaction, a member would give its recorded hash or a new one, depending on when it started.
-  const asked = (revision === compactedRevision ? 0 : revision) as Revision;
-  const isEtcd = (id: MemberId): boolean => state.compatibility.peer(id)?.kind === "etcd";
+  const request = { revision, asked: (revision === compactedRevision ? 0 : revision) as Revision };
+  const scanEtcdInTurn = async (): Promise<Scanned[]> => {
+    const scanned: Scanned[] = [];
+    const waiting = new Set(others.ids.filter((id) => isEtcd(state, id)));
+    // After an unknown outcome that member may still be scanning, and two paused members could cost the quorum.
+    while (waiting.size > 0 && goesOn() && scanned.at(-1)?.outcome !== "unknown") {
+      const member = [...waiting].find((id) => id !== sources.leader()) ?? ([...waiting][0] as MemberId);
+      waiting.delete(member);
+      scanned.push({ member, outcome: await scan(sources, member, request) });
+    }
+    return scanned;
+  };
   const [own, ofEtcd, ...ofQuorate] = await Promise.all([
-    ownHashIfAvailable(state, asked),
-    scanInTurn(sources, others.ids.filter(isEtcd), asked),
-    ...others.ids.filter((id) => !isEtcd(id)).map((id) => scanInTurn(sources, [id], asked)),
+    ownHashIfAvailable(state, request.asked),
+    scanEtcdInTurn(),
+    ...others.ids
+      .filter((id) => !isEtcd(state, id))
+      .map(async (member) => ({ member, outcome: await scan(sources, member, request) })),
   ]);
-  return own && { revision, own, peers: [...ofEtcd, ...ofQuorate.flat()] };
+  const all = [...ofEtcd, ...ofQuorate];
+  const peers = all.flatMap(({ outcome }) => (typeof outcome === "string" ? [] : [outcome]));
+  const lacking = all.filter(({ outcome }) => outcome === "lacking").map(({ member }) => member);
+  return own && { revision, own, peers, lacking };
 }
 
-async function scanInTurn(sources: HashSources, members: readonly MemberId[], revision: Revision): Promise<PeerHash[]> {
-  const hashes: PeerHash[] = [];
-  const waiting = new Set(members);
-  while (waiting.size > 0) {
-    const member = [...waiting].find((id) => id !== sources.leader()) ?? ([...waiting][0] as MemberId);
-    waiting.delete(member);
-    const outcome = sources.isConnected(member) ? await scan(sources, member, revision) : "not-scanned";
-    // The member may still be scanning, and two paused members could cost the quorum.
-    if (outcome === "unknown") break;
-    if (outcome !== "not-scanned") hashes.push(outcome);
-  }
-  return hashes;
-}
-
-/** Repeats the request only if the member has refused it because it lags. */
+/** Repeats the request only if the member has refused it, and may only be lagging. */
 async function scan(
-  { state, others, pause }: HashSources,
+  { state, others, isConnected, pause }: HashSources,
   member: MemberId,
-  revision: Revision,
-): Promise<PeerHash | "not-scanned" | "unknown"> {
+  { revision, asked }: Readonly<{ revision: Revision; asked: Revision }>,
+): Promise<Scanned["outcome"]> {
+  if (!isConnected(member)) return "not-scanned";
   const timeoutMs = scanMs + Math.ceil(state.mvcc.size().inUseBytes / scannedBytesPerMs);
-  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+  const ask = async (at: number): Promise<PeerHash | "future" | "not-scanned" | "unknown"> => {
     let reason = "";
     const failed = (_: MemberId, error: unknown): void => {
       reason = String(error);
     };
-    const [hash] = await peerHashes(others, revision, { members: [member], timeoutMs, failed });
-    if (hash !== undefined) return hash;
-    if (reason.includes("mvcc/compacted")) break;
-    if (!reason.includes("mvcc/future-revision")) return "unknown";
+    const [hash] = await peerHashes(others, at as Revision, { members: [member], timeoutMs, failed });
+    if (reason.includes("mvcc/future-revision")) return "future";
+    return hash ?? (reason.includes("mvcc/compacted") ? "not-scanned" : "unknown");
+  };
+  // etcd 3.4 and Quorate 0.5.0 cannot confirm this.
+  const isCaughtUp = (await caughtUpAmong(others, [member])).length > 0;
+  let found = await ask(asked);
+  for (let attempt = 1; found === "future" && !isCaughtUp && attempt < attemptsMax; attempt++) {
     await pause();
+    found = await ask(asked);
   }
-  return "not-scanned";
+  if (found === "future") return isCaughtUp ? "lacking" : "not-scanned";
+  if (typeof found === "string") return found;
+  if (isCaughtUp && found.revision < revision) return "lacking";
+  // Quorate 0.5.0 does not state its newest revision. In an idle cluster, it must refuse the next one.
+  if (found.newestRevision > 0 || isEtcd(state, member) || state.mvcc.revision > revision) return found;
+  const next = await ask(revision + 1);
+  if (next === "future") return found;
+  return typeof next === "string" ? next : { ...found, newestRevision: next.revision };
+}
+
+/** Those of the members that confirm to have applied every entry that is committed now. */
+async function caughtUpAmong(others: OtherMembers, members: readonly MemberId[]): Promise<MemberId[]> {
+  const options = { members, timeoutMs: shortMs };
+  const answers = await others.ask(PeerQuestion.catchUp, new Uint8Array(0), { decode: () => true }, options);
+  return answers.map(({ member }) => member);
+}
+
+function isEtcd({ compatibility }: MemberState, member: MemberId): boolean {
+  return compatibility.peer(member)?.kind === "etcd";
 }
 
 function ownHashIfAvailable({ mvcc }: MemberState, revision: Revision): Promise<HistoryHash | undefined> {

@@ -3,7 +3,7 @@ import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind, type Migrat
 import type { MemberState } from "@quorate/state-machine";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
-import type { Comparison } from "./divergence-check.js";
+import type { Comparison } from "./known-comparisons.js";
 
 type SurveyParts = Readonly<{
   state: MemberState;

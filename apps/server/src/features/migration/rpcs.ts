@@ -5,7 +5,13 @@ const service = "/quoratepb.Migration/";
 
 export const migrationRpcs = {
   // Hashing a large database takes longer than the request timeout.
-  status: { path: `${service}Status`, request: MigrationStatusRequest, permission: "admin", duration: "long" },
+  status: {
+    path: `${service}Status`,
+    request: MigrationStatusRequest,
+    permission: "admin",
+    duration: "long",
+    isAbandonable: true,
+  },
   finish: {
     path: `${service}Finish`,
     request: MigrationFinishRequest,

@@ -1,0 +1,49 @@
+import type { MemberId } from "@quorate/common";
+
+/** The members that could be compared with this one at a revision, with their hashes. */
+export type Comparison = Readonly<{
+  revision: number;
+  members: ReadonlyMap<MemberId, Readonly<{ hash: number; isEqual: boolean }>>;
+}>;
+
+export const unchecked: Comparison = { revision: 0, members: new Map() };
+
+type Result = Readonly<{ hash: number; isEqual: boolean; revision: number; wallMs: number }>;
+
+/** The newest result for each other member. A comparison in which a member takes no part does not hide its difference. */
+export class KnownComparisons {
+  readonly #results = new Map<MemberId, Result>();
+  readonly #others: Readonly<{ ids: readonly MemberId[] }>;
+  readonly #startedMs: number;
+
+  constructor(others: Readonly<{ ids: readonly MemberId[] }>, startedMs: number) {
+    this.#others = others;
+    this.#startedMs = startedMs;
+  }
+
+  add({ revision, members }: Comparison, wallMs: number): void {
+    for (const [id, result] of members) {
+      if (revision >= (this.#results.get(id)?.revision ?? 0)) this.#results.set(id, { ...result, revision, wallMs });
+    }
+    for (const id of this.#results.keys()) if (!this.#others.ids.includes(id)) this.#results.delete(id);
+  }
+
+  /** All results, under the lowest of their revisions. */
+  get all(): Comparison {
+    const results = [...this.#results].filter(([id]) => this.#others.ids.includes(id));
+    if (results.length === 0) return unchecked;
+    return { revision: Math.min(...results.map(([, { revision }]) => revision)), members: new Map(results) };
+  }
+
+  /** A new comparison, with the known differences of the members that it has missed. */
+  withDifferences({ revision, members }: Comparison): Comparison {
+    const differing = [...this.all.members].filter(([, { isEqual }]) => !isEqual);
+    return { revision, members: new Map([...differing, ...members]) };
+  }
+
+  /** The wall-clock time of the oldest result; that of this member's start while another member has none. */
+  get uncheckedSinceMs(): number {
+    const times = this.#others.ids.map((id) => this.#results.get(id)?.wallMs ?? this.#startedMs);
+    return times.length === 0 ? this.#startedMs : Math.min(...times);
+  }
+}

@@ -1,4 +1,4 @@
-import type { Revision } from "@quorate/common";
+import { ByteSlab, type Revision } from "@quorate/common";
 import { MessageBuilder } from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 
@@ -19,6 +19,8 @@ export class WatchReplies {
   readonly #builder = new MessageBuilder();
   /** By the ids that streams give away, which are the same on all of them. */
   readonly #idFields: Uint8Array[] = [];
+  /** An ID outlives the responses around it, and would keep their whole chunk in memory. */
+  readonly #idSlab = new ByteSlab(1024);
 
   constructor(headers: AnswerHeaders) {
     this.#headers = headers;
@@ -64,10 +66,17 @@ export class WatchReplies {
   }
 
   idField(id: bigint): Uint8Array {
-    if (id < 0n || id >= sharedIdsMax) return this.#builder.wide(field.watchId, id).take();
+    if (id < 0n || id >= sharedIdsMax) return this.#encodeId(id);
     const place = Number(id);
-    this.#idFields[place] ??= this.#builder.wide(field.watchId, id).take();
+    this.#idFields[place] ??= this.#encodeId(id);
     return this.#idFields[place];
+  }
+
+  #encodeId(id: bigint): Uint8Array {
+    const encoded = this.#builder.wide(field.watchId, id).take();
+    const kept = this.#idSlab.take(encoded.length);
+    kept.set(encoded);
+    return kept;
   }
 
   #begin(revision: Revision | 0, id: bigint): MessageBuilder {

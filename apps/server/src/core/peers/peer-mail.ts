@@ -419,6 +419,8 @@ export class PeerMail implements PeerReceiver {
     if (head.life !== life) this.#parts.links?.restarted(from);
     // A member that was rolled back to release 0.4 would drop the whole frame that repeats a return.
     if (!readsBoundProposals(head.life)) box.returns.length = 0;
+    // Returns are repeated only in their own term.
+    while (box.returns[0] !== undefined && box.returns[0].onlyInTerm < this.#parts.raft.term) box.returns.shift();
     if (box.hasLost) this.#repeatProposals(box);
     const delivered = all.filter(({ message }) => {
       const report = unwrapReport(message);

@@ -111,6 +111,23 @@ describe("a request that was checked without a read index", () => {
     expect(sent).toHaveLength(1);
   });
 
+  it("is forgotten when the term of its return has ended", () => {
+    const raft = { term: 1, confState: emptyConfState };
+    const { mail, sent } = buildMail(one, { parts: { raft } });
+    const hear = (number: number) => mail.message(two, encodeFrameHead({ life: currentLifeMin, to: 0, number }));
+    hear(1);
+    mail.returnProposal(two, proposal as never);
+    mail.flush();
+    raft.term = 2;
+    hear(2);
+    // A real term never decreases. Here that makes a return visible that is still kept.
+    raft.term = 1;
+    mail.linkLost(two);
+    hear(3);
+    mail.flush();
+    expect(sent).toHaveLength(1);
+  });
+
   it("is returned again after a lost link, up to a limit", () => {
     const returned: unknown[] = [];
     const forwarded = { returned: (message: unknown) => returned.push(message) };

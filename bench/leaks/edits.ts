@@ -54,4 +54,11 @@ export const edits: readonly Edit[] = [
   [/(?<=while \(this\.#keys\.length > )entriesMax\S*/, "8"],
   constant("hashesKept", "10", 2),
   constant("keptMax", "96", 2),
+  constant("batchesKept", "8192", 8),
+  // Encoded watch IDs, reset streams, and the counts of log messages.
+  constant("sharedIdsMax", "65536n", 4),
+  constant("rememberedResets", "256", 4),
+  [/(?<=this\.#seen\.size >= )messagesMax\S*(?=\))/, "4"],
+  // The pauses of the garbage collector.
+  [/maxAgeSeconds: \d+/, "maxAgeSeconds: 1"],
 ];

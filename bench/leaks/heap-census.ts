@@ -79,5 +79,11 @@ export function takeCensus({ snapshot: { meta }, nodes, edges, strings }: HeapSn
       queue.push(target);
     }
   }
+  // Among these are the lists of optimized functions that depend on a property.
+  for (const [holder, { bytes }] of holders) {
+    if (!holder.startsWith("root system / ")) continue;
+    codeBytes += bytes;
+    holders.delete(holder);
+  }
   return { holders, codeBytes, timers };
 }

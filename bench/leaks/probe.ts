@@ -53,6 +53,8 @@ process.on("worker", (worker) => {
 let collect: ((options: object) => void) | undefined;
 
 async function measure(): Promise<ProbeReport> {
+  // The member has set --expose-gc by now, which takes effect in new contexts.
+  collect ??= runInNewContext("gc");
   const snapshots = [{ thread: "main", file: writeHeapSnapshot("main.heapsnapshot") }];
   for (const [at, worker] of [...workers].entries()) {
     const snapshot = { thread: worker.threadName ?? "unnamed", file: `${at}.heapsnapshot` };
@@ -66,8 +68,6 @@ async function measure(): Promise<ProbeReport> {
     await pipeline(stream, createWriteStream(snapshot.file));
     snapshots.push(snapshot);
   }
-  // The member has set --expose-gc by now, which takes effect in new contexts.
-  collect ??= runInNewContext("gc");
   collect?.({ type: "major", flavor: "last-resort" });
   collect?.({ type: "minor" });
   trim(0);

@@ -113,6 +113,17 @@ it.each([
   expect([early, { ...early, db: imageOf(store).db }].map(place).map(hasForeignLog)).toEqual([false, true]);
 });
 
+it("recognizes a foreign log at a revision that SQLite stores in eight bytes", async () => {
+  const store = await running(1);
+  await store.close();
+  const db = new Database(store.mirrorPlace.path);
+  db.exec(`UPDATE meta SET value = ${2 ** 52} WHERE name = 'revision'`);
+  const early = imageOf(store);
+  db.exec("UPDATE meta SET value = value + 1 WHERE name = 'applied_index'");
+  db.close();
+  expect([early, { ...early, db: imageOf(store).db }].map(place).map(hasForeignLog)).toEqual([false, true]);
+});
+
 it("removes and logs its own temporary files at a start, and keeps an operator's", async () => {
   const store = await running(2);
   const { path } = store.mirrorPlace;

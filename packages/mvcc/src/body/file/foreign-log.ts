@@ -89,12 +89,17 @@ function stateIn(page: Buffer): BodyState | undefined {
     const [end, nameEnd] = [at + 1 + length, at + 4 + (nameType - 13) / 2];
     const name = page.toString("latin1", at + 4, nameEnd);
     if (!/^[a-z_]+$/.test(name) || name <= last) return undefined;
-    rows.set(name, end === nameEnd ? numberType - 8 : page.readIntBE(nameEnd, end - nameEnd));
+    rows.set(name, end === nameEnd ? numberType - 8 : integerIn(page.subarray(nameEnd, end)));
     last = name;
   }
   const checksum = rows.get(metaChecksumName);
   const isIntact = rows.delete(metaChecksumName) ? checksum === metaChecksum(rows) : rows.size > 0;
   return isIntact ? stateOf(rows) : undefined;
+}
+
+/** SQLite stores a number from 2^47 on in eight bytes, and `readIntBE` reads at most six. */
+function integerIn(bytes: Buffer): number {
+  return bytes.length === 8 ? Number(bytes.readBigInt64BE()) : bytes.readIntBE(0, bytes.length);
 }
 
 function readAt(file: number, position: number, length: number): Buffer {

@@ -28,6 +28,8 @@ export type OwnDatabaseOptions = Readonly<{
 }>;
 
 const progressEvery = 1000;
+/** Revisions are exact below 2^53. The gap lasts for 89 years at 100,000 writes a second. */
+const bumpedRevisionMax = 2 ** 53 - 2 ** 48;
 
 /** Buckets that are the same here and there. */
 const sameBuckets = sideTablesWhere(({ conversion }) => conversion === "copied");
@@ -39,8 +41,8 @@ const sameBuckets = sideTablesWhere(({ conversion }) => conversion === "copied")
  * @param from its path, for messages.
  * @param to must not exist.
  * @returns the members, and the revision.
- * @throws DatadirError "datadir/corrupt"; MvccError; the system's error. The file is not whole
- * then.
+ * @throws DatadirError "datadir/corrupt" or "datadir/bump-too-large"; MvccError; the system's
+ * error. The file is not whole then.
  */
 export function buildOwnDatabase(
   source: EtcdDatabase,
@@ -54,6 +56,10 @@ export function buildOwnDatabase(
     let compacted = compactionOf(meta);
     last = Math.max(last, compacted ?? 1);
     if (options.bumpRevision !== undefined) {
+      const bumpMax = Math.max(0, bumpedRevisionMax - last);
+      if (options.bumpRevision > bumpMax) {
+        throw new DatadirError({ code: "datadir/bump-too-large", path: from, revision: last, bumpMax });
+      }
       last += options.bumpRevision;
       compacted = last;
       builder.add({ main: last, sub: 0, isDeletion: false, record: new Uint8Array(0) });

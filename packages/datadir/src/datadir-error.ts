@@ -28,6 +28,8 @@ export type DatadirFault =
   | { code: "datadir/no-space"; path: string; neededBytes: number; freeBytes: number }
   /** The converted database, of `bytes`, would leave too little of the quota. */
   | { code: "datadir/over-quota"; path: string; bytes: number; quotaBytes: number }
+  /** `bumpMax` is the most by which a restore can raise the snapshot's revision. */
+  | { code: "datadir/bump-too-large"; path: string; revision: number; bumpMax: number }
   | { code: "datadir/io"; path: string; reason: string };
 
 /** The one error class of this package. `fault.code` tells the cases apart. */

@@ -178,6 +178,18 @@ describe("restoreSnapshot", () => {
     expect(await restoreSnapshot(options, ports)).toEqual({ revision, compactedRevision: revision });
   });
 
+  it("refuses a second bump that would take the revision beyond 2^53, and names the largest one", async () => {
+    const first = { ...optionsFor(goldenPath), bumpRevision: 2 ** 52 };
+    const { revision } = await restoreSnapshot(first, ports);
+    const second = { ...optionsFor(`${first.dataDir}/member/snap/db`), skipsDigest: true };
+    const bumpMax = 2 ** 53 - 2 ** 48 - revision;
+    await expect(restoreSnapshot({ ...second, bumpRevision: 2 ** 52 }, ports)).rejects.toMatchObject({
+      fault: { code: "datadir/bump-too-large", revision, bumpMax },
+    });
+    const restored = await restoreSnapshot({ ...second, bumpRevision: bumpMax }, ports);
+    expect(restored.revision).toBe(2 ** 53 - 2 ** 48);
+  });
+
   it.each<[string, string, (path: string) => void]>([
     ["without its digest", "datadir/digest-missing", (path) => truncateSync(path, golden.status.totalSize)],
     ["cut short", "datadir/digest-missing", (path) => truncateSync(path, 5000)],

@@ -47,6 +47,8 @@ function faultText(fault: DatadirFault): string {
       return `${fault.path} has ${fault.freeBytes} bytes of free space, and ${fault.neededBytes} are needed`;
     case "datadir/over-quota":
       return `${fault.path} would take ${fault.bytes} bytes of a quota of ${fault.quotaBytes}`;
+    case "datadir/bump-too-large":
+      return `${fault.path} is at revision ${fault.revision}, and revisions must stay below 2^53: --bump-revision must not exceed ${fault.bumpMax}`;
     case "datadir/digest-missing":
       return "snapshot missing hash but --skip-hash-check=false";
     case "datadir/digest-mismatch":

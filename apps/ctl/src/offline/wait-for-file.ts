@@ -5,6 +5,7 @@ import { lockFile, tryLockDatabase } from "@quorate/datadir/internal";
 import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
+import { timerDelayMs } from "../timer-delay.js";
 import type { World } from "../world.js";
 import { clockOf, consoleLog } from "./console-log.js";
 
@@ -28,7 +29,7 @@ export type Waiting = Readonly<{
  */
 export async function whenFree<T>(database: string, waiting: Waiting, work: () => Promise<T> | T): Promise<T> {
   const { world, timeoutMs, isExclusive } = waiting;
-  const limit = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs);
+  const limit = timeoutMs === undefined ? undefined : AbortSignal.timeout(timerDelayMs(timeoutMs));
   let lock: DirectoryLock | undefined;
   let unlock: (() => void) | undefined;
   try {

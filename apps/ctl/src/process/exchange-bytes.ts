@@ -2,6 +2,7 @@ import { addAbortSignal } from "node:stream";
 import { parseEndpoint } from "@quorate/client";
 import { openSocket } from "@quorate/transport";
 import { memberTarget } from "../connection/member-target.js";
+import { timerDelayMs } from "../timer-delay.js";
 import type { World } from "../world.js";
 
 /** Only the form of the response matters, so the server is not verified. */
@@ -15,7 +16,7 @@ export const exchangeBytes: NonNullable<World["exchangeBytes"]> = async (
     parseEndpoint(url, isTls),
     isTls ? { ...settings, insecureSkipVerify: true } : undefined,
   );
-  const signal = AbortSignal.timeout(timeoutMs);
+  const signal = AbortSignal.timeout(timerDelayMs(timeoutMs));
   const socket = addAbortSignal(signal, await openSocket(place, tls && { ...tls, protocol }, signal, route));
   socket.write(text, "latin1");
   // Leaving the loop closes the socket.

@@ -5,6 +5,7 @@ import { presentedCertificates } from "@quorate/common";
 import { openSocket } from "@quorate/transport";
 import { memberTarget } from "../connection/member-target.js";
 import type { TlsSettings } from "../connection/transport-options.js";
+import { timerDelayMs } from "../timer-delay.js";
 
 /**
  * The certificates that the server at an `https` URL presents. Nothing is verified, and nothing is sent after the handshake.
@@ -19,7 +20,7 @@ export async function fetchCertificates(
   const socket = await openSocket(
     place,
     tls && { ...tls, protocol: "http/1.1" },
-    AbortSignal.timeout(timeoutMs),
+    AbortSignal.timeout(timerDelayMs(timeoutMs)),
     route,
   );
   try {

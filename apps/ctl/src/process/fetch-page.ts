@@ -2,6 +2,7 @@ import { parseEndpoint } from "@quorate/client";
 import { httpGet } from "@quorate/transport";
 import { memberTarget } from "../connection/member-target.js";
 import type { TlsSettings } from "../connection/transport-options.js";
+import { timerDelayMs } from "../timer-delay.js";
 import type { HttpPage } from "../world.js";
 
 const bodyBytesMax = 64 * 1024 * 1024;
@@ -14,5 +15,5 @@ export async function fetchPage(
   timeoutMs = 10_000,
 ): Promise<HttpPage | undefined> {
   const target = memberTarget(parseEndpoint(endpoint, tls !== undefined), tls);
-  return httpGet(target, { path, timeoutMs, bodyBytesMax }).catch(() => undefined);
+  return httpGet(target, { path, timeoutMs: timerDelayMs(timeoutMs), bodyBytesMax }).catch(() => undefined);
 }

@@ -218,6 +218,15 @@ describe("etcdutl", () => {
     }
   });
 
+  it("waits with a timeout that Node's timers do not take: beyond 24.8 days, or not in whole milliseconds", async () => {
+    const dataDir = await restore();
+    const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => {} }) };
+    const lock = await lockDirectory(`${dataDir}/member`, { clock, logger: silentLogger });
+    const runs = ["720h", "9999h", "60000.5ms"].map((timeout) => runOffline("du", dataDir, "--timeout", timeout));
+    setTimeout(() => lock.release(), 300);
+    for (const run of await Promise.all(runs)) expect(run).toMatchObject({ exitCode: 0, stderr: "" });
+  });
+
   it.each([
     [["import", "/nowhere", "--data-dir", "new"], "open /nowhere/member/snap/db: no such file or directory"],
     [["log", "--data-dir", "/nowhere"], "open /nowhere/member/wal: no such file or directory"],

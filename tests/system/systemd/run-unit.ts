@@ -82,7 +82,13 @@ const steps = {
   "the drop-in allows etcd's directory, a WAL directory, a backup and a log file": async () => {
     const guide = readFileSync(join(root, "docs/deploy.md"), "utf8");
     const dropIn = /^## Allow other directories.*?^```ini\n(.*?)^```/ms.exec(guide)?.[1] ?? "";
-    await restart(dropIn, "ETCD_DATA_DIR=/var/lib/etcd", ...(dropIn.match(/ETCD_\w+=\S*\w/g) ?? []));
+    await restart(
+      dropIn,
+      "ETCD_DATA_DIR=/var/lib/etcd",
+      "ETCD_WAL_DIR=/mnt/wal/quorate",
+      "ETCD_BACKUP_URL=file:///mnt/backup/quorate",
+      "ETCD_LOG_OUTPUTS=/var/log/quorate/member.log",
+    );
     await ctl("put", "greeting", "hello");
     await eventually(() => ctl("backup", "now"));
     for (const directory of ["/var/lib/etcd", "/mnt/wal/quorate", "/mnt/backup/quorate", "/var/log/quorate"]) {

@@ -261,6 +261,11 @@ export class PeerMail implements PeerReceiver {
     this.#parts.inbox.pushAll([{ kind: "message", from, message }], "read");
   }
 
+  /** Drops what is kept for members whose frames the network refuses for good. Otherwise a frame could be taken twice. */
+  forget(isGone: (member: MemberId) => boolean): void {
+    for (const member of this.#boxes.keys()) if (isGone(member)) this.#boxes.delete(member);
+  }
+
   linkLost(member: MemberId): void {
     this.#box(member).hasLost = true;
     if (!this.#isStopped) this.#parts.inbox.pushAll([{ kind: "unreachable", peer: member }]);

@@ -80,7 +80,9 @@ export class Peers {
   }
 
   #connect(network: PeerNetwork, leaving: readonly PeerAddress[]): void {
-    this.#state.membership.keepInTouch(leaving.map(({ member }) => member));
+    const { membership } = this.#state;
+    membership.keepInTouch(leaving.map(({ member }) => member));
     network.setPeers([...this.#peers, ...leaving]);
+    this.#mail?.forget((member) => membership.isRemoved(member) && membership.isGone(member));
   }
 }

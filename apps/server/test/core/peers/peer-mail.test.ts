@@ -150,6 +150,20 @@ describe("a request that was checked without a read index", () => {
 });
 
 describe("PeerMail", () => {
+  it("forgets the frames of a member that is gone, and of no other", () => {
+    const [{ mail, pushed }, sender] = [buildMail(one), buildMail(two)];
+    sender.mail.put([{ from: two, to: one, message: heartbeat }]);
+    sender.mail.flush();
+    const deliverBoth = () => {
+      for (const from of [two, three]) deliver(mail, from, sender.sent[0] as Sent);
+    };
+    deliverBoth();
+    pushed.length = 0;
+    mail.forget((member) => member === three);
+    deliverBoth();
+    expect(pushed.flat()).toMatchObject([{ from: three }]);
+  });
+
   it.each([
     { when: "three vote", voters: 3, writers: [three], toTwo: append, atOnce: [three] },
     { when: "five vote", voters: 5, writers: [three], toTwo: append, atOnce: [two, three] },

@@ -43,8 +43,10 @@ export class RequestHeads {
     const known = this.#kept.get(key);
     if (known !== undefined) return known;
     if (this.#kept.size >= keptMax) this.#kept = new Map();
-    // A copy of its own: the encoder hands out a part of something larger.
-    const bytes = Buffer.from(encodeHeaders(fields()));
+    // A copy of its own: the encoder hands out a part of something larger, and so would `Buffer.from`.
+    const encoded = encodeHeaders(fields());
+    const bytes = Buffer.alloc(encoded.length);
+    bytes.set(encoded);
     this.#kept.set(key, bytes);
     return bytes;
   }

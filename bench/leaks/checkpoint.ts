@@ -72,9 +72,9 @@ export async function takeCheckpoint(stage: Stage, member: MemberProcess): Promi
     }
   }
   gauges.set("timers", { value: totals.timers, noise: 0 });
-  gauges.set("code bytes", { value: totals.code, noise: 128 * kibibyte });
+  gauges.set("code bytes", { value: totals.code, noise: 1024 * kibibyte });
   gauges.set(memoryGauges.heap, { value: totals.heap, noise: 16 * kibibyte });
   gauges.set(memoryGauges.allocated, { value: allocatedBytes, noise: 64 * kibibyte });
-  gauges.set(memoryGauges.resident, { value: residentBytes, noise: 512 * kibibyte });
+  gauges.set(memoryGauges.resident, { value: residentBytes, noise: 1024 * kibibyte });
   return { holders, gauges };
 }

@@ -64,7 +64,7 @@ export const clients: Workload = {
     "a failed handshake, and a TLS connection from a new address with a new user and role, a login, watches, two leases, a lock and an election",
   perYear: yearSeconds,
   quick: 30,
-  full: 200,
+  full: 250,
   async run(stage, repetitions) {
     const visit = (member: MemberProcess) =>
       repeat(repetitions, 10, (loop) => Promise.all([failHandshake(stage, member), session(stage, member, loop)]));

@@ -16,6 +16,9 @@ export const edits: readonly Edit[] = [
   plant("connections", /this\.options\.scheduler\?\.accepted\?\.\(\);/),
   plant("elections", /#record\(leader, term, previous, known\) \{/),
 
+  // Claims in quick succession would otherwise delay each release by a minute.
+  [/this\.#releaseDelayMs = [^;]*backoffFactorMax[^;]*;/, ""],
+
   // The load of the last 15 minutes, for `top`.
   constant("recentSeconds", "60", 0),
   constant("stepSeconds", "10", 1),
@@ -59,6 +62,14 @@ export const edits: readonly Edit[] = [
   constant("sharedIdsMax", "65536n", 4),
   constant("rememberedResets", "256", 4),
   [/(?<=this\.#seen\.size >= )messagesMax\S*(?=\))/, "4"],
-  // The pauses of the garbage collector.
+  // Header blocks that have been encoded or decoded before.
+  [/(?<=this\.#kept\.size >= )keptMax\S*(?=\) this\.#kept = new Map)/, "2"],
+  [/(?<=slots = new Array\()slotCount\S*(?=\))/, "1"],
+  [/(?<=hash >>> 12\) & )63/, "0"],
+  // The last leaders.
+  [/(?<=this\.changes\.slice\(0, )7/, "1"],
+  [/(?<=this\.leaders\.slice\(-)7/, "1"],
+  // The pauses of the garbage collector, and the throttling of the last minute.
+  [/(?<=this\.#samples\[0\]\.atMs < sample\.atMs - )windowMs\S*(?=\))/, "0"],
   [/maxAgeSeconds: \d+/, "maxAgeSeconds: 1"],
 ];

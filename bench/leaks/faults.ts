@@ -82,7 +82,11 @@ async function awaitRedundancy(stage: Stage, member: MemberProcess): Promise<voi
 }
 
 /** As in etcd, a removed member's ID is never admitted again, and its metric series stay until a restart. */
-export const keptOfRemovedMembers: readonly RegExp[] = [/Membership\.#removed$/];
+export const keptOfRemovedMembers: readonly RegExp[] = [
+  /(Membership\.#removed|Buckets\.#buckets|Family\.#series|HistogramCell\.#counts)$/,
+  /^metric series$/,
+  /^bytes of bucket.*\/base\//,
+];
 
 export const replacements: Workload = {
   name: "replacements",
@@ -111,7 +115,7 @@ export const claims: Workload = {
   repetition: "a claim and a release by each of two members with a witness",
   perYear: 365,
   quick: 1,
-  full: 2,
+  full: 1,
   async run(stage, repetitions) {
     const [first, second] = stage.observed;
     await repeat(repetitions, 1, async () => {

@@ -79,9 +79,9 @@ export function takeCensus({ snapshot: { meta }, nodes, edges, strings }: HeapSn
       queue.push(target);
     }
   }
-  // Among these are the lists of optimized functions that depend on a property.
+  // These are V8's own caches, and its lists of the optimized functions that depend on a property.
   for (const [holder, { bytes }] of holders) {
-    if (!holder.startsWith("root system / ")) continue;
+    if (!/^root (system \/ |global$)/.test(holder)) continue;
     codeBytes += bytes;
     holders.delete(holder);
   }

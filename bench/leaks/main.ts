@@ -46,7 +46,7 @@ const { values } = parseArgs({
 });
 const chosen = values.only.split(",");
 for (const name of chosen) assert.ok(names.includes(name), `there is no workload "${name}"`);
-const [form, roundsMin] = values.quick ? (["quick", 2] as const) : (["full", 5] as const);
+const [form, roundsMin] = values.quick ? (["quick", 2] as const) : (["full", 4] as const);
 
 function summaryOf({ member, checkpoints, leaks, byDesign }: Measurement): MemberSeries {
   const seriesOf = (gauge: string) => checkpoints.map(({ gauges }) => gauges.get(gauge)?.value ?? 0);

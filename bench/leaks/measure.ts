@@ -6,10 +6,11 @@ import { takeCheckpoint } from "./checkpoint.ts";
 import { type Checkpoint, findGrowth, type Growth } from "./growth.ts";
 import { compact } from "./requests.ts";
 import type { Stage } from "./stage.ts";
-import { below } from "./workload.ts";
+import { below, bytes, repeat } from "./workload.ts";
 
 /** Longer than the shortened histories. */
 const settleMs = 2500;
+const fillerWrites = 200;
 const namesShown = 10;
 
 export type Plan = Readonly<{
@@ -46,6 +47,8 @@ async function deleteData(stage: Stage): Promise<void> {
 async function settle(stage: Stage): Promise<void> {
   await stage.lead(stage.observed[0]);
   await eventually(() => deleteData(stage));
+  // These replace the entries in memory, even if a round has written few.
+  await repeat(fillerWrites, 20, () => stage.at(stage.observed[0]).call("KV/Put", { key: bytes("/filler") }));
   await compact(stage);
   await stage.backUp();
   await sleep(settleMs);

@@ -72,7 +72,7 @@ export const monitoring: Workload = {
     "a scrape, probes, the console's page and a JSON request from new addresses, a diagnosis, each status, and two exported traces",
   perYear: yearSeconds / 10,
   quick: 8,
-  full: 40,
+  full: 50,
   async run(stage, repetitions) {
     const account = { name: "root", password: "root" };
     const root = stage.at(stage.observed[0]);

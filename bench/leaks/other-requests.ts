@@ -104,7 +104,7 @@ export const otherRequests: Workload = {
     "the rarer requests for keys, leases and users, and every method with a malformed request, an invalid token and a cancellation",
   perYear: yearSeconds / 10,
   quick: 8,
-  full: 40,
+  full: 50,
   async run(stage, repetitions) {
     const send = (member: MemberProcess, part: typeof useKeys) =>
       repeat(repetitions, 4, () => part(stage, stage.at(member)));

@@ -67,7 +67,7 @@ export const requests: Workload = {
     "a get, list, count, refused get, creation, update or deletion of an object with a new name, under a watch",
   perYear: 1000 * yearSeconds,
   quick: 10_000,
-  full: 100_000,
+  full: 150_000,
   async run(stage, repetitions) {
     const batch = requestsPerObject * objectsPerCompaction;
     for (let left = repetitions; left > 0; left -= batch) {

@@ -27,9 +27,10 @@ const smallHistories = [
   ...["--backup-retention-count=1", "--backup-max-lag=1s", "--bcrypt-cost=4"],
 ];
 
-/** Accepts every OTLP export. @returns its address. */
+/** Accepts every OTLP export, with nothing that would slowly fill a table of headers. @returns its address. */
 async function serveCollector(cleanup: AsyncDisposableStack): Promise<string> {
-  const server = createServer((request, response) => {
+  const server = createServer({ settings: { headerTableSize: 0 } }, (request, response) => {
+    response.sendDate = false;
     request.resume().on("end", () => {
       response.writeHead(200, { "content-type": "application/grpc" }).addTrailers({ "grpc-status": "0" });
       response.end(Buffer.alloc(5));

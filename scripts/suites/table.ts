@@ -235,6 +235,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "crash-loop", 130, node("crash-loop.ts"), system, { ...alone, needs: ["cgroups", "history"] }],
   ["slow", "large-data", 220, node("large-data/main.ts"), system, limited],
   ["slow", "holding", 200, node("holding.ts"), system, limited],
+  ["slow", "leaks", 420, "node bench/leaks/main.ts --quick", ["@server", "bench/leaks/**"], { ...alone, needs: ["linux", "openssl"] }],
   ["slow", "gray-histories", 480, node("gray-histories/main.ts"), [...system, "bench/gray-failures/go/**"], { ...alone, needs: ["go", "ip", "namespaces", "tun", "etcd", "history"] }],
   ["slow", "witness-histories", 520, node("witness/histories.ts"), [...system, "bench/gray-failures/go/**"], { ...alone, needs: ["go", "ip", "namespaces", "tun", "mkfs", "loop-mounts", "weed"] }],
   ["slow", "two-hosts", 180, script("programs", "two-hosts"), [drivers], { ...alone, needs: ["kubernetes", "postgres", "python", "openssl"] }],

@@ -19,6 +19,7 @@ const rows: readonly (readonly [name: string, seconds: number, releases: "all" |
   ["gray-histories", 330, "minor"],
   ["etcd-robustness", 360, "minor"],
   ["witness-histories", 410, "minor"],
+  ["leaks", 420, "minor"],
   ["gray-failures/short", 420, "minor"],
   ["soak/medium", 840, "minor"],
   ["etcd-common", 1200, "minor"],

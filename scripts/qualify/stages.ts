@@ -77,7 +77,7 @@ export const stages: readonly Stage[] = [
   published("pods-volume-random", 500, `${pods} --volume --random`, "fuse"),
   // These look inside a process, which the executable does not allow. They run the same code on the same Node.
   published("scale", 1020, "scale --minutes 60"),
-  published("leaks", 600, "leaks"),
+  published("leaks", 900, "leaks"),
   published("micro", 30, "micro"),
   published("profile", 30, "profile"),
   published("scheduling", 170, "scheduling"),

@@ -25,7 +25,8 @@ it("every gate has the tests, upgrade and rollback, a stage for each planted def
     for (const { stage } of Object.values(defects)) assert.equal(choose(gate, { names: [stage] }).length, 1, stage);
     assert.deepEqual(choose(gate, { names: [], without: "cgroup-v1" }), gate);
   }
-  for (const name of ["etcd-common", "etcd-e2e", "etcd-robustness"]) assert.ok(namesOf(minor).includes(name), name);
+  for (const name of ["etcd-common", "etcd-e2e", "etcd-robustness", "leaks"])
+    assert.ok(namesOf(minor).includes(name), name);
   assert.ok(filesToPlantIn(project).length > 0);
 });
 

@@ -7,6 +7,7 @@ export const withEtcdctl: readonly string[] = [
   "TestCtlV3Lock",
   "TestCtlV3AuthCertCNWithWithConcurrentOperation",
   "TestBreakConsistentIndexNewerThanSnapshot",
+  "TestEtcdHealthyWithTinySnapshotCatchupEntries",
 ];
 
 const common: readonly Exception[] = [

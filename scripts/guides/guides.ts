@@ -2,4 +2,5 @@
 export const guides = [
   ...["tutorial", "membership", "recovery", "migration", "backup", "upgrade", "deploy", "two-machines"],
   ...["security", "maintenance", "monitoring", "tracing", "troubleshooting", "libraries", "embedding"],
+  "kubernetes-events",
 ];

@@ -8,7 +8,7 @@ const [minor, patch] = [37, 3];
 const release = `v1.${minor}.${patch}`;
 const programs = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
 
-/** Builds the programs once, which takes about 15 minutes of CPU time. @returns their directory. @throws if Go fails. */
+/** Builds the programs once, which takes about 11 minutes of CPU time. @returns their directory. @throws if Go fails. */
 export function buildKubernetes(): string {
   const directory = join(import.meta.dirname, `../../node_modules/.cache/kubernetes-${release}`);
   if (programs.every((name) => existsSync(join(directory, name)))) return directory;

@@ -3,9 +3,11 @@ needs etcd kubeadm kubectl kube-apiserver kube-controller-manager curl
 case $REPOSITORY:$GUIDE_STATE in /var/lib/* | *:/var/lib/*) skip "the node's /var/lib would hide the checkout" ;; esac
 ip address add 10.0.0.1/32 dev lo
 ip route add default dev lo src 10.0.0.1
-cp /etc/hosts /etc/passwd "$GUIDE_STATE"
+# Debian reaches awk through /etc/alternatives.
+mkdir "$GUIDE_STATE/etc"
+for name in hosts passwd alternatives; do [ ! -e /etc/$name ] || cp -R /etc/$name "$GUIDE_STATE/etc"; done
 for directory in /etc /var/lib; do mount -t tmpfs tmpfs $directory; done
-cp "$GUIDE_STATE"/{hosts,passwd} /etc
+cp -R "$GUIDE_STATE"/etc/* /etc
 
 cat >kubeadm.yaml <<END
 apiVersion: kubeadm.k8s.io/v1beta4

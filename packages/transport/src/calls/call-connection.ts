@@ -1,8 +1,9 @@
 import type { Duplex } from "node:stream";
-import type { Clock, Timer } from "@quorate/common";
+import { assert, type Clock, type Timer } from "@quorate/common";
 import { BareWriter } from "../bare-socket.js";
 import { Code } from "../grpc/status.js";
 import { HpackDecoder, HpackError } from "../hpack/hpack-decoder.js";
+import { checkFrame, checkSetting } from "../http2/frame-rules.js";
 import {
   clientPreface,
   ConnectionError,
@@ -28,13 +29,6 @@ import type { RunningStream } from "./running-stream.js";
 export const answerWindowDefault: number = 64 * 1024 * 1024;
 const headerTableBytes = 4_096;
 const headerListBytesMax = 1024 * 1024;
-/** Frames that carry less than this say nothing that could be read. */
-const payloadBytesMin: Readonly<Record<number, number>> = {
-  [FrameType.RST_STREAM]: 4,
-  [FrameType.PING]: 8,
-  [FrameType.GOAWAY]: 8,
-  [FrameType.WINDOW_UPDATE]: 4,
-};
 /** What is said in one turn is joined up to this size. More goes to the system in pieces, uncopied. */
 const joinedBytesMax = 32 * 1024;
 const nothing = Buffer.alloc(0);
@@ -296,12 +290,7 @@ export class CallConnection {
 
   /** @throws ConnectionError, HpackError for what no server may say. */
   #receive(type: number, flags: number, id: number, payload: Buffer): void {
-    if (this.#block !== undefined && type !== FrameType.CONTINUATION) {
-      throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "frame inside a header block");
-    }
-    if (payload.length < (payloadBytesMin[type] ?? 0)) {
-      throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "frame too short");
-    }
+    checkFrame(type, flags, id, payload.length, this.#block?.id);
     switch (type) {
       case FrameType.DATA:
         return this.#onData(id, flags, payload);
@@ -320,6 +309,8 @@ export class CallConnection {
         return this.#onGoaway(payload);
       case FrameType.WINDOW_UPDATE:
         return this.#onWindow(id, payload.readUInt32BE(0) & 0x7fffffff);
+      case FrameType.PUSH_PROMISE:
+        throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "push promise, although push is disabled");
     }
   }
 
@@ -345,7 +336,7 @@ export class CallConnection {
   }
 
   #addToBlock(flags: number, part: Buffer): void {
-    if (this.#block === undefined) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "continuation of nothing");
+    assert(this.#block !== undefined, "a continuation follows its headers");
     this.#block.parts.push(part);
     this.#block.length += frameHeaderBytes + part.length;
     if (this.#block.length > headerListBytesMax) {
@@ -376,11 +367,9 @@ export class CallConnection {
     for (let at = 0; at + 6 <= payload.length; at += 6) {
       const value = payload.readUInt32BE(at + 2);
       const name = payload.readUInt16BE(at);
-      if (name === Setting.MAX_FRAME_SIZE) {
-        if (value < defaultFrameBytes) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "frame size out of range");
-        this.#frameBytes = value;
-      }
-      if (name === Setting.MAX_CONCURRENT_STREAMS) this.#callsMax = value;
+      checkSetting(name, value);
+      if (name === Setting.MAX_FRAME_SIZE) this.#frameBytes = value;
+      else if (name === Setting.MAX_CONCURRENT_STREAMS) this.#callsMax = value;
       else if (name === Setting.HEADER_TABLE_SIZE) this.#owesTableSize = value < headerTableBytes;
       else if (name === Setting.INITIAL_WINDOW_SIZE) {
         for (const call of this.#calls.values()) call.sendWindow += value - this.#streamWindow;
@@ -395,6 +384,7 @@ export class CallConnection {
 
   #onWindow(id: number, increment: number): void {
     if (id === 0) {
+      if (increment === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "window update of zero");
       this.#sendWindow += increment;
       return this.#pumpAll();
     }
@@ -473,8 +463,10 @@ function windowUpdate(id: number, increment: number): Buffer {
 
 /** What a frame carries, without padding and what stands in front. */
 function unpadded(flags: number, payload: Buffer, before: number): Buffer {
-  if ((flags & Flag.PADDED) === 0) return before === 0 ? payload : payload.subarray(before);
-  const end = payload.length - (payload[0] ?? 0);
-  if (end < 1 + before) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "padding longer than the frame");
-  return payload.subarray(1 + before, end);
+  const isPadded = (flags & Flag.PADDED) !== 0;
+  if (!isPadded && before === 0) return payload;
+  const start = before + (isPadded ? 1 : 0);
+  const end = payload.length - (isPadded ? (payload[0] ?? 0) : 0);
+  if (end < start) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "padding longer than the frame");
+  return payload.subarray(start, end);
 }

@@ -1,4 +1,5 @@
 import type { Connection } from "./connection.js";
+import { checkFrame } from "./frame-rules.js";
 import { onContinuation, onHeaders } from "./header-frames.js";
 import { ConnectionError, ErrorCode, Flag, FrameType, LimitError, windowMax } from "./protocol.js";
 import { onSettings } from "./settings.js";
@@ -14,12 +15,10 @@ export function onFrame(connection: Connection, bytes: Buffer, at: number, lengt
     ((bytes[at + 7] as number) << 8) |
     (bytes[at + 8] as number);
   const start = at + 9;
-  if (connection.block !== undefined && type !== FrameType.CONTINUATION) {
-    throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "frame inside a header block");
-  }
   if (!connection.hasSettings && type !== FrameType.SETTINGS) {
     throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "settings must come first");
   }
+  checkFrame(type, flags, id, length, connection.block?.id);
   if (type === FrameType.DATA) onData(connection, bytes, start, length, flags, id);
   else if (type === FrameType.HEADERS) onHeaders(connection, bytes, start, length, flags, id);
   else onOtherFrame(connection, bytes, start, length, type, flags, id);
@@ -36,23 +35,18 @@ function onOtherFrame(
 ): void {
   switch (type) {
     case FrameType.WINDOW_UPDATE:
-      return onWindowUpdate(connection, bytes, start, length, id);
+      return onWindowUpdate(connection, bytes, start, id);
     case FrameType.RST_STREAM:
-      return onReset(connection, length, id);
+      return onReset(connection, id);
     case FrameType.CONTINUATION:
       return onContinuation(connection, bytes, start, length, flags, id);
     case FrameType.SETTINGS:
-      if (id !== 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "settings of a stream");
       return onSettings(connection, bytes, start, length, flags);
     case FrameType.PING:
-      return onPing(connection, bytes, start, length, flags, id);
+      return onPing(connection, bytes, start, flags);
     case FrameType.PRIORITY:
-      if (id === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "priority of stream 0");
-      if (length !== 5) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "priority of a wrong size");
       return connection.guard.countFollowUp(connection.nowMs);
     case FrameType.GOAWAY:
-      if (id !== 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "goaway of a stream");
-      if (length < 8) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "goaway of a wrong size");
       return connection.guard.countIdleFrame(connection.nowMs); // the client goes when its streams have ended
     case FrameType.PUSH_PROMISE:
       throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "push promise from a client");
@@ -62,7 +56,6 @@ function onOtherFrame(
 }
 
 function onData(connection: Connection, bytes: Buffer, start: number, length: number, flags: number, id: number): void {
-  if (id === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "data of stream 0");
   connection.countReceived(length);
   const stream = connection.streams.get(id);
   if (stream === undefined || stream.isRemoteClosed) return onStrayData(connection, stream, id, length);
@@ -108,9 +101,7 @@ function isIdle(connection: Connection, id: number): boolean {
   return id > connection.lastStreamId || (id & 1) === 0;
 }
 
-function onReset(connection: Connection, length: number, id: number): void {
-  if (id === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "reset of stream 0");
-  if (length !== 4) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "reset of a wrong size");
+function onReset(connection: Connection, id: number): void {
   if (isIdle(connection, id)) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "reset of an idle stream");
   connection.engine.counts.resetsByPeer++;
   const stream = connection.streams.get(id);
@@ -123,9 +114,7 @@ function onReset(connection: Connection, length: number, id: number): void {
   stream.drop();
 }
 
-function onPing(connection: Connection, bytes: Buffer, start: number, length: number, flags: number, id: number): void {
-  if (id !== 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "ping of a stream");
-  if (length !== 8) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "ping of a wrong size");
+function onPing(connection: Connection, bytes: Buffer, start: number, flags: number): void {
   const isAck = (flags & Flag.ACK) !== 0;
   if (isAck || !connection.keepAlive.hasSpoken) connection.guard.countIdleFrame(connection.nowMs);
   if (isAck) {
@@ -142,8 +131,7 @@ function onPing(connection: Connection, bytes: Buffer, start: number, length: nu
 /** Increments below this are counted, unless they return what a small message has used. */
 const smallIncrement = 64;
 
-function onWindowUpdate(connection: Connection, bytes: Buffer, start: number, length: number, id: number): void {
-  if (length !== 4) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "window update of a wrong size");
+function onWindowUpdate(connection: Connection, bytes: Buffer, start: number, id: number): void {
   const increment = bytes.readUInt32BE(start) & 0x7fffffff;
   if (increment < smallIncrement) connection.guard.countFollowUp(connection.nowMs);
   if (id === 0) {

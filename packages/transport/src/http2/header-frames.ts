@@ -1,3 +1,4 @@
+import { assert } from "@quorate/common";
 import type { Connection } from "./connection.js";
 import { ConnectionError, ErrorCode, Flag, LimitError } from "./protocol.js";
 import { areTrailersValid, type RequestHead, readRequestHead } from "./request-head.js";
@@ -12,13 +13,9 @@ export function onHeaders(
   flags: number,
   id: number,
 ): void {
-  if ((id & 1) === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "headers of a stream that no client opens");
   let from = start;
   let to = start + length;
-  if ((flags & Flag.PADDED) !== 0) {
-    if (length === 0) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, "padded headers without length");
-    to -= bytes[from++] as number;
-  }
+  if ((flags & Flag.PADDED) !== 0) to -= bytes[from++] as number;
   if ((flags & Flag.PRIORITY) !== 0) from += 5;
   if (from > to) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "padding or priority longer than the frame");
   if ((flags & Flag.END_HEADERS) !== 0) return onBlock(connection, bytes, from, to, flags, id);
@@ -39,8 +36,7 @@ export function onContinuation(
   id: number,
 ): void {
   const { block, engine } = connection;
-  if (block === undefined || block.id !== id)
-    throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "continuation of nothing");
+  assert(block !== undefined, "a continuation follows its headers");
   block.frames++;
   const total = block.length + length;
   if (block.frames > engine.limits.maxContinuations || total > engine.limits.maxHeaderBlockBytes) {

@@ -202,9 +202,9 @@ describe("CallChannel", () => {
     Buffer.of(0, payload.length >> 8, payload.length & 0xff, type, flags, 0, 0, 0, id, ...payload);
   const settings = frame(4, 0, 0);
   const broken: [string, Buffer, string][] = [
-    ["a reset without its reason", frame(3, 0, 1), "frame too short"],
-    ["a window update that is cut", frame(8, 0, 0, 1), "frame too short"],
-    ["a goodbye that names no call", frame(7, 0, 0, 0), "frame too short"],
+    ["a reset without its reason", frame(3, 0, 1), "reset of a wrong size"],
+    ["a window update that is cut", frame(8, 0, 0, 1), "window update of a wrong size"],
+    ["a goodbye that names no call", frame(7, 0, 0, 0), "goaway of a wrong size"],
     ["a continuation of nothing", frame(9, 4, 1), "continuation of nothing"],
     ["frames without room", frame(4, 0, 0, 0, 5, 0, 0, 0, 0), "frame size out of range"],
     [

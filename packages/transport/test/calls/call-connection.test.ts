@@ -9,10 +9,20 @@ import type { CallRequest } from "../../src/calls/call-outcome.js";
 import { FrameCutter } from "../../src/calls/frame-cutter.js";
 import { HpackDecoder } from "../../src/hpack/hpack-decoder.js";
 import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
-import { clientPreface, ErrorCode, FrameType } from "../../src/http2/protocol.js";
+import { clientPreface, ErrorCode, FrameType, Setting } from "../../src/http2/protocol.js";
 import { Code } from "../../src/index.js";
 import { ManualClock } from "../support/manual-clock.js";
-import { frame, grpcMessage, lineOf, type SeenFrame, settings, uint32 } from "../support/raw-peer.js";
+import { EchoService } from "../support/echo-services.js";
+import {
+  callHeaders,
+  frame,
+  grpcMessage,
+  lineOf,
+  RawPeer,
+  type SeenFrame,
+  settings,
+  uint32,
+} from "../support/raw-peer.js";
 import { settle } from "../support/recorder.js";
 import { RunningStream } from "../../src/calls/running-stream.js";
 
@@ -59,6 +69,40 @@ function build(options: Partial<CallChannelOptions> = {}) {
   const call = (changes: Partial<CallRequest> = {}) => channel.call({ ...request, ...changes });
   return { channel, clock, socket, exchange, lines, call };
 }
+
+describe("the client and the server", () => {
+  /** Each side has stream 1 open when it gets the frames. @returns whether it ends the connection. */
+  async function ending(frames: Buffer[]): Promise<{ client: boolean; server: boolean }> {
+    const { call, exchange, socket, channel } = build({ answerBytesMax: 100 });
+    void call();
+    await exchange(settings());
+    await exchange(...frames);
+    const client = socket.destroyed;
+    channel.close();
+    const peer = new RawPeer(new EchoService().services).begin().send(callHeaders(1, "/t.S/Echo"), ...frames);
+    return { client, server: peer.lines().some((line) => line.startsWith("GOAWAY")) };
+  }
+
+  it.each(Object.entries({ ...FrameType, unknown: 99 }))("reject the same %s frames", async (_, type) => {
+    const differences: string[] = [];
+    for (const before of [[], [frame(FrameType.HEADERS, 0, 1)]])
+      for (const id of before.length === 0 ? [0, 1] : [0, 1, 3])
+        for (const flags of [0, 1, 4, 8, 0x20])
+          for (const length of [0, 1, 4, 5, 6, 8, 9]) {
+            const { client, server } = await ending([...before, frame(type, flags, id, Buffer.alloc(length))]);
+            if (client !== server)
+              differences.push(JSON.stringify({ before: before.length, id, flags, length, client }));
+          }
+    expect(differences).toEqual([]);
+  });
+
+  it.each(Object.entries(Setting))("reject the same values of %s", async (_, name) => {
+    for (const value of [0, 1, 2, 16_383, 16_384, 2 ** 24 - 1, 2 ** 24, 2 ** 31 - 1, 2 ** 31]) {
+      const { client, server } = await ending([settings([[name, value]])]);
+      expect({ value, client }).toEqual({ value, client: server });
+    }
+  });
+});
 
 describe("a call", () => {
   it.each([
@@ -141,7 +185,7 @@ describe("a call", () => {
     [failed(Code.Unavailable, "the server ends the connection: why", false), [goaway(0, ErrorCode.ENHANCE_YOUR_CALM)]],
     [answer(), [goaway(1, ErrorCode.NO_ERROR), head, data([0, 0, 0, 0, 0]), ok]],
     [broken("frame inside a header block"), [headers(0, grpcHead), data([])]],
-    [broken("frame too short"), [frame(FrameType.PING, 0, 0, Buffer.alloc(7))]],
+    [broken("ping of a wrong size"), [frame(FrameType.PING, 0, 0, Buffer.alloc(7))]],
     [broken("frame too large"), [data(Buffer.alloc(16_385))]],
     [broken("continuation of nothing"), [frame(FrameType.CONTINUATION, 4, 1)]],
     [broken("padding longer than the frame"), [data([1], 8)]],

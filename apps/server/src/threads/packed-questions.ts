@@ -195,10 +195,14 @@ function readStoreNews(unpacker: ByteUnpacker): ToCore {
   return { kind: "store-news", serial, serializable, seen };
 }
 
-/** Most ranges have neither an order nor filters. */
-function isPlain({ sort, minMod, maxMod, minCreate, maxCreate, bytesMax }: RangeQuery): boolean {
-  const isByKey = sort !== undefined && sort.order === "none" && sort.target === "key";
-  return isByKey && (minMod ?? maxMod ?? minCreate ?? maxCreate ?? bytesMax) === undefined;
+/** The fields that the short form of a range carries. */
+const packedFields = new Set<keyof RangeQuery>(["range", "revision", "limit", "sort", "keysOnly", "countOnly"]);
+
+/** Most ranges have neither an order nor filters. A query with any other field is serialized whole. */
+function isPlain(query: RangeQuery): boolean {
+  let field: keyof RangeQuery;
+  for (field in query) if (query[field] !== undefined && !packedFields.has(field)) return false;
+  return query.sort?.order === "none" && query.sort.target === "key";
 }
 
 function readRange(unpacker: ByteUnpacker, caller: Caller, trace: SpanContext | undefined): ToCore {

@@ -105,6 +105,19 @@ const packs = <T>(message: fc.Arbitrary<T>) =>
   fc.array(fc.array(message, { minLength: 1, maxLength: 8 }), { maxLength: 4 });
 
 describe("messages between threads", () => {
+  it("keep a field of a range query that the short form does not know", () => {
+    const query = {
+      range: { kind: "key", key: Uint8Array.of(1) },
+      sort: { order: "none", target: "key" },
+      minVersion: 2,
+    };
+    const packer = new QuestionPacker();
+    packer.add({ kind: "range", serial: 1, caller: {}, query, serializable: false } as unknown as ToCore);
+    const read: ToCore[] = [];
+    new QuestionUnpacker().read(packer.take(), (message) => read.push(message));
+    expect(read).toMatchObject([{ query: { minVersion: 2 } }]);
+  });
+
   it("say to the core what the front has said", () => {
     fc.assert(
       fc.property(packs(question), (all) => {

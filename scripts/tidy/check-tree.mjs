@@ -5,6 +5,7 @@ import { checkErrorCodes } from "./rules/error-codes.mjs";
 import { checkFolders } from "./rules/folders.mjs";
 import { checkForbidden } from "./rules/forbidden.mjs";
 import { checkMajorities } from "./rules/majorities.mjs";
+import { checkOrigin } from "./rules/origin.mjs";
 import { checkPackages } from "./rules/packages.mjs";
 import { checkScripts } from "./rules/scripts.mjs";
 import { checkFileNames } from "./rules/file-names.mjs";
@@ -16,6 +17,7 @@ const rules = [
   checkSyntax,
   checkForbidden,
   checkMajorities,
+  checkOrigin,
   checkErrorCodes,
   checkEdges,
   checkFolders,

@@ -168,9 +168,9 @@ export const safetyRules: readonly SafetyRule[] = [
   },
   {
     rule: "A member that has lost its log is not admitted under its old ID.",
-    file: "apps/server/src/start/handshake/verdict.ts",
+    file: "apps/server/src/origin/verdict.ts",
     breach: ["hasLostLog(call.from, theirs, own.claim)", "false"],
-    test: "start/verdict",
+    test: "origin/verdict",
   },
   {
     rule: "An invalid token is refused, whatever other credentials come with it.",

@@ -174,6 +174,14 @@ const bad = [
     },
     [1, 2, 3, 4].map((n) => `apps/server/src/core/a.ts:${n}: majority`),
   ],
+  [
+    "inferences about the origin of a member's data",
+    {
+      "apps/server/src/core/a.ts":
+        'a = mark.term === 1;\na = (log.term(b) ?? 0) <= 1;\na = files.has("recovered");\na = files.has("migration");\na = b.unverified !== undefined;\n',
+    },
+    [1, 2, 3, 4, 5].map((n) => `apps/server/src/core/a.ts:${n}: origin`),
+  ],
   ["Date", raft("export const a = Date.now();\n"), ["packages/raft/src/a.ts:1: forbidden-global"]],
   [
     "new Date",
@@ -314,6 +322,8 @@ const good = [
     { "apps/server/src/core/a.ts": 'import "./b.js";\nimport "./wire/c.js";\nimport "../public-errors.js";\n' },
   ],
   ["a majority in its module", { "apps/server/src/core/contract/quorum.ts": "a = b > voters.length / 2;\n" }],
+  ["the first term in its module", { "apps/server/src/origin/machine.ts": "a = term <= 1;\n" }],
+  ["other terms", { "apps/server/src/core/a.ts": "a = term > b.term;\na = term === 0;\n" }],
   ["other halves", { "apps/server/src/core/a.ts": "a = b[b.length >> 1];\na = b.length > 2 * max;\na = ms / 2;\n" }],
   ["Date where the world begins", { "apps/server/src/main.ts": "export const a = Date.now();\n" }],
   ["tests of a core that read files", { "packages/raft/test/a.test.ts": 'import { readFileSync } from "node:fs";\n' }],

@@ -45,14 +45,14 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsWitness: true,
   },
   "vote-with-new-log": {
-    file: "/apps/server/dist/start/handshake/claim.js",
+    file: "/apps/server/dist/origin/claim.js",
     from: "its.isFresh === true",
     to: "false",
     why: "a member that was wiped or restored again votes under its old ID",
     needsVolumeFaults: true,
   },
   "serve-second-store": {
-    file: "/apps/server/dist/start/handshake/verdict.js",
+    file: "/apps/server/dist/origin/verdict.js",
     from: "isStranger && isSecondStore(own, call)",
     to: "false",
     why: "the emptied first member of a grown cluster keeps serving an empty store",

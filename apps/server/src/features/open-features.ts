@@ -10,7 +10,7 @@ import { type Integrity, type IntegrityParts, openIntegrity } from "./integrity/
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "./maintenance/origin-check.js";
-import type { PeerHistory } from "../start/handshake/claim.js";
+import type { PeerHistory } from "../origin/claim.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { Period } from "./usage/load-period.js";

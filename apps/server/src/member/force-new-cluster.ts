@@ -22,6 +22,8 @@ import {
 } from "@quorate/state-machine";
 import type { Recovered, Wal } from "@quorate/wal";
 import { readConfChange } from "../core/wire/conf-change-id.js";
+import { markRecovered } from "../origin/machine.js";
+import { writeMarkers } from "./load-origin.js";
 import { readOutdated } from "./outdated-log.js";
 import type { MemberPorts } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
@@ -55,7 +57,7 @@ export async function forceNewCluster(
   // A peer's call can stop a new member before its first write. The operator has answered that, so it bootstraps on purpose.
   if (term === undefined && readOutdated(ports.files)?.isSecondStore === true) {
     await ports.confirmForce?.({ cluster, others: [] });
-    await ports.files.ensure("recovered", "");
+    await writeMarkers([markRecovered], ports);
     return recovered;
   }
   if (term === undefined) {
@@ -72,7 +74,7 @@ export async function forceNewCluster(
   const others = members.filter(({ id }) => id !== member);
   if (others.length > 0 || ports.files.read("forced") !== leftOverMark) {
     if ((await ports.confirmForce?.({ cluster, others })) === false) return recovered;
-    await ports.files.ensure("recovered", "");
+    await writeMarkers([markRecovered], ports);
   }
 
   const last = kept.at(-1) ?? mark ?? mvcc.applied;

@@ -1,10 +1,8 @@
+// Reads a data directory for `origin/machine.ts`, and carries out the writes that it asks for during a start.
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
 import {
   DatadirError,
-  type DataOrigin,
-  decodeOrigin,
-  encodeOrigin,
   type Fingerprint,
   fingerprintOf,
   type LogMark,
@@ -14,67 +12,45 @@ import {
 } from "@quorate/datadir";
 import type { Recovered } from "@quorate/wal";
 import type { OriginRecord } from "../features/maintenance/origin-check.js";
+import { type Directory, openDirectory, staleMarkers, type Write } from "../origin/machine.js";
 import { RecoverError } from "./recover-error.js";
 
-/**
- * Finds out where the data of a member comes from. Call it before the database is opened, which
- * resumes an unfinished compaction.
- *
- * The fingerprint of a restored database is taken here, at the first start, and not by the restore,
- * so that it is the same for every tool and release that restores a snapshot.
- */
+type Ports = Readonly<{ files: MemberFiles; logger: Logger }>;
+
+/** Call it before the database is opened, which resumes an unfinished compaction. */
 export async function loadOrigin(
   { log, mark }: Readonly<{ log: Recovered; mark: LogMark | undefined }>,
-  { files, logger, fatal }: Readonly<{ files: MemberFiles; logger: Logger; fatal(error: Error): void }>,
+  ports: Ports & Readonly<{ fatal(error: Error): void }>,
 ): Promise<OriginRecord> {
+  const shape = { hasHardState: log.state !== undefined, snapshot: mark, hasEntries: log.entries.length > 0 };
+  await writeMarkers(staleMarkers(shape), ports);
+  const { record, writes } = openDirectory(shape, directoryOf(ports.files, mark));
+  await writeMarkers(writes, ports);
+  return { found: record, abandon: (code, reason) => ports.fatal(new RecoverError({ code, reason })) };
+}
+
+/** @param mark the snapshot record of the log, which only the fingerprint needs. */
+export function directoryOf(files: MemberFiles, mark?: LogMark): Directory {
   const { database } = files.places;
-  // A member runs without the copy beside the log, so a failure must not end its start.
-  const warn = (error: unknown): void =>
-    logger.warn("failed to record the origin of the data", { error: String(error) });
-  const save: OriginRecord["save"] = async (origin, { isBlocking }) => {
-    const text = encodeOrigin(origin);
-    if (isBlocking) files.writeNow("origin", text);
-    else await files.write("origin", text);
-    await files.write("logOrigin", text).catch(warn);
+  return {
+    markers: files,
+    hasDatabase: existsSync(database),
+    fingerprint: () => mark && fingerprintAt(database, mark),
   };
-  const settle = async (found: DataOrigin | undefined): Promise<OriginRecord> => {
-    await files.ensure("origin", encodeOrigin(found));
-    await files.ensure("logOrigin", encodeOrigin(found)).catch(warn);
-    return { found, save, abandon: (code, reason) => fatal(new RecoverError({ code, reason })) };
-  };
-  // A new log belongs to no generation yet.
-  if (log.entries.length === 0 && (mark?.term ?? 0) <= 1) {
-    await files.ensure("generation", undefined);
-    await files.ensure("recovered", undefined);
+}
+
+export async function writeMarkers(writes: readonly Write[], { files, logger }: Ports): Promise<void> {
+  for (const { file, text, isOptional } of writes) {
+    try {
+      await files.ensure(file, text);
+    } catch (error) {
+      if (isOptional !== true) throw error;
+      logger.warn("failed to record the origin of the data", { error: String(error) });
+    }
   }
-  const hasDatabase = existsSync(database);
-  // A record without log and database is left over from deleted data.
-  if (log.state === undefined && mark === undefined && !hasDatabase) return settle(undefined);
-  const found = findOrigin(files);
-  // Every restore leaves the log like this. No leader is elected in the first term.
-  const isUntouched = mark?.term === 1 && log.entries.length === 0 && hasDatabase;
-  const isRecorded = found?.snapshot !== undefined && found.unverified === undefined;
-  const snapshot = isUntouched && !isRecorded ? restoredFingerprint(database, mark) : undefined;
-  // An empty snapshot has no fingerprint.
-  if (isUntouched && (snapshot ?? found) === undefined) await files.ensure("recovered", "").catch(warn);
-  const origin = snapshot === undefined ? found : { snapshot, restoredIndex: mark?.index };
-  return settle(origin?.snapshot !== undefined && files.has("migration") ? afterMigration(origin) : origin);
 }
 
-/**
- * A member that started during a migration states no origin until it restarts, and one that joined then has none.
- * Entries that came from etcd need not have the same bytes on all members, so they identify no generation.
- */
-const afterMigration = (origin: DataOrigin): DataOrigin => ({ ...origin, isMixed: true, restoredIndex: undefined });
-
-/** The log may outlive the database's directory. Peers provide a copy of the database only if the origins match. */
-export function findOrigin(files: MemberFiles): DataOrigin | undefined {
-  return decodeOrigin(
-    files.read("origin") ?? (existsSync(files.places.database) ? undefined : files.read("logOrigin")),
-  );
-}
-
-export function restoredFingerprint(path: string, mark: LogMark): Fingerprint | undefined {
+function fingerprintAt(path: string, mark: LogMark): Fingerprint | undefined {
   let database: OwnDatabase | undefined;
   try {
     database = new OwnDatabase(path);

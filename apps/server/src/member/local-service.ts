@@ -3,6 +3,7 @@ import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, fieldOf, type MemberState } from "@quorate/state-machine";
 import type { Service } from "../core/contract/service-level.js";
 import type { OriginRecord } from "../features/maintenance/origin-check.js";
+import { isVerified } from "../origin/machine.js";
 
 type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
 
@@ -19,7 +20,7 @@ export function canServeLocally(parts: Parts, { cause }: Service, recoveredIndex
   const isCutOff = cause === "no-quorum" && log.lastIndex === recoveredIndex;
   if (raft.leader !== undefined && !isCutOff) return false;
   // Imported data is not served before it has been compared with that of a quorum.
-  if (parts.origin.found !== undefined && parts.origin.found.unverified === undefined) return false;
+  if (!isVerified(parts.origin.found)) return false;
   const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";
   const hasReplayed = state.mvcc.applied.index >= raft.status().commit;
   return hasServedBefore && hasReplayed && !isAuthenticationPending(parts);

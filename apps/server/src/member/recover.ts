@@ -17,6 +17,7 @@ import { loadConfState } from "@quorate/state-machine";
 import type { Recovered, Wal } from "@quorate/wal";
 import type { OriginRecord } from "../features/maintenance/origin-check.js";
 import { purgeReceived } from "../core/snapshot/received-file.js";
+import { isRecovered } from "../origin/machine.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { layerTracer } from "../core/tracing/layer-tracer.js";
 import { openLog, uncommittedBytesMax } from "./open-log.js";
@@ -132,7 +133,7 @@ function assemble(
   const hardState =
     recovered.state === undefined ? undefined : raisedTo(decodeHardState(recovered.state), mvcc.applied.index);
   // A member on a disk that its host provides keeps no mark.
-  const isForced = ports.files.has("recovered") || settings.bootstrap.forcesNewCluster === true;
+  const isForced = isRecovered(ports.files) || settings.bootstrap.forcesNewCluster === true;
   const expelled = isForced ? findExpelled({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity) : [];
   const start = isUnborn(parts) ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
   const raft = new RaftNode(

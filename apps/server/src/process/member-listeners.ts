@@ -15,7 +15,7 @@ import { serverVersion } from "../config/usage.js";
 import { repairPath } from "../failure/advice.js";
 import { discoveryFailed, FailedStart, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { reasonOf } from "../failure/system-error.js";
-import { historyPath, type PeerHistory } from "../start/handshake/claim.js";
+import { historyPath, type PeerHistory } from "../origin/claim.js";
 import { strayCallPage } from "../gateway/gateway.js";
 import type { ProcessView } from "../http/debug-pages.js";
 import { etcdRefusalLog } from "../http/etcd-refusal.js";

@@ -1,7 +1,7 @@
 import { findEtcdFiles, type MemberFiles } from "@quorate/datadir";
 import type { PeerTls } from "@quorate/transport";
 import { bootstrapFailed, FailedStart, withAdvice } from "../failure/start-failure.js";
-import { decodeHistory, historyPath, type PeerHistory } from "../start/handshake/claim.js";
+import { decodeHistory, historyPath, type PeerHistory } from "../origin/claim.js";
 import { peerTlsOf } from "../listen/peer-tls.js";
 import type { ConfirmForce } from "../member/member-options.js";
 import type { Identified, StartHost } from "../start/host.js";

@@ -1,9 +1,10 @@
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
-import { encodeOrigin, type LogMark, type MemberFiles } from "@quorate/datadir";
+import type { LogMark, MemberFiles } from "@quorate/datadir";
 import { inspectDatabase, MvccError, replaceDatabase } from "@quorate/mvcc";
 import { purgeReceived, receivedPath } from "../core/snapshot/received-file.js";
-import { findOrigin } from "../member/load-origin.js";
+import { directoryOf, writeMarkers } from "../member/load-origin.js";
+import { beforeInstall } from "../origin/machine.js";
 
 /**
  * Finishes, before the database is opened, what a crash has interrupted: the log has the record of
@@ -25,8 +26,7 @@ export async function adoptReceived(
       });
       ports.logger.info("Recovering from snapshot backend", { "snapshot-index": mark.index }); // etcd's line, which tools wait for
       await ports.files.ensure("suspect", undefined);
-      // The record beside the log counts only as long as there is no database.
-      await ports.files.ensure("origin", encodeOrigin(findOrigin(ports.files)));
+      await writeMarkers(beforeInstall(directoryOf(ports.files)), ports);
       replaceDatabase({ path: databasePath, by: path });
     }
   }

@@ -4,9 +4,10 @@ import { decodeMark, type MemberRecord } from "@quorate/datadir";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
 import { type LogReading, readLog } from "@quorate/wal";
-import { claimOf, isConflict, type OriginClaim, type PeerHistory } from "./handshake/claim.js";
+import { isConflict, type OriginClaim, type PeerHistory } from "../origin/claim.js";
+import { claimBeforeStart, isBeforeElection } from "../origin/machine.js";
 import { pause } from "../join/retry-endpoints.js";
-import { findOrigin, restoredFingerprint } from "../member/load-origin.js";
+import { directoryOf } from "../member/load-origin.js";
 import type { MemberSettings } from "../member/member-options.js";
 import type { StartHost } from "./host.js";
 import { storedMembers } from "./inspect.js";
@@ -92,19 +93,18 @@ export function answerOf(peer: PeerHistory | undefined, question: Question, wall
   return (hasRestarted ? peer.openedIndex : peer.lastIndex) < acknowledged ? "no" : "yes";
 }
 
-function readOwn({ walDirectory: directory, databasePath }: MemberSettings, { files, logDisk, logger }: StartPorts) {
+function readOwn({ walDirectory: directory }: MemberSettings, { files, logDisk, logger }: StartPorts) {
   const { tail, entries } = readLog({ directory }, { disk: logDisk, logger }) as LogReading;
   const { NodeID, ClusterID = 0n } = Metadata.decode(tail.metadata);
   const [mark, newest] = [tail.snapshot && decodeMark(tail.snapshot), entries.at(-1)];
   const { index, term } = (newest && decodeEntry(newest.data)) ?? mark ?? { index: 0, term: 0 };
-  let claim: OriginClaim | undefined = index === 0 ? { kind: "empty" } : undefined;
+  let claim: OriginClaim | undefined;
   const origin = (): OriginClaim => {
-    if (claim !== undefined) return claim;
-    const snapshot = findOrigin(files)?.snapshot ?? (mark && restoredFingerprint(databasePath, mark));
-    claim = claimOf(snapshot && { snapshot });
+    claim ??= claimBeforeStart(directoryOf(files, mark), index);
     return claim;
   };
-  return { member: NodeID as MemberId, cluster: ClusterID.toString(16), lastIndex: index, isFresh: term <= 1, origin };
+  const isFresh = isBeforeElection(term);
+  return { member: NodeID as MemberId, cluster: ClusterID.toString(16), lastIndex: index, isFresh, origin };
 }
 
 async function findMembers(

@@ -1,5 +1,5 @@
 import type { MigrationRecord } from "@quorate/datadir";
-import type { PeerHistory } from "./handshake/claim.js";
+import type { PeerHistory } from "../origin/claim.js";
 import type { JoinAccess } from "../join/join-ports.js";
 import type { MemberSettings } from "../member/member-options.js";
 import type { PeerRepair } from "./peer-repair.js";

@@ -28,6 +28,7 @@ import { IntegrityFile } from "../features/integrity/integrity-file.js";
 import type { FormerCluster } from "../join/enroll.js";
 import { possibleMembers } from "../member/force-new-cluster.js";
 import type { MemberSettings } from "../member/member-options.js";
+import { isRecovered, isUnusedRestore } from "../origin/machine.js";
 import type { Findings, LogContents } from "./plan.js";
 
 /** `logDisk` is the disk of the log. */
@@ -95,11 +96,10 @@ function databaseOf(path: string, log: Findings["log"]): Findings["database"] {
   }
 }
 
-/** No leader is elected in the first term, and only a restore names the members before they have run. */
 export function isRestored({ databasePath }: Settings, { files }: InspectPorts): boolean {
   // This file spares a member that has run the look at its database.
   const stored = files.has("format") ? undefined : storedMembers(databasePath);
-  return stored?.term === 1 && stored.members.some(({ name }) => name !== "");
+  return stored !== undefined && isUnusedRestore(stored);
 }
 
 /** @returns undefined if the database is missing or corrupt. */
@@ -155,7 +155,7 @@ function peersOf(
     const entry = decodeEntry(data);
     return entry.kind === "normal" ? [] : [entry];
   });
-  if (files.has("recovered") && tail.state !== undefined) {
+  if (isRecovered(files) && tail.state !== undefined) {
     // The cluster that a forced member has left has the same ID and origin, but other data.
     const log = { entries: changes, commit: decodeHardState(tail.state).commit };
     const others = possibleMembers([...voters, ...learners], log).filter((member) => member !== self);

@@ -19,10 +19,10 @@ import { type DamageNote, readDamageNote } from "../features/integrity/damage-no
 import { restoreAdvice } from "../features/integrity/damage-response.js";
 import { IntegrityFile } from "../features/integrity/integrity-file.js";
 import { whyNot } from "../features/integrity/repair-protocol.js";
-import { readGeneration } from "../features/maintenance/generation.js";
-import { claimOf, decodeClaim, encodeClaim, isConflict } from "./handshake/claim.js";
+import { decodeClaim, encodeClaim, isConflict } from "../origin/claim.js";
+import { claimDuringRepair } from "../origin/machine.js";
 import { buildVersion } from "../ports/build-version.js";
-import { findOrigin } from "../member/load-origin.js";
+import { directoryOf } from "../member/load-origin.js";
 import { CopyFetch, type FetchedCopy } from "./fetch-copy.js";
 import type { RepairSources } from "./inspect.js";
 import type { MemberSettings } from "../member/member-options.js";
@@ -232,7 +232,7 @@ export class PeerRepair {
 
   #receiver(): PeerReceiver {
     const { member } = this.identity;
-    const claim = claimOf(findOrigin(this.#ports.files), readGeneration(this.#ports.files));
+    const claim = claimDuringRepair(directoryOf(this.#ports.files));
     // The member list was in the database. Every member that calls can be asked on its own connection.
     const heardFrom = (from: MemberId): void => void (this.#sources.has(from) || this.#sources.set(from, ""));
     return {

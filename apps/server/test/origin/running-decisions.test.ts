@@ -52,8 +52,8 @@ const directories = {
 
 async function runningMember({ log: shape, members, ...contents }: Case<typeof directories>) {
   const { files, changes } = recordedFiles(import.meta.filename, contents);
-  let ending: string | undefined;
-  const fatal = (error: Error): void => void (ending = error.message.split(" ")[0]);
+  const endings: string[] = [];
+  const fatal = (error: Error): void => void endings.push(error.message);
   const recovered = { state: "", entries } as never;
   const origin = await loadOrigin({ log: recovered, mark: undefined }, { files, logger: silentLogger, fatal });
   changes.length = 0;
@@ -87,7 +87,7 @@ async function runningMember({ log: shape, members, ...contents }: Case<typeof d
     await settle();
     return changes.splice(0).join("; ") || "nothing";
   };
-  return { ...parts, origins, changed, ending: () => ending };
+  return { ...parts, origins, changed, ending: () => endings[0]?.split(" ")[0] };
 }
 
 /** The fields of a claim that describe the data. */
@@ -104,7 +104,9 @@ it("states and records its origin as recorded", { timeout: 120_000 }, async () =
     const claim = origins.claim();
     const { started, unstarted, known, isFresh } = JSON.parse(claim);
     let isServing = false;
-    void origins.passedAfter(Promise.resolve()).then(() => (isServing = true));
+    void origins.passedAfter(Promise.resolve()).then(() => {
+      isServing = true;
+    });
     const afterCatchingUp = await changed();
     origins.stop();
     return {
@@ -170,7 +172,11 @@ it("compacts the log as recorded", async () => {
     const plain = { recovered: undefined, migration: undefined, members: memberships["three-started"] };
     const member = await runningMember({ ...given, ...plain });
     let isRecorded = false;
-    const wal = { stats: () => ({}), saveSnapshot: (_: unknown, done: () => void) => ((isRecorded = true), done()) };
+    const saveSnapshot = (_: unknown, done: () => void): void => {
+      isRecorded = true;
+      done();
+    };
+    const wal = { stats: () => ({}), saveSnapshot };
     const parts = {
       ...member,
       wal,

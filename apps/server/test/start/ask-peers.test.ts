@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type OriginClaim, type PeerHistory, predates } from "../../src/start/handshake/claim.js";
+import { type OriginClaim, type PeerHistory, predates } from "../../src/origin/claim.js";
 import { answerOf, type Question } from "../../src/start/ask-peers.js";
 
 const claim = { kind: "log", isFresh: false, started: ["1", "2"] } as const;

@@ -1,5 +1,6 @@
 import type { Clock, MemberId, PeerNetwork, Term } from "@quorate/common";
 import type { RaftInput, RaftNode } from "@quorate/raft";
+import { isBeforeElection } from "../../origin/machine.js";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Capabilities } from "./capabilities.js";
@@ -42,8 +43,7 @@ export class VoteDelay {
     this.#clock = ports.clock;
     this.#network = ports.network;
     this.#longestLeaseMs = Math.min(3, (options.electionTicks - 1) / 2) * options.heartbeatMs;
-    // A new cluster begins in term 1, which has no leader.
-    const isRestart = parts.raft.term > 1;
+    const isRestart = !isBeforeElection(parts.raft.term);
     this.#restartUntilMs = isRestart ? ports.clock.monotonicMs() + this.#longestLeaseMs : Number.NEGATIVE_INFINITY;
     parts.questions.register(PeerQuestion.leaderLease, async () => {
       return encodeLease(parts.raft.isLeader ? parts.raft.term : 0, leaderLeaseMs(options));

@@ -3,6 +3,7 @@ import { encodeMark } from "@quorate/datadir";
 import { type Mvcc, isDamage, isPassing } from "@quorate/mvcc";
 import { type MemoryLog, type RaftNode, entryBytes } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
+import { mayRecordSnapshot } from "../../origin/machine.js";
 import type { MemoryOptions } from "../contract/core-options.js";
 import type { CatchUp } from "./catch-up.js";
 import type { CompactedLog } from "./compacted-log.js";
@@ -128,8 +129,7 @@ export class LogCompaction {
       if (isDamage(error)) return; // The store has reported it.
       if (!isPassing(error)) throw error; // what is not durable in the database is in the log
     }
-    // No leader is elected in the first term. A log that holds only a record of that term counts as restored.
-    if (mvcc.durable.index <= this.#snapshotIndex || mvcc.durable.term <= 1) return;
+    if (mvcc.durable.index <= this.#snapshotIndex || !mayRecordSnapshot(mvcc.durable.term)) return;
     // The record only shortens the next start: it is not worth waiting for free space.
     let timer: Timer | undefined;
     await new Promise<void>((done) => {

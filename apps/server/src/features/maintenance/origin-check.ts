@@ -1,4 +1,4 @@
-import type { Clock, Logger, LogIndex, MemberId, OriginJudge, Timer } from "@quorate/common";
+import type { Clock, Logger, MemberId, OriginJudge, Timer } from "@quorate/common";
 import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
@@ -9,26 +9,25 @@ import type { OtherMembers } from "../../core/peers/other-members.js";
 import type { Proposals } from "../../core/propose/proposals.js";
 import { DifferentData } from "../../failure/start-failure.js";
 import { compareData } from "./compare-data.js";
-import { Generation } from "./generation.js";
+import { decodeClaim, describeClaim, encodeClaim, type OriginClaim, type PeerHistory } from "../../origin/claim.js";
 import {
   claimOf,
-  decodeClaim,
-  describeClaim,
-  encodeClaim,
-  generationOf,
-  type OriginClaim,
-  type PeerHistory,
-} from "../../start/handshake/claim.js";
-import { type Call, judgeCall } from "../../start/handshake/verdict.js";
+  initialState,
+  isVerified,
+  type OriginEvent,
+  type OriginState,
+  type Position,
+  step,
+  type Write,
+} from "../../origin/machine.js";
+import { type Call, judgeCall } from "../../origin/verdict.js";
 import { additionsOfSoleVoter } from "./sole-voter.js";
 
-/** The origin of this member's data as the start found it, and how it is stored. */
+/** The origin of this member's data as the start found it. */
 export type OriginRecord = Readonly<{
   found: DataOrigin | undefined;
   /** Ends the member, which must not vote. */
   abandon(code: "recover/log-lost" | "recover/second-store", reason: string): void;
-  /** With `isBlocking` the record is on disk when the call returns. */
-  save(origin: DataOrigin, options: { isBlocking: boolean }): Promise<void>;
 }>;
 
 type OriginParts = Readonly<{
@@ -62,17 +61,14 @@ const otherBranchAdvice =
   "If it is left over from before a restore or --force-new-cluster, stop it, and move its data directory away before " +
   "you add it again. If its side has the right data, stop this cluster instead.";
 
-/** Keeps a claim below 2 KiB. */
-const knownMax = 64;
-
 const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id }) => id.toString(16));
 
 /**
  * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
  * their ids and logs match. There are two checks.
  *
- * 1. Members state the origin of their data in the peer handshake. `start/handshake/verdict.ts`
- *    decides what follows.
+ * 1. Members state the origin of their data in the peer handshake. `origin/machine.ts` says what
+ *    they state and record, and `origin/verdict.ts` what follows from a call.
  * 2. Where origins prove nothing (imports, older releases), a restored or imported member compares
  *    its data with each peer once. It serves when a quorum has the same data, and raises the
  *    CORRUPT alarm for a peer that differs.
@@ -93,25 +89,20 @@ export class OriginCheck implements OriginJudge {
   readonly #selfChecking = new Set<MemberId>();
   /** Differing members for which no alarm has been committed yet. */
   readonly #unalarmed = new Set<MemberId>();
-  readonly #bootstrap: Generation;
-  readonly #opened: Readonly<{ index: number; commit: number; atMs: number }>;
-  readonly #past: Readonly<{ isRecovered: boolean; isFromEtcd: boolean }>;
-  #origin: DataOrigin | undefined;
+  readonly #opened: Readonly<{ index: number; atMs: number }>;
+  #state: OriginState;
   #timer: Timer | undefined;
-  #isStopped = false;
 
   constructor(parts: OriginParts, options: { name: string }, ports: OriginPorts) {
     this.#parts = parts;
     this.#name = options.name;
     this.#ports = ports;
-    this.#bootstrap = new Generation(parts, ports.logger);
-    this.#opened = { index: parts.log.lastIndex, commit: parts.raft.status().commit, atMs: ports.clock.monotonicMs() };
-    this.#past = {
-      isRecovered: parts.files.has("recovered"),
-      isFromEtcd: parts.files.has("migration") || claimOf(parts.origin.found).kind === "imported",
-    };
-    // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
-    this.#origin = parts.state.compatibility.mayRaiseCorruptAlarm ? parts.origin.found : undefined;
+    this.#opened = { index: parts.log.lastIndex, atMs: ports.clock.monotonicMs() };
+    const { isMigrating } = parts.state.compatibility;
+    this.#state = initialState(parts.origin.found, parts.files, {
+      isMigrating,
+      openedCommit: parts.raft.status().commit,
+    });
   }
 
   claim(): string {
@@ -135,13 +126,7 @@ export class OriginCheck implements OriginJudge {
     const [own, theirs] = [this.#own(), decodeClaim(text)];
     const objection = this.#objection(own, { from, to: this.#parts.state.member, isSameCluster: true, claim: theirs });
     if (objection !== undefined) return objection;
-    const isKnown = theirs?.started?.includes(this.#parts.state.member.toString(16)) === true;
-    const hasRun = own.started?.includes(this.#parts.state.member.toString(16)) === true;
-    if (theirs?.kind === "log" && (isKnown || !hasRun)) this.#bootstrap.heard(theirs.generation);
-    if (own.kind === "empty") this.#inherit(theirs);
-    else if (own.kind === "restored" && own.isMixed !== true && (theirs === undefined || theirs.isMixed === true)) {
-      void this.#record({ ...this.#origin, isMixed: true });
-    }
+    void this.#step({ kind: "admitted", self: this.#parts.state.member.toString(16), own, theirs });
     if (theirs?.isNew === true && this.#parts.state.membership.get(from) !== undefined) {
       this.#selfChecking.add(from);
       if (own.kind === "restored" && theirs.kind === "restored") this.#equals(from);
@@ -158,9 +143,9 @@ export class OriginCheck implements OriginJudge {
    */
   passedAfter(caughtUp: Promise<void>): Promise<void> {
     const begin = async (): Promise<void> => {
-      if (this.#origin === undefined) this.#bootstrap.settle();
-      if (this.#origin === undefined || this.#origin.unverified !== undefined) this.#outcome.resolve();
-      if (this.#origin !== undefined) await this.#compareRound();
+      this.applied();
+      if (isVerified(this.#state.record)) this.#outcome.resolve();
+      if (this.#state.record !== undefined) await this.#compareRound();
     };
     caughtUp.then(begin).catch(this.#ports.fatal);
     return this.#outcome.promise;
@@ -168,11 +153,11 @@ export class OriginCheck implements OriginJudge {
 
   /** The applied entries may be dropped from the log after this call. */
   applied(): void {
-    if (this.#origin === undefined && !this.#isStopped) this.#bootstrap.settle();
+    void this.#step({ kind: "applied", position: this.#position() });
   }
 
   stop(): void {
-    this.#isStopped = true;
+    void this.#step({ kind: "stopped" });
     this.#timer?.cancel();
   }
 
@@ -184,7 +169,8 @@ export class OriginCheck implements OriginJudge {
     const removed = state.membership.isGone(call.from as MemberId) ? [call.from.toString(16)] : this.#removed();
     const additions = additionsOfSoleVoter(state, log);
     const added = [...idsOf(state.membership.list()), ...(additions ?? []).map((id) => id.toString(16))];
-    const callee = { ...this.#past, id: state.member, claim: own, members, added, removed };
+    const { isRecovered, isFromEtcd } = this.#state;
+    const callee = { isRecovered, isFromEtcd, id: state.member, claim: own, members, added, removed };
     const caller = `member ${this.#nameOf(call.from as MemberId)}`;
     switch (judgeCall({ ...callee, isSoleVoter: additions?.length === 0 }, call)) {
       case "admit":
@@ -220,43 +206,49 @@ export class OriginCheck implements OriginJudge {
   }
 
   #own(): OriginClaim {
-    const { state, log } = this.#parts;
-    const { applied } = state.mvcc;
-    // No leader is elected in the first term.
-    const isFresh = applied.term <= 1 && (log.term(log.lastIndex) ?? 0) <= 1;
-    const members = state.membership.list();
+    this.applied();
+    const { member, membership } = this.#parts.state;
+    const members = membership.list();
     const started = idsOf(members.filter(({ clientURLs }) => clientURLs.length > 0));
-    // A member that is still joining has yet to learn who has run.
-    const listed = members.some(({ id }) => id === state.member) ? idsOf(members) : [];
-    const unstarted = applied.index >= this.#opened.commit ? listed.filter((id) => !started.includes(id)) : undefined;
-    // The first entries of an initial member are committed before they reach its log.
-    const hasEntries = this.#opened.commit > 0 || applied.index > 0 || log.at(1 as LogIndex) !== undefined;
-    const isEmpty = this.#origin === undefined && !hasEntries;
-    const generation = isFresh || this.#origin !== undefined || this.#isStopped ? undefined : this.#bootstrap.settle();
-    const ever = [...idsOf(members), ...this.#removed()];
-    const known = ever.length <= knownMax ? ever : undefined;
-    return { ...(isEmpty ? { kind: "empty" } : claimOf(this.#origin, generation)), isFresh, started, unstarted, known };
+    const ids = { self: member.toString(16), listed: idsOf(members), started, removed: this.#removed() };
+    return claimOf(this.#state, this.#position(), ids);
   }
 
-  /** A joining member gets its data from the members that call it, and with it their origin. */
-  #inherit(theirs: OriginClaim | undefined): void {
-    if (theirs?.snapshot === undefined) return;
-    const { snapshot, generation, isMixed } = theirs;
-    // The data must not reach the disk before its origin. This member serves nobody yet.
-    void this.#record({ snapshot, generation, isMixed, unverified: [] }, { isBlocking: true });
+  #position(): Position {
+    return { log: this.#parts.log, applied: this.#parts.state.mvcc.applied };
+  }
+
+  /** @returns a promise, if there are files to write. It resolves when that has ended, and never rejects. */
+  #step(event: OriginEvent): Promise<void> | undefined {
+    const { state, writes } = step(this.#state, event);
+    this.#state = state;
+    return writes.length === 0 ? undefined : this.#write(writes);
+  }
+
+  async #write(writes: readonly Write[]): Promise<void> {
+    const { files } = this.#parts;
+    try {
+      for (const { file, text, isBlocking } of writes) {
+        if (isBlocking === true) files.writeNow(file, text);
+        else await files.write(file, text);
+      }
+    } catch (error) {
+      // A full disk must not end the member. The next start repeats the comparison.
+      this.#ports.logger.warn("failed to record the origin of the data", { error: String(error) });
+    }
   }
 
   async #compareRound(): Promise<void> {
-    const isStarting = this.#origin?.unverified === undefined;
+    const isStarting = !isVerified(this.#state.record);
     if (!this.#hasQuorum() || !isStarting) await Promise.all(this.#unverified().map((peer) => this.#compare(peer)));
-    if (this.#isStopped) return;
+    if (this.#state.isStopped) return;
     const isServing = !isStarting || this.#hasQuorum();
     if (isServing) {
       this.#raiseAlarms();
       const unverified = this.#unverified().filter((peer) => !this.#selfChecking.has(peer));
-      if (unverified.length !== this.#origin?.unverified?.length) {
-        await this.#record({ ...this.#origin, generation: this.#origin?.generation ?? this.#generation(), unverified });
-        if (this.#isStopped) return;
+      if (unverified.length !== this.#state.record?.unverified?.length) {
+        await this.#step({ kind: "verified", unverified, position: this.#position() });
+        if (this.#state.isStopped) return;
       }
       this.#outcome.resolve();
       if (this.#unalarmed.size === 0 && unverified.every((peer) => this.#differing.has(peer))) return;
@@ -265,24 +257,18 @@ export class OriginCheck implements OriginJudge {
     this.#timer = this.#ports.clock.after(delayMs, () => void this.#compareRound().catch(this.#ports.fatal));
   }
 
-  #generation(): string | undefined {
-    const { log, state } = this.#parts;
-    const after = this.#origin?.restoredIndex;
-    return after === undefined ? undefined : generationOf(log, { after, applied: state.mvcc.applied.index });
-  }
-
   #unverified(): readonly MemberId[] {
-    const listed = this.#origin?.unverified;
+    const listed = this.#state.record?.unverified;
     return this.#parts.others.ids.filter((peer) => !this.#equal.has(peer) && (listed?.includes(peer) ?? true));
   }
 
   async #compare(peer: MemberId): Promise<void> {
     const sinceMs = this.#ports.clock.monotonicMs() - (this.#differedAtMs.get(peer) ?? 0);
-    const isStarting = this.#origin?.unverified === undefined;
+    const isStarting = !isVerified(this.#state.record);
     if (this.#differing.has(peer) && (!isStarting || sinceMs < retryMs.differing)) return;
     const { state, progress, others } = this.#parts;
     const verdict = await compareData(peer, { mvcc: state.mvcc, progress, others, clock: this.#ports.clock });
-    if (this.#isStopped || verdict === "unknown") return;
+    if (this.#state.isStopped || verdict === "unknown") return;
     if (verdict === "equal") return this.#equals(peer);
     const other = `member ${this.#nameOf(peer)} has different keys or revisions at the same log position`;
     this.#ports.logger.error("found a member with different data", {
@@ -331,16 +317,6 @@ export class OriginCheck implements OriginJudge {
       }
       const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
       proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
-    }
-  }
-
-  async #record(origin: DataOrigin, options = { isBlocking: false }): Promise<void> {
-    this.#origin = origin;
-    try {
-      await this.#parts.origin.save(origin, options);
-    } catch (error) {
-      // A full disk must not end the member. The next start repeats the comparison.
-      this.#ports.logger.warn("failed to record the origin of the data", { error: String(error) });
     }
   }
 

@@ -4,6 +4,7 @@ import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../../core/lead/leadership.js";
 import type { Proposals } from "../../core/propose/proposals.js";
+import { isVerified } from "../../origin/machine.js";
 
 /** A proposal can be dropped, for example during a leadership transfer. */
 const retryMs = 1000;
@@ -33,8 +34,7 @@ export class OrphanedAlarms {
   constructor(parts: OrphanParts, ports: Readonly<{ clock: Clock; logger: Logger }>) {
     this.#parts = parts;
     this.#ports = ports;
-    const hasServed = parts.origin === undefined || parts.origin.unverified !== undefined;
-    if (hasServed) this.#inherited = new Set();
+    if (isVerified(parts.origin)) this.#inherited = new Set();
   }
 
   /** Call it only while this member has applied an entry of the current term. */

@@ -1,7 +1,7 @@
 // Invariants of the handshake, over all pairs of states in a few histories.
 import { expect, it } from "vitest";
-import { decodeClaim, encodeClaim, type OriginClaim } from "../../src/start/handshake/claim.js";
-import { type Call, type Callee, judgeCall } from "../../src/start/handshake/verdict.js";
+import { decodeClaim, encodeClaim, type OriginClaim } from "../../src/origin/claim.js";
+import { type Call, type Callee, judgeCall } from "../../src/origin/verdict.js";
 
 type Beginning = Partial<OriginClaim> & Partial<Pick<Callee, "isRecovered" | "isFromEtcd">>;
 const snapshot = { digest: "d", revision: 7 };

@@ -1,14 +1,11 @@
-import { createHash } from "node:crypto";
-import type { LogIndex } from "@quorate/common";
-import type { DataOrigin, Fingerprint } from "@quorate/datadir";
-import type { MemoryLog } from "@quorate/raft";
+import type { Fingerprint } from "@quorate/datadir";
 
 /** What a member states about its data in every call to a peer. */
 export type OriginClaim = Readonly<{
   /** "empty": a joining member without data. "log": no restore or import is on record. */
   kind: "empty" | "log" | "imported" | "restored";
   snapshot?: Fingerprint | undefined;
-  /** Tells apart clusters with the same IDs: see `generationOf`. */
+  /** Tells apart clusters with the same IDs: see `findGeneration` in `machine.ts`. */
   generation?: string | undefined;
   /** See `DataOrigin`. */
   isMixed?: boolean | undefined;
@@ -52,13 +49,6 @@ export function decodeHistory(text: string): PeerHistory {
   const hasNumbers = [read.lastIndex, read.openedIndex, read.uptimeMs].every(Number.isFinite);
   if (claim === undefined || !isHex(read.cluster) || !hasNumbers) throw new Error("malformed history");
   return { ...read, claim, members: idsOf(read.members), removed: idsOf(read.removed) };
-}
-
-/** The claim of a member that has data. @param bootstrapped the generation of a cluster that began empty. */
-export function claimOf(origin: DataOrigin | undefined, bootstrapped?: string): OriginClaim {
-  if (origin === undefined) return { kind: "log", generation: bootstrapped };
-  const { snapshot, generation, isMixed, unverified } = origin;
-  return { kind: snapshot ? "restored" : "imported", snapshot, generation, isMixed, isNew: unverified === undefined };
 }
 
 export const encodeClaim = (claim: OriginClaim): string => JSON.stringify(claim);
@@ -132,19 +122,4 @@ export function describeClaim({ kind, snapshot, generation }: OriginClaim): stri
     return `was restored from a snapshot at revision ${snapshot.revision} (fingerprint ${snapshot.digest.slice(0, 12)})${since}`;
   }
   return kind === "imported" ? "was imported from etcd" : "was bootstrapped empty or still has its earlier data";
-}
-
-/**
- * Identifies one bootstrap, or one restore of a snapshot, by the first request that its cluster committed, whose id
- * contains the start time of a member.
- * @returns undefined when the log no longer has that entry.
- */
-export function generationOf(log: MemoryLog, span: Readonly<{ after: number; applied: number }>): string | undefined {
-  for (let index = span.after + 1; index <= span.applied; index++) {
-    const entry = log.at(index as LogIndex);
-    if (entry === undefined) return undefined;
-    if (entry.kind !== "normal" || entry.data.length === 0) continue;
-    return createHash("sha256").update(entry.data).digest("hex").slice(0, 12);
-  }
-  return undefined;
 }

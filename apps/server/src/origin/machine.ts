@@ -1,0 +1,294 @@
+// Where a member's data came from. This file decides it, and has no effects: callers pass what they have found, and
+// carry out the writes that it returns. docs/decisions/0090-one-owner-of-the-origin.md has the states and the limits.
+import { createHash } from "node:crypto";
+import type { LogIndex, MemberId } from "@quorate/common";
+import { type DataOrigin, decodeOrigin, encodeOrigin, type Fingerprint } from "@quorate/datadir";
+import type { MemoryLog } from "@quorate/raft";
+import type { OriginClaim } from "./claim.js";
+
+/** The marker files. `stateFiles` in the package `datadir` has their names and places. */
+export type Marker = "origin" | "logOrigin" | "generation" | "recovered" | "migration";
+export type Markers = Readonly<{ has(file: Marker): boolean; read(file: Marker): string | undefined }>;
+
+/** Replaces a marker file, or removes it if `text` is undefined. Writes are carried out in order. */
+export type Write = Readonly<{
+  file: Marker;
+  text: string | undefined;
+  /** The start continues if this write fails. A running member always continues. */
+  isOptional?: boolean;
+  /** The file must be on disk before the member takes another step. */
+  isBlocking?: boolean;
+}>;
+
+/** A bootstrap and a restore write their entries in term 1. Every leader has a later term, and so has every request. */
+export const isBeforeElection = (term: number): boolean => term <= 1;
+
+// Before the member runs.
+
+export type LogShape = Readonly<{
+  hasHardState: boolean;
+  /** The snapshot record of the log, if it has one. */
+  snapshot: Readonly<{ index: number; term: number }> | undefined;
+  /** Whether entries follow that record. */
+  hasEntries: boolean;
+}>;
+
+export type Directory = Readonly<{
+  markers: Markers;
+  hasDatabase: boolean;
+  /** Reads the whole database. Undefined if it is empty, or is not at the log's snapshot record. */
+  fingerprint(): Fingerprint | undefined;
+}>;
+
+/** The first step of a start. Beside a new log, these markers can only be left over from deleted data. */
+export function staleMarkers({ snapshot, hasEntries }: LogShape): readonly Write[] {
+  if (hasEntries || !isBeforeElection(snapshot?.term ?? 0)) return [];
+  return [
+    { file: "generation", text: undefined },
+    { file: "recovered", text: undefined },
+  ];
+}
+
+/**
+ * The second step of a start. The fingerprint is taken here and not by the restore, so that it is the same for every
+ * tool and release that restores a snapshot.
+ * @returns no record for data that has come entirely through the cluster's log.
+ */
+export function openDirectory(
+  log: LogShape,
+  directory: Directory,
+): Readonly<{ record: DataOrigin | undefined; writes: readonly Write[] }> {
+  const { markers, hasDatabase } = directory;
+  // A record without a log and a database is left over from deleted data.
+  const isEmpty = !log.hasHardState && log.snapshot === undefined && !hasDatabase;
+  let record = isEmpty ? undefined : storedRecord(directory);
+  const writes: Write[] = [];
+  const looksRestored = log.snapshot?.term === 1 && !log.hasEntries && hasDatabase;
+  // A record that has served is older than this restore.
+  if (looksRestored && (record?.snapshot === undefined || isVerified(record))) {
+    const snapshot = directory.fingerprint();
+    if (snapshot !== undefined) record = { snapshot, restoredIndex: log.snapshot.index };
+    // An empty snapshot has no fingerprint, so only this marker shows that the operator wanted a new cluster.
+    else if (record === undefined) writes.push({ ...markRecovered, isOptional: true });
+  }
+  // Members state no origin during a migration. Entries from etcd need not have the same bytes on all members, so
+  // they identify no generation.
+  if (record?.snapshot !== undefined && markers.has("migration")) {
+    record = { ...record, isMixed: true, restoredIndex: undefined };
+  }
+  return { record, writes: [...writes, ...storeRecord(record)] };
+}
+
+/** A forced start writes this before it changes the log. */
+export const markRecovered: Write = { file: "recovered", text: "" };
+
+/** Whether an operator has made a new cluster of this data, so that members of the old one may still call. */
+export const isRecovered = (markers: Markers): boolean => markers.has("recovered");
+
+/** Whether the data may be served. Restored and imported data is first compared with that of a quorum. */
+export const isVerified = (record: DataOrigin | undefined): boolean =>
+  record === undefined || record.unverified !== undefined;
+
+/** Whether a database is as a restore has left it. Only a restore names the members before the first election. */
+export function isUnusedRestore(database: Readonly<{ term: number; members: readonly { name: string }[] }>): boolean {
+  return database.term === 1 && database.members.some(({ name }) => name !== "");
+}
+
+/** What a member compares with its peers' claims when it asks them, before its start, whether its ID has run. */
+export function claimBeforeStart(directory: Directory, lastIndex: number): OriginClaim {
+  if (lastIndex === 0) return { kind: "empty" };
+  const snapshot = storedRecord(directory)?.snapshot ?? directory.fingerprint();
+  return claimOfData(snapshot && { snapshot }, undefined);
+}
+
+/** What a member states while it waits for a copy of the database. */
+export function claimDuringRepair(directory: Omit<Directory, "fingerprint">): OriginClaim {
+  return claimOfData(storedRecord(directory), storedGeneration(directory.markers));
+}
+
+/** Precedes the installation of a copy, because the record beside the log counts only while there is no database. */
+export function beforeInstall(directory: Omit<Directory, "fingerprint">): readonly Write[] {
+  return [{ file: "origin", text: encodeOrigin(storedRecord(directory)) }];
+}
+
+// While the member runs.
+
+export type OriginState = Readonly<{
+  /** The restore or import that the data comes from. */
+  record: DataOrigin | undefined;
+  /** The generation of a cluster that began empty. That of a restored cluster is in `record`. */
+  generation: string | undefined;
+  /** The generation that an admitted peer has stated last. */
+  heard: string | undefined;
+  /** No entry up to this index is a request. */
+  searched: number;
+  /** The commit index when the log was opened. */
+  openedCommit: number;
+  isRecovered: boolean;
+  isMigrated: boolean;
+  /** The data was migrated or imported from etcd, which does not record how a cluster began. */
+  isFromEtcd: boolean;
+  isStopped: boolean;
+}>;
+
+/** How far the member has come. */
+export type Position = Readonly<{
+  log: Pick<MemoryLog, "firstIndex" | "lastIndex" | "at" | "term">;
+  applied: Readonly<{ index: number; term: number }>;
+}>;
+
+/** The members as the applied entries list them. IDs are hexadecimal. */
+export type Members = Readonly<{
+  self: string;
+  listed: readonly string[];
+  /** Those that have published their client URLs. */
+  started: readonly string[];
+  removed: readonly string[];
+}>;
+
+export type OriginEvent =
+  /** Entries were applied. It must come before the log drops them, and before each claim. */
+  | Readonly<{ kind: "applied"; position: Position }>
+  /** `judgeCall` has admitted a peer. `own` is the claim that it was given. */
+  | Readonly<{ kind: "admitted"; self: string; own: OriginClaim; theirs: OriginClaim | undefined }>
+  /** A quorum has the same data. The data of these members is still to be compared. */
+  | Readonly<{ kind: "verified"; unverified: readonly MemberId[]; position: Position }>
+  | Readonly<{ kind: "stopped" }>;
+
+export type Transition = Readonly<{ state: OriginState; writes: readonly Write[] }>;
+
+/** The state in which a member begins to run. @param record the result of `openDirectory`. */
+export function initialState(
+  record: DataOrigin | undefined,
+  markers: Markers,
+  { isMigrating, openedCommit }: Readonly<{ isMigrating: boolean; openedCommit: number }>,
+): OriginState {
+  const isMigrated = markers.has("migration");
+  return {
+    // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
+    record: isMigrating ? undefined : record,
+    generation: storedGeneration(markers),
+    heard: undefined,
+    searched: 0,
+    openedCommit,
+    isRecovered: isRecovered(markers),
+    isMigrated,
+    isFromEtcd: isMigrated || (record !== undefined && record.snapshot === undefined),
+    isStopped: false,
+  };
+}
+
+export function step(state: OriginState, event: OriginEvent): Transition {
+  switch (event.kind) {
+    case "applied":
+      return findGeneration(state, event.position);
+    case "admitted":
+      return learnFromPeer(state, event);
+    case "verified": {
+      const { record } = state;
+      const after = record?.restoredIndex;
+      const generation =
+        record?.generation ?? (after === undefined ? undefined : hashFirstRequest(event.position, after));
+      return withRecord(state, { ...record, generation, unverified: event.unverified });
+    }
+    case "stopped":
+      return { state: { ...state, isStopped: true }, writes: [] };
+  }
+}
+
+/** Keeps a claim below 2 KiB. */
+const knownMax = 64;
+
+/** What the member states in every call to a peer. */
+export function claimOf(state: OriginState, { log, applied }: Position, members: Members): OriginClaim {
+  const { self, listed, started, removed } = members;
+  const isFresh = isBeforeElection(applied.term) && isBeforeElection(log.term(log.lastIndex) ?? 0);
+  // The first entries of an initial member are committed before they reach its log.
+  const hasEntries = state.openedCommit > 0 || applied.index > 0 || log.at(1 as LogIndex) !== undefined;
+  const data: OriginClaim =
+    state.record === undefined && !hasEntries
+      ? { kind: "empty" }
+      : claimOfData(state.record, isFresh || state.isStopped ? undefined : state.generation);
+  // A member that is still joining has yet to learn who has run.
+  const waiting = listed.includes(self) ? listed.filter((id) => !started.includes(id)) : [];
+  const unstarted = applied.index >= state.openedCommit ? waiting : undefined;
+  const known = listed.length + removed.length <= knownMax ? [...listed, ...removed] : undefined;
+  return { ...data, isFresh, started, unstarted, known };
+}
+
+/** Whether the log may get a snapshot record of this term. A start does not read the entries before that record. */
+export function mayRecordSnapshot(term: number): boolean {
+  // A log that holds only a record of term 1 looks restored.
+  return !isBeforeElection(term);
+}
+
+/**
+ * A generation tells apart clusters that began with the same data and IDs. It is the hash of the cluster's first
+ * request, whose ID contains the start time of a member. A member whose log has dropped that entry takes a peer's word.
+ */
+function findGeneration(state: OriginState, position: Position): Transition {
+  const isWanted = state.record === undefined && state.generation === undefined;
+  if (!isWanted || state.isMigrated || state.isStopped) return { state, writes: [] };
+  const hasRequest = position.log.firstIndex <= state.searched + 1;
+  const generation = hasRequest ? hashFirstRequest(position, state.searched) : state.heard;
+  if (generation === undefined) {
+    return { state: hasRequest ? { ...state, searched: position.applied.index } : state, writes: [] };
+  }
+  return { state: { ...state, generation }, writes: [{ file: "generation", text: `${generation}\n` }] };
+}
+
+function hashFirstRequest({ log, applied }: Position, after: number): string | undefined {
+  for (let index = after + 1; index <= applied.index; index++) {
+    const entry = log.at(index as LogIndex);
+    if (entry === undefined) return undefined;
+    if (entry.kind !== "normal" || entry.data.length === 0) continue;
+    return createHash("sha256").update(entry.data).digest("hex").slice(0, 12);
+  }
+  return undefined;
+}
+
+function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent & { kind: "admitted" }): Transition {
+  // A member that has run believes only a peer that has seen it run. Any other may belong to a second cluster.
+  const isCredible = theirs?.started?.includes(self) === true || own.started?.includes(self) !== true;
+  const heard = isCredible && theirs?.kind === "log" ? theirs.generation : undefined;
+  const state = { ...before, heard: heard ?? before.heard };
+  if (own.kind === "empty" && theirs?.snapshot !== undefined) {
+    // A joining member gets its data from its callers. That data must not reach the disk before its origin.
+    const { snapshot, generation, isMixed } = theirs;
+    return withRecord(state, { snapshot, generation, isMixed, unverified: [] }, { isBlocking: true });
+  }
+  if (own.kind === "restored" && own.isMixed !== true && (theirs === undefined || theirs.isMixed === true)) {
+    return withRecord(state, { ...state.record, isMixed: true });
+  }
+  return { state, writes: [] };
+}
+
+function withRecord(state: OriginState, record: DataOrigin, options?: Pick<Write, "isBlocking">): Transition {
+  return { state: { ...state, record }, writes: storeRecord(record, options) };
+}
+
+// The marker files.
+
+function claimOfData(record: DataOrigin | undefined, generation: string | undefined): OriginClaim {
+  if (record === undefined) return { kind: "log", generation };
+  const { snapshot, isMixed } = record;
+  const kind = snapshot ? "restored" : "imported";
+  return { kind, snapshot, generation: record.generation, isMixed, isNew: !isVerified(record) };
+}
+
+/** The log may outlive the database's volume, so it has a copy of the record. */
+function storedRecord({ markers, hasDatabase }: Omit<Directory, "fingerprint">): DataOrigin | undefined {
+  return decodeOrigin(markers.read("origin") ?? (hasDatabase ? undefined : markers.read("logOrigin")));
+}
+
+function storeRecord(record: DataOrigin | undefined, options?: Pick<Write, "isBlocking">): readonly Write[] {
+  const text = encodeOrigin(record);
+  return [
+    { file: "origin", text, ...options },
+    { file: "logOrigin", text, isOptional: true },
+  ];
+}
+
+function storedGeneration(markers: Markers): string | undefined {
+  return /^[0-9a-f]{12}$/m.exec(markers.read("generation") ?? "")?.[0];
+}

@@ -16,7 +16,7 @@ export type DataOrigin = Readonly<{
   snapshot?: Fingerprint | undefined;
   /** The log index that the restored database stood for. */
   restoredIndex?: number | undefined;
-  /** Tells apart clusters that were restored from the same snapshot. Absent until this one has served. */
+  /** Tells apart clusters that were restored from the same snapshot. Absent until the first request is applied. */
   generation?: string | undefined;
   /** The cluster has had a member of a release that records no origin. */
   isMixed?: boolean | undefined;

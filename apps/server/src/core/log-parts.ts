@@ -44,7 +44,7 @@ export function openLogParts(kernel: Kernel, served: RequestParts, roles: Featur
   const catchUp = new CatchUp({ state, raft, log, inbox, compacted, snapshotSender }, options.raft, ports);
   raft.useCompactedEntries(catchUp);
   const logCompaction = new LogCompaction(
-    { state, wal, log, raft, markedIndex, compacted, catchUp },
+    { state, wal, log, raft, markedIndex, compacted, catchUp, origins },
     options.raft,
     ports,
     options.memory,

@@ -20,6 +20,8 @@ export type Write = Readonly<{
   isBlocking?: boolean;
 }>;
 
+type EntryId = Readonly<{ index: number; term: number }>;
+
 /** A bootstrap and a restore write their entries in term 1. Every leader has a later term, and so has every request. */
 export const isBeforeElection = (term: number): boolean => term <= 1;
 
@@ -28,7 +30,7 @@ export const isBeforeElection = (term: number): boolean => term <= 1;
 export type LogShape = Readonly<{
   hasHardState: boolean;
   /** The snapshot record of the log, if it has one. */
-  snapshot: Readonly<{ index: number; term: number }> | undefined;
+  snapshot: EntryId | undefined;
   /** Whether entries follow that record. */
   hasEntries: boolean;
 }>;
@@ -122,6 +124,8 @@ export type OriginState = Readonly<{
   heard: string | undefined;
   /** No entry up to this index is a request. */
   searched: number;
+  /** How many transitions have writes that have not ended. */
+  unsaved: number;
   /** The commit index when the log was opened. */
   openedCommit: number;
   isRecovered: boolean;
@@ -134,7 +138,7 @@ export type OriginState = Readonly<{
 /** How far the member has come. */
 export type Position = Readonly<{
   log: Pick<MemoryLog, "firstIndex" | "lastIndex" | "at" | "term">;
-  applied: Readonly<{ index: number; term: number }>;
+  applied: EntryId;
 }>;
 
 /** The members as the applied entries list them. IDs are hexadecimal. */
@@ -152,7 +156,9 @@ export type OriginEvent =
   /** `judgeCall` has admitted a peer. `own` is the claim that it was given. */
   | Readonly<{ kind: "admitted"; self: string; own: OriginClaim; theirs: OriginClaim | undefined }>
   /** A quorum has the same data. The data of these members is still to be compared. */
-  | Readonly<{ kind: "verified"; unverified: readonly MemberId[]; position: Position }>
+  | Readonly<{ kind: "verified"; unverified: readonly MemberId[] }>
+  /** The writes of one transition have ended, or one of them has failed. */
+  | Readonly<{ kind: "saved" }>
   | Readonly<{ kind: "stopped" }>;
 
 export type Transition = Readonly<{ state: OriginState; writes: readonly Write[] }>;
@@ -170,6 +176,7 @@ export function initialState(
     generation: storedGeneration(markers),
     heard: undefined,
     searched: 0,
+    unsaved: 0,
     openedCommit,
     isRecovered: isRecovered(markers),
     isMigrated,
@@ -184,13 +191,10 @@ export function step(state: OriginState, event: OriginEvent): Transition {
       return findGeneration(state, event.position);
     case "admitted":
       return learnFromPeer(state, event);
-    case "verified": {
-      const { record } = state;
-      const after = record?.restoredIndex;
-      const generation =
-        record?.generation ?? (after === undefined ? undefined : hashFirstRequest(event.position, after));
-      return withRecord(state, { ...record, generation, unverified: event.unverified });
-    }
+    case "verified":
+      return withRecord(state, { ...state.record, unverified: event.unverified });
+    case "saved":
+      return { state: { ...state, unsaved: state.unsaved - 1 }, writes: [] };
     case "stopped":
       return { state: { ...state, isStopped: true }, writes: [] };
   }
@@ -216,10 +220,17 @@ export function claimOf(state: OriginState, { log, applied }: Position, members:
   return { ...data, isFresh, started, unstarted, known };
 }
 
-/** Whether the log may get a snapshot record of this term. A start does not read the entries before that record. */
-export function mayRecordSnapshot(term: number): boolean {
+/**
+ * What the log must keep: whether it may get a snapshot record at this entry. A start reads only the later entries.
+ * An "applied" event must come first.
+ */
+export function mayRecordSnapshot(state: OriginState, { index, term }: EntryId): boolean {
   // A log that holds only a record of term 1 looks restored.
-  return !isBeforeElection(term);
+  if (isBeforeElection(term)) return false;
+  // The next start could not tell that the first request is still to come.
+  if (lacksGeneration(state) && index <= state.searched) return false;
+  // A crash would lose a generation that is not on disk yet.
+  return state.unsaved === 0;
 }
 
 /**
@@ -227,14 +238,23 @@ export function mayRecordSnapshot(term: number): boolean {
  * request, whose ID contains the start time of a member. A member whose log has dropped that entry takes a peer's word.
  */
 function findGeneration(state: OriginState, position: Position): Transition {
-  const isWanted = state.record === undefined && state.generation === undefined;
-  if (!isWanted || state.isMigrated || state.isStopped) return { state, writes: [] };
-  const hasRequest = position.log.firstIndex <= state.searched + 1;
-  const generation = hasRequest ? hashFirstRequest(position, state.searched) : state.heard;
+  if (!lacksGeneration(state) || state.isStopped) return { state, writes: [] };
+  const { log, applied } = position;
+  const dropped = (log.firstIndex - 1) as LogIndex;
+  const hasFirstRequest = dropped <= state.searched || isBeforeElection(log.term(dropped) ?? Infinity);
+  const generation = hasFirstRequest ? hashFirstRequest(position, Math.max(dropped, state.searched)) : state.heard;
   if (generation === undefined) {
-    return { state: hasRequest ? { ...state, searched: position.applied.index } : state, writes: [] };
+    return { state: hasFirstRequest ? { ...state, searched: applied.index } : state, writes: [] };
   }
-  return { state: { ...state, generation }, writes: [{ file: "generation", text: `${generation}\n` }] };
+  if (state.record !== undefined) return withRecord(state, { ...state.record, generation });
+  return saving({ ...state, generation }, [{ file: "generation", text: `${generation}\n` }]);
+}
+
+/** Data from etcd gets no generation, and a member that has joined a restored cluster keeps the one that it inherited. */
+function lacksGeneration({ record, generation, isMigrated }: OriginState): boolean {
+  if (isMigrated) return false;
+  if (record === undefined) return generation === undefined;
+  return record.restoredIndex !== undefined && record.generation === undefined;
 }
 
 function hashFirstRequest({ log, applied }: Position, after: number): string | undefined {
@@ -250,7 +270,8 @@ function hashFirstRequest({ log, applied }: Position, after: number): string | u
 function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent & { kind: "admitted" }): Transition {
   // A member that has run believes only a peer that has seen it run. Any other may belong to a second cluster.
   const isCredible = theirs?.started?.includes(self) === true || own.started?.includes(self) !== true;
-  const heard = isCredible && theirs?.kind === "log" ? theirs.generation : undefined;
+  const isAlike = theirs?.kind === (own.kind === "restored" ? "restored" : "log");
+  const heard = isCredible && isAlike ? theirs?.generation : undefined;
   const state = { ...before, heard: heard ?? before.heard };
   if (own.kind === "empty" && theirs?.snapshot !== undefined) {
     // A joining member gets its data from its callers. That data must not reach the disk before its origin.
@@ -264,7 +285,11 @@ function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent &
 }
 
 function withRecord(state: OriginState, record: DataOrigin, options?: Pick<Write, "isBlocking">): Transition {
-  return { state: { ...state, record }, writes: storeRecord(record, options) };
+  return saving({ ...state, record }, storeRecord(record, options));
+}
+
+function saving(state: OriginState, writes: readonly Write[]): Transition {
+  return { state: { ...state, unsaved: state.unsaved + 1 }, writes };
 }
 
 // The marker files.

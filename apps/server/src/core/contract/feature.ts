@@ -24,6 +24,8 @@ export type Feature<Name extends string = string> = {
 export interface OriginGuard extends OriginJudge {
   /** Resolves when the data may be served. @param caughtUp resolves when this member has caught up with a leader. */
   passedAfter(caughtUp: Promise<void>): Promise<void>;
+  /** Whether the log may get a snapshot record at this entry, without losing evidence of the origin. */
+  mayRecordSnapshot(at: Readonly<{ index: number; term: number }>): boolean;
 }
 
 /** Can refuse, change or delay requests and entries, so that the log stays safe for etcd members. */

@@ -1,10 +1,10 @@
 import type { Clock, Logger, LogIndex, Timer } from "@quorate/common";
 import { encodeMark } from "@quorate/datadir";
-import { type Mvcc, isDamage, isPassing } from "@quorate/mvcc";
+import { type EntryId, type Mvcc, isDamage, isPassing } from "@quorate/mvcc";
 import { type MemoryLog, type RaftNode, entryBytes } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
-import { mayRecordSnapshot } from "../../origin/machine.js";
 import type { MemoryOptions } from "../contract/core-options.js";
+import type { OriginGuard } from "../contract/feature.js";
 import type { CatchUp } from "./catch-up.js";
 import type { CompactedLog } from "./compacted-log.js";
 
@@ -39,6 +39,7 @@ type LogParts = Readonly<{
   raft: Pick<RaftNode, "confState" | "isLeader" | "status">;
   compacted: Pick<CompactedLog, "compact">;
   catchUp: Pick<CatchUp, "release">;
+  origins: Pick<OriginGuard, "mayRecordSnapshot">;
 }>;
 
 /**
@@ -99,7 +100,7 @@ export class LogCompaction {
   applied(index: LogIndex): void {
     if (index - this.#trimmedAt >= this.#trimEvery || this.#parts.log.bytes > this.#keptBytesMax()) this.#trim(index);
     const isDue = index - this.#snapshotIndex >= this.#snapshotCount || this.#replayBytes > this.#catchUpBytes;
-    if (isDue && !this.#isSaving) this.#save(index);
+    if (isDue && !this.#isSaving && this.#mayRecord(this.#parts.state.mvcc.applied)) this.#save(index);
   }
 
   /**
@@ -129,7 +130,7 @@ export class LogCompaction {
       if (isDamage(error)) return; // The store has reported it.
       if (!isPassing(error)) throw error; // what is not durable in the database is in the log
     }
-    if (mvcc.durable.index <= this.#snapshotIndex || !mayRecordSnapshot(mvcc.durable.term)) return;
+    if (!this.#mayRecord(mvcc.durable)) return;
     // The record only shortens the next start: it is not worth waiting for free space.
     let timer: Timer | undefined;
     await new Promise<void>((done) => {
@@ -149,6 +150,10 @@ export class LogCompaction {
    */
   stop(): void {
     this.#isStopped = true;
+  }
+
+  #mayRecord(at: EntryId): boolean {
+    return at.index > this.#snapshotIndex && this.#parts.origins.mayRecordSnapshot(at);
   }
 
   #isAlone(): boolean {
@@ -202,7 +207,7 @@ export class LogCompaction {
 
   /** The store makes checkpoints by itself, too, when much is written: then there is only one to record. */
   #save(index: LogIndex): void {
-    const isAhead = this.#parts.state.mvcc.durable.index > this.#snapshotIndex;
+    const isAhead = this.#mayRecord(this.#parts.state.mvcc.durable);
     const nowMs = this.#clock.monotonicMs();
     if (!isAhead && nowMs - this.#checkpointAtMs < checkpointEveryMs) return;
     this.#isSaving = true;
@@ -227,7 +232,7 @@ export class LogCompaction {
   #record(done: () => void = () => {}): void {
     const { wal, state, catchUp } = this.#parts;
     const { index, term } = state.mvcc.durable;
-    if (this.#isStopped || index <= this.#snapshotIndex) {
+    if (this.#isStopped || !this.#mayRecord({ index, term })) {
       this.#isSaving = false;
       return done();
     }

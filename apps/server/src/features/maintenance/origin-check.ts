@@ -14,6 +14,7 @@ import {
   claimOf,
   initialState,
   isVerified,
+  mayRecordSnapshot,
   type OriginEvent,
   type OriginState,
   type Position,
@@ -156,6 +157,11 @@ export class OriginCheck implements OriginJudge {
     void this.#step({ kind: "applied", position: this.#position() });
   }
 
+  mayRecordSnapshot(at: Position["applied"]): boolean {
+    this.applied();
+    return mayRecordSnapshot(this.#state, at);
+  }
+
   stop(): void {
     void this.#step({ kind: "stopped" });
     this.#timer?.cancel();
@@ -236,6 +242,7 @@ export class OriginCheck implements OriginJudge {
       // A full disk must not end the member. The next start repeats the comparison.
       this.#ports.logger.warn("failed to record the origin of the data", { error: String(error) });
     }
+    void this.#step({ kind: "saved" });
   }
 
   async #compareRound(): Promise<void> {
@@ -247,7 +254,7 @@ export class OriginCheck implements OriginJudge {
       this.#raiseAlarms();
       const unverified = this.#unverified().filter((peer) => !this.#selfChecking.has(peer));
       if (unverified.length !== this.#state.record?.unverified?.length) {
-        await this.#step({ kind: "verified", unverified, position: this.#position() });
+        await this.#step({ kind: "verified", unverified });
         if (this.#state.isStopped) return;
       }
       this.#outcome.resolve();

@@ -46,6 +46,7 @@ function buildKeeper(
         stats: () => ({ segments: 1, segmentBytes: 0, pendingAppends: 0, batches: 0, syncs: 0, entries: 0, bytes: 0 }),
       },
       compacted: log,
+      origins: { mayRecordSnapshot: () => true },
       catchUp: { release: (index) => asked.push(`release ${index}`) },
     },
     { snapshotCount: 1000, catchUpEntries: 1_000_000, ...options },

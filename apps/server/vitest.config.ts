@@ -26,7 +26,7 @@ export default sharedConfig({
     "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
     "test/core/snapshot/overlaps.test.ts",
     "test/core/witness/claims.test.ts",
-    "test/origin/{start-decisions,running-decisions}.test.ts",
+    "test/origin/{start-decisions,running-decisions,search}.test.ts",
     "test/features/backup/faulty-target.test.ts",
     "test/features/diagnosis/link-faults.test.ts",
     "test/cluster/{migrating,catch-up,insight,change-times,masking-latency}.test.ts",

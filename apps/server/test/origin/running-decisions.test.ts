@@ -33,8 +33,8 @@ const logs = {
 };
 
 /** The member itself has the ID 1. */
-const memberships = {
-  "three-unstarted": { listed: [1n, 2n, 3n], started: [] as bigint[], removed: [] as bigint[] },
+const memberships: Record<string, Record<"listed" | "started" | "removed", readonly bigint[]>> = {
+  "three-unstarted": { listed: [1n, 2n, 3n], started: [], removed: [] },
   "three-started": { listed: [1n, 2n, 3n], started: [1n, 2n, 3n], removed: [] },
   "only-self-started": { listed: [1n, 2n, 3n], started: [1n], removed: [] },
   alone: { listed: [1n], started: [1n], removed: [] },
@@ -169,7 +169,11 @@ it("compacts the log as recorded", async () => {
     at: { stop: true, "snapshot-count": false },
   };
   const tables = await decisionTables(inputs, async ({ at: isStop, ...given }) => {
-    const plain = { recovered: undefined, migration: undefined, members: memberships["three-started"] };
+    const plain = {
+      recovered: undefined,
+      migration: undefined,
+      members: { listed: [1n, 2n, 3n], started: [1n, 2n, 3n], removed: [] },
+    };
     const member = await runningMember({ ...given, ...plain });
     let isRecorded = false;
     const saveSnapshot = (_: unknown, done: () => void): void => {

@@ -146,7 +146,9 @@ const hasGeneration = ({ generation, logOrigin }: Member["markers"]): boolean =>
   generation !== undefined || logOrigin?.includes("generation") === true;
 
 export function written(member: Member, { file, text }: machine.Write): Member {
-  const { generation, logOrigin, origin, recovered } = { ...member.markers, [file]: text };
+  const changed: Member["markers"] = { ...member.markers, [file]: text };
+  // A fixed order of the keys makes equal markers look alike.
+  const { generation, logOrigin, origin, recovered } = changed;
   const markers = { generation, logOrigin, origin, recovered };
   return { ...member, markers, wasCopied: member.wasCopied && !hasGeneration(markers) };
 }

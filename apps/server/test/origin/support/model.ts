@@ -81,12 +81,17 @@ export function originModel(bounds: Bounds, rules: Rules = realRules): Model<Wor
       path.add(key);
       future = futures.get(key);
       if (future !== undefined) break;
-      const move = cluster.moves(hosts).find(([, next]) => !path.has(cluster.keyOf(next)));
-      if (move === undefined) future = judge(hosts, adviceSteps);
-      else hosts = move[1];
+      const next = firstMove(hosts, path);
+      if (next === undefined) future = judge(hosts, adviceSteps);
+      else hosts = next;
     }
     for (const key of path) futures.set(key, future);
     return future;
+  }
+
+  function firstMove(hosts: Hosts, visited: ReadonlySet<string>): Hosts | undefined {
+    for (const [, next] of cluster.moves(hosts)) if (!visited.has(cluster.keyOf(next))) return next;
+    return undefined;
   }
 
   function judge(hosts: Hosts, adviceSteps: number): Future {
@@ -172,7 +177,7 @@ export function originModel(bounds: Bounds, rules: Rules = realRules): Model<Wor
     const late = first[2] as Member;
     let hosts = cluster.with(first, { ...late, isRetired: true });
     while (!hosts.slice(0, 2).every((member) => cluster.serves(hosts, member))) {
-      hosts = cluster.moves(hosts).next().value[1];
+      hosts = firstMove(hosts, new Set()) as Hosts;
     }
     return cluster.with(hosts, late);
   }

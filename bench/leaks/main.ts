@@ -2,7 +2,7 @@
 //
 // What each repeated operation leaves behind in a leader and a follower, and what that amounts to in a year. Needs Linux with glibc, and openssl.
 // The workloads are requests, other-requests, clients, monitoring, compactions, maintenance, faults, replacements and claims.
-// `planted` checks the measurement. The full form takes about ten minutes, and --quick about five.
+// `planted` checks the measurement. The full form takes about 15 minutes, and --quick about seven.
 // The exit status is 1 if anything has grown in eight consecutive rounds, or if a planted leak was not found.
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
@@ -94,5 +94,5 @@ await check("the members run without an incident", async () => {
   if (chosen.includes("planted")) await check("planted leaks are found", () => findPlantedLeaks(stage));
 });
 console.log(leaksTable(results));
-save(values.json, { ...facts, phases: results });
+save(values.json, { ...facts, form, phases: results });
 await finishChecks();

@@ -11,7 +11,7 @@ import { below, bytes, repeat } from "./workload.ts";
 /** Longer than the shortened histories. */
 const settleMs = 2500;
 const fillerWrites = 200;
-const namesShown = 10;
+const namesShown = 40;
 
 export type Plan = Readonly<{
   round(): Promise<void>;
@@ -68,7 +68,10 @@ export async function measure(
       const growth = findGrowth(checkpoints);
       const byDesign = growth.filter(({ name }) => expected.some((pattern) => pattern.test(name)));
       const leaks = growth.filter((one) => !byDesign.includes(one));
-      const names = leaks.length > namesShown ? `${leaks.length} values` : leaks.map(({ name }) => name).join(", ");
+      const names =
+        leaks.length > namesShown
+          ? `${leaks.length} values`
+          : leaks.map(({ name, series }) => `\n  ${name}: ${series.join(" ")}`).join("");
       console.log(`round ${rounds}, ${member.name}${names && `; still rising: ${names}`}`);
       if (rounds < (leaks.length > 0 ? roundsMax : roundsMin)) continue;
       measurements.push({ member: member.name, checkpoints, leaks, byDesign });

@@ -5,6 +5,7 @@ import { explanations } from "./explanations.mjs";
 import { kubernetesText } from "./kubernetes.mjs";
 import { earlierPlanesText } from "./earlier-planes.ts";
 import { largeStoresText, largestStoreText } from "./large-stores.ts";
+import { leaksText } from "./leaks.ts";
 import { podsEarlierText, podsReadsText, podsVariantsText } from "./pods.ts";
 import { releaseText } from "./release.ts";
 import { rulesText } from "./rules.ts";
@@ -122,6 +123,7 @@ export function makeFullResults(data) {
     scaleText(scale),
     schedulingText(data.scheduling),
     witnessText(...data.witness),
+    ...(data.leaks === undefined ? [] : [leaksText(data.leaks)]),
     diagnosisText(data.diagnosis),
     rulesText,
     microText(micro),

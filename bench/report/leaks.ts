@@ -11,7 +11,8 @@ export type PhaseResult = Readonly<{
   members: readonly MemberSeries[];
 }>;
 
-export type LeaksRun = Pick<Run, "date" | "machine"> & Readonly<{ phases: readonly PhaseResult[] }>;
+export type LeaksRun = Pick<Run, "date" | "machine"> &
+  Readonly<{ form: "quick" | "full"; phases: readonly PhaseResult[] }>;
 
 const mebibyte = 2 ** 20;
 const goalBytes = 20 * mebibyte;
@@ -83,7 +84,7 @@ export function leaksText(run: LeaksRun): string {
   const total = (column: "found" | "resolution"): string => inMebibytes(sum(year.map((row) => row[column])));
   return `## A projected year
 
-\`pnpm bench leaks\` ([method](README.md#leaks)), ${provenance(run)}. The goal is that a year adds at most 20 MiB to a member whose bounded histories and caches are full.
+\`pnpm bench leaks${run.form === "quick" ? " --quick" : ""}\` ([method](README.md#leaks)), ${provenance(run)}. The goal is that a year adds at most 20 MiB to a member whose bounded histories and caches are full.
 The growth that was found amounts to **${total("found")} MiB a year**. The table has repetitions at one member, and MiB a year at the leader or the follower, whichever is worse.
 
 ${leaksTable(run.phases)}

@@ -44,6 +44,7 @@ export function makeReport() {
     podsEarlier: ["pods-earlier", "pods-earlier-random"].map(optional),
     podsEarlierDefrag: optional("pods-earlier-defrag"),
     neighbors: optional("neighbors"),
+    leaks: optional("leaks"),
     flood: results("flood"),
     scheduling: results("scheduling"),
     micro: results("micro"),

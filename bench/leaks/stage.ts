@@ -176,10 +176,14 @@ export class Stage {
   async backUp(): Promise<void> {
     const bases = () => [...this.bucket.objects.keys()].filter((name) => name.includes("/base/"));
     const before = bases();
-    await eventually(() => this.at(this.observed[0]).call("Insight/BackupNow"));
-    await until(
-      () => `one new base instead of ${bases()}`,
-      () => bases().length === 1 && !before.includes(String(bases()[0])),
+    const isReplaced = (): boolean => bases().length === 1 && !before.includes(String(bases()[0]));
+    // A change of the leader cancels the request.
+    await eventually(
+      async () => {
+        await this.at(this.observed[0]).call("Insight/BackupNow");
+        await until(() => `one new base instead of ${bases()}`, isReplaced, { withinMs: 20_000 });
+      },
+      { withinMs: 180_000 },
     );
   }
 

@@ -3,6 +3,7 @@ import { MigrationMember_Hash as Hash } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerQuestion, PeerQuestions, unknownQuestion } from "../../src/core/peers/peer-questions.js";
 import { Proposals } from "../../src/core/propose/proposals.js";
+import { DivergenceCheck } from "../../src/features/migration/divergence-check.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { first, migratingCluster, second, third } from "../support/migrating-cluster.js";
@@ -236,6 +237,45 @@ describe("a full comparison", () => {
     await harness.cluster.advance(300_000);
     expect(calls.map(({ isOver }) => isOver)).toEqual([true, true]);
     expect(scans.map(({ id }) => id)).toEqual([third]);
+  });
+});
+
+describe("a full comparison stops no member", () => {
+  it("if a remembered compaction at revision 0 makes the hashes incomparable", async () => {
+    const { harness, stopped } = await migratingCluster(mustStart, "3.4.23");
+    await harness.must(first, "KV/Put", { key: "a" });
+    await harness.must(first, "KV/Compact", { revision: 0n });
+    await compact(harness);
+    expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("could not be compared"));
+    await harness.must(first, "KV/Put", { key: "b" });
+    await harness.level();
+    await harness.must(first, "Migration/Finish", {});
+    expect(stopped.size).toBe(0);
+  });
+
+  it("if the confirmation would ask an etcd member that may still be scanning", async () => {
+    const [asked, halt] = [[] as MemberId[], vi.fn()];
+    const ids = [first, second, third];
+    const learner = 4n as MemberId;
+    const ask = async (kind: number, _body: unknown, _codec: unknown, { members }: { members: MemberId[] }) => {
+      if (kind === PeerQuestion.hashKv) asked.push(...members);
+      const answer = { hash: 2, compactRevision: -1n, hashRevision: 5n, header: { revision: 5n } };
+      return kind === PeerQuestion.hashKv && members[0] === third ? [] : [{ member: members[0], answer }];
+    };
+    const state = {
+      member: learner,
+      mvcc: { revision: 5, size: () => ({ inUseBytes: 0 }), hashKv: async () => ({ hash: 1 }) },
+      membership: { get: (id: MemberId) => ({ isLearner: id === learner }), voters: () => ids },
+      compatibility: { peer: () => ({ kind: "etcd", version: "3.7.1" }) },
+    };
+    const parts = { state, others: { ids, ask, nameOf: String }, questions: new PeerQuestions(), halt };
+    const check = new DivergenceCheck(
+      { ...parts, leader: () => third, isConnected: () => true, caughtUp: async () => true } as never,
+      { clock: { wallMs: () => 0, after: (_: number, run: () => void) => run() }, logger: { error() {} } } as never,
+    );
+    expect([...(await check.compareAll(() => true)).members.keys()]).toEqual([first, second]);
+    expect(asked).toEqual(ids);
+    expect(halt).not.toHaveBeenCalled();
   });
 });
 

@@ -73,8 +73,14 @@ export class DivergenceCheck {
    */
   async compareAll(isWanted: () => boolean): Promise<Comparison> {
     this.#callers.add(isWanted);
-    const goesOn = (): boolean => !this.#isStopped && [...this.#callers].some((wants) => wants());
-    this.#scanning ??= this.#check(() => scannedHashes(this.#parts, goesOn)).finally(() => {
+    let isEtcdBusy = false;
+    const goesOn = (): boolean => !this.#isStopped && !isEtcdBusy && [...this.#callers].some((wants) => wants());
+    const gather = async (): Promise<Hashes | undefined> => {
+      const hashes = await scannedHashes(this.#parts, goesOn);
+      isEtcdBusy = hashes?.isEtcdBusy === true;
+      return hashes;
+    };
+    this.#scanning ??= this.#check(gather).finally(() => {
       this.#scanning = undefined;
       this.#callers.clear();
     });
@@ -96,12 +102,13 @@ export class DivergenceCheck {
     let comparison = await this.#compare(gather);
     const suspects = this.#outvoted(comparison);
     if (suspects.size > 0) {
-      this.known.add(comparison, this.#ports.clock.wallMs());
       await this.#pause();
-      comparison = await this.#compare(gather);
-      for (const [id, majority] of this.#outvoted(comparison)) {
-        if (suspects.has(id)) await this.#stopMember(id, majority, comparison.revision);
+      const again = await this.#compare(gather);
+      for (const [id, majority] of this.#outvoted(again)) {
+        if (suspects.has(id)) await this.#stopMember(id, majority, again.revision);
       }
+      this.known.add(comparison, this.#ports.clock.wallMs());
+      if (again !== unchecked) comparison = again;
     }
     const differing = [...comparison.members].filter(([, { isEqual }]) => !isEqual);
     if (differing.length > 0) {

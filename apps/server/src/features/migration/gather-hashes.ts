@@ -12,6 +12,8 @@ export type Hashes = Readonly<{
   peers: readonly PeerHash[];
   /** The members that have applied all entries, and have still not reached the revision. */
   lacking?: readonly MemberId[];
+  /** An etcd member has not responded, and may still be scanning. */
+  isEtcdBusy?: boolean;
 }>;
 
 type Scanned = Readonly<{ member: MemberId; outcome: PeerHash | "lacking" | "not-scanned" | "unknown" }>;
@@ -98,7 +100,7 @@ export async function scannedHashes(sources: HashSources, goesOn: () => boolean)
   const all = [...ofEtcd, ...ofQuorate];
   const peers = all.flatMap(({ outcome }) => (typeof outcome === "string" ? [] : [outcome]));
   const lacking = all.filter(({ outcome }) => outcome === "lacking").map(({ member }) => member);
-  return own && { revision, own, peers, lacking };
+  return own && { revision, own, peers, lacking, isEtcdBusy: ofEtcd.at(-1)?.outcome === "unknown" };
 }
 
 /** Repeats the request only if the member has refused it, and may only be lagging. */
@@ -127,7 +129,7 @@ async function scan(
   }
   if (found === "future") return isCaughtUp ? "lacking" : "not-scanned";
   if (typeof found === "string") return found;
-  if (isCaughtUp && found.revision < revision) return "lacking";
+  if (isCaughtUp && found.newestRevision < revision) return "lacking";
   // Quorate 0.5.0 does not state its newest revision. In an idle cluster, it must refuse the next one.
   if (found.newestRevision > 0 || isEtcd(state, member) || state.mvcc.revision > revision) return found;
   const next = await ask(revision + 1);

@@ -22,6 +22,8 @@ export async function runOnce(
   if (last !== undefined && last.value >= due.getTime()) return false;
 
   await job(signal);
+  // The job may have returned early because of the signal, while the cluster still holds the lock for this replica.
+  signal.throwIfAborted();
 
   // This write fails if the lock was lost, so a late replica cannot overwrite the record of a newer run.
   await client.transact(async (view) => view.put(completed, name, due.getTime()), { lock });

@@ -170,7 +170,8 @@ export class ClientWork {
     const id = this.#log.nextId();
     const { isSerializable, revisionsBack } = action;
     const request = { kind: "range", ...spanFrom(action.key, action.keys) } as const;
-    const asked = revisionsBack === 0 ? 0 : Math.max(1, this.#world.truth.revision - revisionsBack);
+    const asked =
+      revisionsBack === 0 ? 0 : Math.max(this.#world.truth.base, this.#world.truth.revision - revisionsBack);
     const compacted = this.#compacted;
     const read = (message: Uint8Array): Answer => {
       const { header, kvs } = RangeResponse.decode(message);
@@ -236,7 +237,7 @@ export class ClientWork {
   }
 
   #compact(at: MemberId, revisionsBack: number): void {
-    const revision = Math.max(1, this.#world.truth.revision - revisionsBack);
+    const revision = Math.max(this.#world.truth.base, this.#world.truth.revision - revisionsBack);
     this.compactionAsked = Math.max(this.compactionAsked, revision);
     const message = CompactionRequest.encode({ revision: BigInt(revision), physical: revisionsBack % 2 === 0 });
     this.#world.unary(at, "/etcdserverpb.KV/Compact", message, (end) => {

@@ -3,10 +3,12 @@ import { SimFailure } from "./sim-failure.js";
 
 /** The keys at each revision of a finished run. */
 export class PastStates {
-  /** From revision 1 on. */
+  /** From the base on. */
   readonly all: KeySpace[] = [new KeySpace()];
+  readonly #base: number;
 
-  constructor(revisions: readonly HistoryRevision[]) {
+  constructor(revisions: readonly HistoryRevision[], base = 1) {
+    this.#base = base;
     for (const { revision, events } of revisions) {
       const space = this.at(revision - 1).copy();
       for (const event of events) space.apply(event, revision);
@@ -15,7 +17,8 @@ export class PastStates {
   }
 
   at(revision: number): KeySpace {
-    const space = this.all[revision - 1];
+    // A new member is at revision 1 until it has caught up. The base has no keys either.
+    const space = this.all[revision === 1 ? 0 : revision - this.#base];
     if (space === undefined) throw new SimFailure("exact responses", `revision ${revision} does not exist`);
     return space;
   }

@@ -141,7 +141,15 @@ export type Setting = Readonly<{
   hasBackup?: boolean | undefined;
   /** The first member accepts only data format 1 until it is restarted, so the records are converted during the run. */
   hasOldFormat?: boolean | undefined;
+  /** Where the cluster's counters start. Absent: it is a new cluster. */
+  counters?: Counters | undefined;
 }>;
+
+/**
+ * What only grows in a cluster's life. `row` numbers the changes in the database, `request` is the 48-bit part of a
+ * request ID, and `uptimeMs` is what the monotonic clocks show.
+ */
+export type Counters = Readonly<Record<"revision" | "row" | "index" | "term" | "request" | "uptimeMs", number>>;
 
 /** A run: a seed for all that chance decides while it goes on, and what is to happen. */
 export type Plan = Readonly<{ seed: number; setting: Setting; faultsMs: number; steps: readonly Step[] }>;

@@ -61,7 +61,7 @@ function checkContent(store: Mvcc, { revisions, past }: History): void {
   cursor.close();
   mustEqual(`its keys at revision ${oldest}`, records.map(decodeRecord).map(stateOf), past.at(oldest).range(allKeys));
 
-  for (const { revision, events } of revisions.slice(oldest - 1, store.revision - 1)) {
+  for (const { revision, events } of between(revisions, oldest, store.revision)) {
     const { changes } = store.history(revision as Revision, { revisionsMax: 1, bytesMax: 1e9 });
     const found = changes
       .map(decodeChange)
@@ -74,7 +74,7 @@ function checkContent(store: Mvcc, { revisions, past }: History): void {
 async function rollForward(path: string, { revisions, past }: History): Promise<void> {
   await using store = openKeyValueStore(path, { ...storeOptions, values: "bytes" });
   const watch = store.watch();
-  for (const { revision, events } of revisions.slice(store.revision - 1)) {
+  for (const { revision, events } of between(revisions, store.revision, Number.POSITIVE_INFINITY)) {
     await store.transaction((writer) => {
       for (const event of events) {
         if (event.kind === "put") writer.put(event.key, Buffer.from(event.value, "latin1"));
@@ -89,13 +89,16 @@ async function rollForward(path: string, { revisions, past }: History): Promise<
     if (revision % 50 === 0) await store.compact(revision);
   }
   const found = store.list().map((entry) => ({ ...entry, value: latin1(entry.value) }));
-  const expected = past.at(revisions.length + 1).range(allKeys);
+  const expected = past.at(revisions.at(-1)?.revision ?? store.revision).range(allKeys);
   mustEqual(
     "its final keys",
     found,
     expected.map(({ lease: _, ...state }) => state),
   );
 }
+
+const between = (revisions: readonly HistoryRevision[], after: number, last: number): HistoryRevision[] =>
+  revisions.filter(({ revision }) => revision > after && revision <= last);
 
 const pairOf = (event: KeyEvent) => [event.key, event.kind === "put" ? event.value : undefined];
 

@@ -92,6 +92,8 @@ export type RunResult = Readonly<{
   traceHash: string;
   counts: RunCounts;
   generated?: GeneratedRun | undefined;
+  /** How far the counters have come, if the plan has set their start. `requests` are those of the founders' first processes. */
+  reached?: Readonly<{ revision: number; index: number; term: number; requests: readonly number[] }> | undefined;
   failure: Readonly<{ rule: string; text: string; atMs: number }> | undefined;
 }>;
 
@@ -180,7 +182,10 @@ class Run {
     }
     if (failure !== undefined) this.#world.note(`failed: ${failure.rule}: ${failure.text}`);
     const counts = this.#counts();
-    return { plan: this.#plan, traceHash: this.#trace.digest(), counts, failure };
+    const { counters, truth } = this.#world;
+    const { index = 0, term = 0 } = (counters && truth.lastEntry) ?? {};
+    const reached = counters && { revision: truth.revision, index, term, requests: counters.nextRequests() };
+    return { plan: this.#plan, traceHash: this.#trace.digest(), counts, failure, reached };
   }
 
   async #suffer(): Promise<void> {
@@ -338,12 +343,18 @@ class Run {
   #checkEnd(): void {
     this.#log.close();
     this.#locks?.check();
-    const { revisions } = this.#world.truth;
-    const past = new PastStates(revisions);
+    const { revisions, base } = this.#world.truth;
+    const past = new PastStates(revisions, base);
     for (const watcher of this.#watchers) watcher.check(revisions, past);
     this.#mixed.check(past);
-    const { operations, sightings } = this.#log;
-    const [fault] = checkHistory({ operations, revisions, sightings });
+    const { sightings } = this.#log;
+    // A new member serves stale reads at revision 1 until it has caught up. The base has no keys either.
+    const operations = this.#log.operations.map((operation) => {
+      const { isSerializable, outcome } = operation;
+      const isBeforeBase = isSerializable === true && outcome.kind === "done" && outcome.revision === 1;
+      return isBeforeBase ? { ...operation, outcome: { ...outcome, revision: base } } : operation;
+    });
+    const [fault] = checkHistory({ operations, revisions, sightings, base });
     if (fault !== undefined) {
       const { rule, revision, operation, text } = fault;
       throw new SimFailure(`strictly serializable, ${rule}`, `revision ${revision}, operation ${operation}: ${text}`);
@@ -354,7 +365,7 @@ class Run {
     const { archive, cluster, truth } = this.#world;
     const directory = mkdtempSync(join(tmpdir(), "quorate-sim-restore-"));
     try {
-      const history = { revisions: truth.revisions, past: new PastStates(truth.revisions) };
+      const history = { revisions: truth.revisions, past: new PastStates(truth.revisions, truth.base) };
       for (const snapshot of this.#maintenance.snapshots.slice(-2)) {
         await checkRestored(snapshot, directory, history);
         this.#restored.restoredSnapshots++;
@@ -402,7 +413,7 @@ class Run {
       simulatedMs: this.#world.nowMs(),
       operations: this.#work.counts.asked,
       done: this.#work.counts.done,
-      revisions: truth.revision,
+      revisions: truth.revision - truth.base + 1,
       events: this.#watchers.reduce((sum, { events }) => sum + events, 0),
       fragments: this.#watchers.reduce((sum, { fragments }) => sum + fragments, 0),
       elections: truth.elections,

@@ -8,7 +8,7 @@ import { openReplica } from "@quorate/server/replay";
 import { type MemberWorld, SimulatedRandom } from "@quorate/testkit";
 import { SimFailure } from "./sim-failure.js";
 
-const settings = {
+const defaults = {
   url: "file:///archive",
   lagMaxMs: 500,
   baseEveryMs: 10_000,
@@ -23,8 +23,10 @@ export class SimArchive {
   readonly close: () => void;
   readonly #objects = new Map<string, Uint8Array>();
   readonly #random: SimulatedRandom;
+  readonly #settings: typeof defaults;
 
-  constructor(seed: number) {
+  constructor(seed: number, settings: Partial<typeof defaults> = {}) {
+    this.#settings = { ...defaults, ...settings };
     this.#random = new SimulatedRandom(seed + 12_000_017);
     this.close = makeNodeDeterministic(this.#random.fork());
   }
@@ -34,7 +36,7 @@ export class SimArchive {
     const heldBytesMax = this.#random.pick([2000, 1_000_000]);
     return {
       createBackup: (source, member, ports) =>
-        new ContinuousBackup(source, { ...member, ...settings, heldBytesMax }, { ...ports, disk, store }),
+        new ContinuousBackup(source, { ...member, ...this.#settings, heldBytesMax }, { ...ports, disk, store }),
     };
   }
 
@@ -44,9 +46,19 @@ export class SimArchive {
     return timelines.some(({ ranges }) => ranges.some(({ to }) => to.revision >= revision));
   }
 
+  /** Whether the state at exactly `revision` can be restored. */
+  async covers(revision: number): Promise<boolean> {
+    const ranges = (await readCatalog({ store: this.#open() })).flatMap(({ ranges }) => ranges);
+    return ranges.some(({ from, to }) => from.revision <= revision && revision <= to.revision);
+  }
+
+  get objectCount(): number {
+    return this.#objects.size;
+  }
+
   /** Restores every base and replays every entry. The result must have the cluster's final HashKV. */
   async verify(directory: string, hash: number): Promise<void> {
-    const archive = { store: this.#open(), key: settings.key };
+    const archive = { store: this.#open(), key: this.#settings.key };
     const hashes = [];
     for (const timeline of await readCatalog(archive)) {
       const { problems, latest } = await verifyTimeline(archive, { timeline, directory }, { openReplica });

@@ -4,6 +4,7 @@ import { type MvccPorts, isDamage } from "@quorate/mvcc";
 import { calmNetwork, type NetworkFaults, type MemberWorld, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
 import type { MemberOptions, MemberRecord, OpenPorts } from "@quorate/server";
 import type { Status } from "@quorate/transport";
+import { LargeCounters } from "./aging/large-counters.js";
 import { type Caller, type Client, type Connection, type Ending, root, SimStream, SimUnary } from "./call.js";
 import { drawLimits } from "./drawn-limits.js";
 import type { Setting } from "./plan.js";
@@ -47,6 +48,7 @@ export class SimWorld {
   readonly setting: Setting;
   readonly archive: SimArchive | undefined;
   readonly witness: SimWitness | undefined;
+  readonly counters: LargeCounters | undefined;
   readonly runtimes = new SimRuntimes();
   /** For what clients draw while the run goes on. */
   readonly random: SimulatedRandom;
@@ -76,7 +78,8 @@ export class SimWorld {
     const time = { after, note: (text: string) => this.note(text) };
     this.witness = options.setting.hasWitness === true ? new SimWitness(options.seed, time) : undefined;
     this.trace = options.trace;
-    this.truth = new Truth(options.leases);
+    this.truth = new Truth(options.leases, options.setting.counters?.revision);
+    this.counters = options.setting.counters && new LargeCounters(options.setting.counters);
     const witness = {
       truth: this.truth,
       trace: this.trace,
@@ -92,17 +95,20 @@ export class SimWorld {
       network: this.goodNetwork,
       createMember: (world) => {
         this.#catchDamage(world.member);
+        this.counters?.setUptime(world.clock, this.nowMs());
         const known = this.#joiners.get(world.member);
         const options = memberOptions(this.setting, world.member, this.#founders);
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
-        return open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness, {
-          ...this.#storePorts(world),
-          // The tokens of drawn clients expire during their faults.
-          ...(this.setting.clientsSeed !== undefined && { tokens: new SimpleTokens({ ttlMs: 4000 }, world) }),
-          memory: this.setting.hasMemoryPressure ? this.runtimes.start(world.clock, this.random.fork()) : undefined,
-          ...this.archive?.portsOf(world),
-          ...this.witness?.portsOf(world),
-        });
+        const start = () =>
+          open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness, {
+            ...this.#storePorts(world),
+            // The tokens of drawn clients expire during their faults.
+            ...(this.setting.clientsSeed !== undefined && { tokens: new SimpleTokens({ ttlMs: 4000 }, world) }),
+            memory: this.setting.hasMemoryPressure ? this.runtimes.start(world.clock, this.random.fork()) : undefined,
+            ...this.archive?.portsOf(world),
+            ...this.witness?.portsOf(world),
+          });
+        return this.counters?.open(world, this.#founders, start) ?? start();
       },
       onDark: (member) => {
         this.connectionsLost(member);
@@ -117,13 +123,14 @@ export class SimWorld {
     this.random = this.cluster.random.fork();
   }
 
-  /** Sets up the founders and starts them. */
-  async found(): Promise<void> {
+  /** Sets up the founders and starts them. @param limitMs for each of the two steps; a minute by default. */
+  async found(limitMs?: number): Promise<void> {
+    if (this.counters !== undefined) this.cluster.clock.jumpWall(this.counters.wallMs - this.cluster.clock.wallMs());
     this.#founders = Array.from({ length: this.setting.members }, (_, at) => BigInt(at + 1) as MemberId);
     for (const member of this.#founders) this.cluster.add(member).syncMs = { min: 0, max: this.setting.syncMs };
-    await this.cluster.finished(Promise.all(this.#founders.map((member) => this.start(member))));
+    await this.cluster.finished(Promise.all(this.#founders.map((member) => this.start(member))), limitMs);
     const ready = this.#founders.map((member) => this.cluster.get(member).member.ready);
-    await this.cluster.finished(Promise.all(ready));
+    await this.cluster.finished(Promise.all(ready), limitMs);
   }
 
   /** The network when nothing troubles it. */

@@ -28,6 +28,7 @@ export interface LeaseJudge {
 export class Truth {
   /** When each member last began to receive a snapshot. */
   readonly snapshotAtMs = new Map<MemberId, number>();
+  readonly base: number;
   readonly #entries = new Map<number, Entry>();
   readonly #leaders = new Map<number, MemberId>();
   readonly #revisions: Made[] = [];
@@ -35,13 +36,15 @@ export class Truth {
   readonly #space = new KeySpace();
   readonly #leases: LeaseJudge;
 
-  constructor(leases: LeaseJudge) {
+  /** @param base the revision at which the cluster starts, without keys. */
+  constructor(leases: LeaseJudge, base = 1) {
+    this.base = base;
     this.#leases = leases;
   }
 
   /** The newest revision that a member has applied. */
   get revision(): number {
-    return this.#revisions.length + 1;
+    return this.#revisions.length + this.base;
   }
 
   get revisions(): readonly HistoryRevision[] {
@@ -55,6 +58,11 @@ export class Truth {
 
   get committedEntries(): number {
     return this.#entries.size;
+  }
+
+  /** The committed entry with the highest index. */
+  get lastEntry(): Entry | undefined {
+    return this.#entries.get(Math.max(...this.#entries.keys()));
   }
 
   leads(member: MemberId, term: Term): void {
@@ -98,7 +106,7 @@ export class Truth {
 
   #made(member: MemberId, changes: readonly Change[], options: { atMs: number; isExpiry: boolean }): void {
     const { revision } = changes[0] as Change;
-    const known = this.#revisions[revision - 2];
+    const known = this.#revisions[revision - this.base - 1];
     if (known !== undefined) return this.#compare(member, changes, known);
     if (revision !== this.revision + 1) {
       throw new SimFailure("equal state", `${member} makes revision ${revision} after ${this.revision}`);

@@ -29,9 +29,9 @@ export class WatchClient {
   #fragments: Event[] = [];
   readonly #seen: Seen[] = [];
   readonly #gaps: { from: number; to: number }[] = [];
-  #next = 2;
+  #next: number;
   /** The server has promised that nothing at or below comes any more. */
-  #promised = 1;
+  #promised: number;
   #stream: { write(message: Uint8Array): void; close(): void } | undefined;
   #heardMs = 0;
   /** Counts the streams, so that a late word of an old one is not taken for one of the present one. */
@@ -42,6 +42,8 @@ export class WatchClient {
   constructor(parts: { world: SimWorld; log: OperationLog; range: { key: string; end: string }; varied?: Varied }) {
     this.#varied = parts.varied;
     this.#world = parts.world;
+    this.#promised = parts.world.truth.base;
+    this.#next = this.#promised + 1;
     this.#log = parts.log;
     this.#range = parts.range;
   }

@@ -7,6 +7,7 @@ import { runDaemon } from "./process/daemon.js";
 import { endAtOnce } from "./process/end-at-once.js";
 import { endWithParent } from "./process/end-with-parent.js";
 import { keepSignalsAsFirstProcess } from "./process/first-process.js";
+import { declineHugePages } from "./process/huge-pages.js";
 import { startMemberThreads } from "./process/member-threads.js";
 import { nameProcess } from "./process/process-name.js";
 import { realProcess, realProcessView, realWait } from "./process/real-process.js";
@@ -41,6 +42,7 @@ export async function run(loader: Loader): Promise<void> {
     return;
   }
   await runDaemon(world, async (context) => {
+    declineHugePages();
     const threads = startMemberThreads(context.config, loader.early);
     // What only says a version or refuses its settings need not load a database.
     const { memberStarter } = await import("./compose.js");

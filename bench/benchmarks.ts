@@ -40,6 +40,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
 
   ["scale", "scale/main.mjs", "many watchers, leases, connections and keys", "--kinds leases --most 10000 --seconds 0.2"],
   ["memory", "scale/memory.ts", "peak memory under a container's limit", "--keys 10000 --limits 0 --seconds 0.2"],
+  ["aging", "aging/main.ts", "whether a store levels off over many compactions", "--compactions 10 --samples 2 --objects 200 --changes 10"],
   ["connections", "connections/main.ts", "TLS connections under memory and CPU limits", "--most 50 --rounds 1", ["go", "openssl", "cgroups"]],
   ["connection-churn", "connections/churn.ts", "whether memory levels off over short connections", "--connections 100 --warm-up-minutes 0", ["go", "openssl"]],
   ["leaks", "leaks/main.ts", "what repeated operations leave behind, projected to a year", "--quick --only planted", ["openssl"]],

@@ -33,6 +33,10 @@ const sources = {
   mkfs: { probe: "has mkfs.btrfs mkfs.xfs lsattr", apt: "btrfs-progs xfsprogs e2fsprogs" },
   systemd: { probe: "has /lib/systemd/systemd", apt: "systemd" },
   containerd: { probe: "has containerd /usr/lib/cni/bridge", apt: "containerd containernetworking-plugins" },
+  "qemu-arm64": {
+    probe: "has qemu-aarch64 && ls /usr/aarch64-linux-gnu/lib/libstdc++.so.6",
+    apt: "qemu-user libstdc++6-arm64-cross",
+  },
   pwsh: { conda: "powershell" },
   kubernetes: { probe: "has kube-apiserver kube-scheduler kubectl", conda: "kubernetes-server kubernetes-client" },
   kubeadm: { probe: "has kubeadm kubelet", conda: "kubernetes-node" },
@@ -55,6 +59,9 @@ const sources = {
   tun: { probe: "unshare -n ip tuntap add mode tun" },
   cgroups: { probe: "[ -w /sys/fs/cgroup/memory ] || [ -w /sys/fs/cgroup/cgroup.subtree_control ]" },
   "cgroup-v1": { probe: "[ -w /sys/fs/cgroup/memory/tasks ] && grep -w overlay /proc/filesystems" },
+  "huge-pages": {
+    probe: `${root} [ -e /sys/kernel/mm/transparent_hugepage/enabled ] && printf '6.1\\n%s\\n' $(uname -r) | sort -CV`,
+  },
   "old-etcd": { probe: "etcd --version | grep 'etcd Version: 3.[45]'" },
   "new-etcd": { probe: `{ "$PEER_ETCD" --version || etcd --version; } | grep 'etcd Version: 3.[67]'` },
   history: { probe: "git cat-file -e b2d5f8c && git cat-file -e 81cb00c7" },

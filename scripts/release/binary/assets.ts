@@ -11,15 +11,19 @@ import { commandLineBundle, consoleSite, moduleParameters, serverBundle } from "
 export const root = join(import.meta.dirname, "../../..");
 
 const packageDirectory = (name: string): string => realpathSync(join(root, "node_modules", name));
-const { arch } = process;
 
-/** The addons for this processor and glibc, each with the package whose licence covers it. */
-export const addons: Readonly<Record<AddonName, Readonly<{ directory: string; file: string }>>> = {
-  crc32: addon("@node-rs/crc32", `../crc32-linux-${arch}-gnu/crc32.linux-${arch}-gnu.node`),
-  bcrypt: addon("@node-rs/bcrypt", `../bcrypt-linux-${arch}-gnu/bcrypt.linux-${arch}-gnu.node`),
-  sqlite: addon("better-sqlite3", `prebuilds/linux-${arch}.node`),
-  koffi: addon("koffi", `../@koromix/koffi-linux-${arch}/linux_${arch}/koffi.node`),
-};
+/** The addons for a processor and glibc, each with the package whose licence covers it. */
+export function addonsFor(arch: string): Readonly<Record<AddonName, Readonly<{ directory: string; file: string }>>> {
+  return {
+    crc32: addon("@node-rs/crc32", `../crc32-linux-${arch}-gnu/crc32.linux-${arch}-gnu.node`),
+    bcrypt: addon("@node-rs/bcrypt", `../bcrypt-linux-${arch}-gnu/bcrypt.linux-${arch}-gnu.node`),
+    sqlite: addon("better-sqlite3", `prebuilds/linux-${arch}.node`),
+    koffi: addon("koffi", `../@koromix/koffi-linux-${arch}/linux_${arch}/koffi.node`),
+  };
+}
+
+/** Those of this processor. */
+export const addons = addonsFor(process.arch);
 
 function addon(name: string, file: string): { directory: string; file: string } {
   return { directory: packageDirectory(name), file: join(packageDirectory(name), file) };

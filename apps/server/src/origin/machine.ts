@@ -66,8 +66,8 @@ export function openDirectory(
   let record = isEmpty ? undefined : storedRecord(directory);
   const writes: Write[] = [];
   const looksRestored = log.snapshot?.term === 1 && !log.hasEntries && hasDatabase;
-  // A record that has served is older than this restore.
-  if (looksRestored && (record?.snapshot === undefined || isVerified(record))) {
+  // A record that has served, or has seen a request, is older than this restore.
+  if (looksRestored && (record?.snapshot === undefined || isVerified(record) || record.generation !== undefined)) {
     const snapshot = directory.fingerprint();
     if (snapshot !== undefined) record = { snapshot, restoredIndex: log.snapshot.index };
     // An empty snapshot has no fingerprint, so only this marker shows that the operator wanted a new cluster.

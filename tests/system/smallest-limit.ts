@@ -36,7 +36,7 @@ try {
     report(`${commands.map((command) => command.slice(0, 2).join(" ")).join(", ")} (${measured})`);
   }
   if (hasHugePages) {
-    // A member keeps those that it got while Node started, 6 to 8 MiB. One that does not opt out has about 30.
+    // A member keeps those that it got while Node started, 6 to 12 MiB. One that does not opt out has about 30.
     assert.ok(hugeBytes() <= Math.min(hugeBytesAtStart, 16 * 2 ** 20), `${hugeBytes()} bytes are in huge pages`);
     report(`the members have opted out of huge pages, and keep ${hugeBytes() / 2 ** 20} MiB in them`);
   }

@@ -152,7 +152,7 @@ const deployed = (...needs: NonNullable<Suite["needs"]>): Options => ({
 // Suites start in this order, two at a time. Those that follow `long-tests` tolerate its load.
 // biome-ignore format: one row for each suite
 const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, command: string, inputs: string[], Options?])[] = [
-  ["default", "npm-test", 600, "npm test -- heavy", [], { ...alone, skips: quickSkips }],
+  ["default", "npm-test", 510, "npm test -- heavy", [], { ...alone, skips: quickSkips }],
   ["part", "checks", 120, "npm test -- checks", ["**/*.md", "{docs,bench,.github}/**", "*/*/bench/**", "{biome,knip}.json", "scripts/*/test/**",
     "scripts/{cluster,docs,qualify,released,tidy}/**", "tests/released/**"], { ...alone, needs: ["linux"] }],
   ["default", "fresh-start", 50, node("fresh-start.ts"), ["@server"], alone],

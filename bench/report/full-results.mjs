@@ -1,5 +1,6 @@
 // bench/RESULTS.md, as text.
 import { cellsOf, figure, headings, markdownTable, median, shown } from "../table.mjs";
+import { besideEtcdText } from "./beside-etcd.ts";
 import { diagnosisText } from "./diagnosis.ts";
 import { explanations } from "./explanations.mjs";
 import { kubernetesText } from "./kubernetes.mjs";
@@ -124,6 +125,7 @@ export function makeFullResults(data) {
     schedulingText(data.scheduling),
     witnessText(...data.witness),
     ...(data.leaks === undefined ? [] : [leaksText(data.leaks)]),
+    besideEtcdText(data.besideEtcd),
     diagnosisText(data.diagnosis),
     rulesText,
     microText(micro),

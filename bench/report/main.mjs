@@ -34,6 +34,7 @@ export function makeReport() {
     grayClients: results("gray-clients"),
     witness: ["witness-faults", "witness-cost"].map(results),
     diagnosis: results("diagnosis"),
+    besideEtcd: ["beside-oldest-etcd", "beside-etcd"].map(results),
     pods: ["pods", "pods-random"].map(results),
     podsOnVolume: ["pods-volume", "pods-volume-random"].map(results),
     podsVariants: ["pods-3kb", "pods-three"].map(results),

@@ -64,6 +64,8 @@ export const stages: readonly Stage[] = [
   published("connection-churn", 1250, "connection-churn"),
   published("diagnosis", 1800, "diagnosis"),
   published("failover", 160, `failover ${peer}`),
+  published("beside-etcd", 1800, `beside-etcd ${peer}`),
+  published("beside-oldest-etcd", 1800, "beside-etcd --peer etcd"),
   published("latency", 170, `latency ${peer}`),
   published("gray-clients", 990, `gray-failures ${peer} --clients library,proxied --warm-up 5s --fault 20s`),
   published("neighbors", 390, `neighbors ${peer}`),

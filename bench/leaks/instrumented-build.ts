@@ -8,13 +8,25 @@ import { edits } from "./edits.ts";
 const root = join(import.meta.dirname, "../..");
 const bundle = "apps/server/dist/bundle";
 
+/** The entry points and the chunks that they load. Restoring a build from the cache leaves the chunks of other builds behind. */
+function readBundle(): Map<string, string> {
+  const scripts = readdirSync(join(root, bundle)).filter((name) => name.endsWith(".js"));
+  const loaded = new Set(scripts.filter((name) => /^[a-z-]+\.js$/.test(name)));
+  const texts = new Map<string, string>();
+  for (const file of loaded) {
+    const text = readFileSync(join(root, bundle, file), "latin1");
+    texts.set(file, text);
+    for (const name of scripts) if (text.includes(`/${name}"`)) loaded.add(name);
+  }
+  return texts;
+}
+
 /**
  * @returns the edited scripts of the bundle by their file names.
  * @throws unless each edit matches exactly once.
  */
 export function editBundle(): Map<string, string> {
-  const files = readdirSync(join(root, bundle)).filter((name) => name.endsWith(".js"));
-  const texts = new Map(files.map((file) => [file, readFileSync(join(root, bundle, file), "latin1")]));
+  const texts = readBundle();
   const edited = new Map<string, string>();
   for (const [pattern, replacement] of edits) {
     const places = [...texts].flatMap(

@@ -10,7 +10,7 @@ import { until } from "../kubelet/until.ts";
 import { provideVolumes } from "../kubelet/volumes.ts";
 import { isolate, nodeAddress } from "../sandbox/isolate.ts";
 import { checkCozystack } from "./cozystack.ts";
-import { checkEtcdOperator } from "./etcd-operator.ts";
+import { checkEtcdOperator, checkEtcdOperatorSwap } from "./etcd-operator.ts";
 import { checkKamaji, checkKamajiSwap } from "./kamaji.ts";
 import { env, kubectl } from "./resources.ts";
 
@@ -40,7 +40,8 @@ async function startNode(): Promise<void> {
 }
 
 const steps: Record<string, () => Promise<void>> = {
-  "pods of etcd's operator form a cluster, change its size and restart": () => checkEtcdOperator(image),
+  "the StatefulSet of etcd's operator forms a cluster, changes its size and restarts": () => checkEtcdOperator(image),
+  "the StatefulSet of etcd's operator swaps etcd one pod at a time": () => checkEtcdOperatorSwap(etcdImage, image),
   "pods of Cozystack's operator restore a snapshot, and stay alive during a repair": () => checkCozystack(image),
   "Kamaji's StatefulSet forms a cluster with TLS and authentication": () => checkKamaji(image),
   "Kamaji's StatefulSet swaps etcd when only its image changes": () => checkKamajiSwap(etcdImage, image),

@@ -16,7 +16,7 @@ function readBundle(): Map<string, string> {
   for (const file of loaded) {
     const text = readFileSync(join(root, bundle, file), "latin1");
     texts.set(file, text);
-    for (const name of scripts) if (text.includes(`/${name}"`)) loaded.add(name);
+    for (const name of scripts) if (text.includes(name)) loaded.add(name);
   }
   return texts;
 }

@@ -61,11 +61,16 @@ It is refused unless every member is running Quorate and has the same data. For 
 database and keeps serving. Unless --command-timeout is given, the command waits up to an hour for that.`,
   async run(context) {
     const session = await connectWithoutArguments(context);
-    context.warn(
-      "If all members run Quorate, they compare their data first. Each reads its whole database and keeps serving.",
-    );
-    const timeoutMs = comparisonTimeoutOf(context);
-    const answer = await orFailure(session.call(rpcs.migrationFinish, {}, { timeoutMs, isQuiet: true }));
+    const finish = async () => {
+      // This has the usual timeout, so the command waits long only for a cluster that responds.
+      const status = await session.call(rpcs.migrationStatus, {}, { timeoutMs: context.timeoutMs, isQuiet: true });
+      const { members, uncheckedSince } = status;
+      if (uncheckedSince > 0n && members.length > 1 && members.every(({ kind }) => kind === Kind.QUORATE)) {
+        context.warn("Comparing the data first. Each member reads its whole database and keeps serving.");
+      }
+      return session.call(rpcs.migrationFinish, {}, { timeoutMs: comparisonTimeoutOf(context), isQuiet: true });
+    };
+    const answer = await orFailure(finish());
     if (isEtcdResponse(answer)) {
       const { reached } = await surveyCluster(context, session);
       const names = reached.filter(({ runs }) => runs === "etcd").map(nameOf);

@@ -66,6 +66,8 @@ export const edits: readonly Edit[] = [
   [/(?<=this\.#kept\.size >= )keptMax\S*(?=\) this\.#kept = new Map)/, "2"],
   [/(?<=slots = new Array\()slotCount\S*(?=\))/, "1"],
   [/(?<=hash >>> 12\) & )63/, "0"],
+  // The spare output buffers of a listener.
+  [/(?<=constructor\(keepMax = )32/, "1"],
   // The last leaders.
   [/(?<=this\.changes\.slice\(0, )7/, "1"],
   [/(?<=this\.leaders\.slice\(-)7/, "1"],

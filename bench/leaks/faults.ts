@@ -84,6 +84,8 @@ async function awaitRedundancy(stage: Stage, member: MemberProcess): Promise<voi
 /** As in etcd, a removed member's ID is never admitted again, and its metric series stay until a restart. */
 export const keptOfRemovedMembers: readonly RegExp[] = [
   /(Membership\.#removed|Buckets\.#buckets|Family\.#series|HistogramCell\.#counts)$/,
+  // These hold the last handshake, whose header lists the removed members up to a limit.
+  /(Metadata\.wireFields|HpackDecoder\.scratch|BlockCache\.slots)$/,
   /^metric series$/,
   /^bytes of bucket.*\/base\//,
 ];

@@ -68,6 +68,8 @@ export const edits: readonly Edit[] = [
   [/(?<=hash >>> 12\) & )63/, "0"],
   // The spare output buffers of a listener.
   [/(?<=constructor\(keepMax = )32/, "1"],
+  // The weak references to large records that responses have held.
+  constant("notedMin", "128", 2),
   // The last leaders.
   [/(?<=this\.changes\.slice\(0, )7/, "1"],
   [/(?<=this\.leaders\.slice\(-)7/, "1"],

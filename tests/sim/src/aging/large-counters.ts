@@ -1,4 +1,4 @@
-// Gives the founders of a cluster the counters that they would have after years of work.
+// Gives the initial members of a cluster the counters that they would have after years of work.
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { type Clock, type LogIndex, type MemberId, silentLogger, silentMeter, type Term } from "@quorate/common";
@@ -17,14 +17,14 @@ const headStartMs = 4000;
 
 export class LargeCounters {
   readonly #start: Counters;
-  /** The request IDs of each founder's first process. */
+  /** The request IDs of each initial member's first process. */
   readonly #ids = new Map<MemberId, SimMember["member"]["front"]["ids"] | undefined>();
 
   constructor(start: Counters) {
     this.#start = start;
   }
 
-  /** The wall time at which the founders have to start, so that later processes continue their request IDs. */
+  /** The wall time at which the initial members have to start, so that later processes continue their request IDs. */
   get wallMs(): number {
     return requestEpochMs + Math.floor(this.#start.request / 256) - headStartMs;
   }
@@ -36,16 +36,20 @@ export class LargeCounters {
     clock.monotonicMs = () => monotonicMs() + offsetMs;
   }
 
-  /** The next request ID of each founder's first process. Call it at the end of a run. */
+  /** The next request ID of each initial member's first process. Call it at the end of a run. */
   nextRequests(): number[] {
     return [...this.#ids.values()].flatMap((ids) => ids?.next() ?? []);
   }
 
-  /** Before a founder's first process opens them, writes the files of a cluster whose keys are all deleted and compacted. */
-  async open(world: MemberWorld, founders: readonly MemberId[], open: () => Promise<SimMember>): Promise<SimMember> {
-    if (!founders.includes(world.member) || this.#ids.has(world.member)) return open();
+  /** Before an initial member's first process opens them, writes the files of a cluster whose keys are all deleted and compacted. */
+  async open(
+    world: MemberWorld,
+    initialMembers: readonly MemberId[],
+    open: () => Promise<SimMember>,
+  ): Promise<SimMember> {
+    if (!initialMembers.includes(world.member) || this.#ids.has(world.member)) return open();
     this.#ids.set(world.member, undefined);
-    await this.#writeFiles(world, founders);
+    await this.#writeFiles(world, initialMembers);
     const process = await open();
     const { ids } = process.member.front;
     while (ids.next() < this.#start.request);
@@ -53,9 +57,9 @@ export class LargeCounters {
     return process;
   }
 
-  async #writeFiles(world: MemberWorld, founders: readonly MemberId[]): Promise<void> {
+  async #writeFiles(world: MemberWorld, initialMembers: readonly MemberId[]): Promise<void> {
     const { revision, row } = this.#start;
-    const members = founders.map((id) => {
+    const members = initialMembers.map((id) => {
       return { id, name: `m${id}`, peerURLs: [`http://10.0.0.${id}:2380`], clientURLs: [], isLearner: false };
     });
     const applied = { index: this.#start.index as LogIndex, term: this.#start.term as Term };

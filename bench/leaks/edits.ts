@@ -43,6 +43,8 @@ export const edits: readonly Edit[] = [
   // The backup's times of revisions, and its pause between two runs of the retention.
   constant("pointsMax", "16384", 16),
   constant("pruneEveryMsMin", "\\w+", 0),
+  // The copy of the database that a leader keeps after it has sent a snapshot.
+  constant("releaseDelayMs", "3e4", 1000),
   // The terms of compacted log entries.
   constant("runsMax", "16384", 4),
   // What is remembered of recent connections, refused clients and certificates.

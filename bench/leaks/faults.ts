@@ -86,6 +86,8 @@ export const keptOfRemovedMembers: readonly RegExp[] = [
   /(Membership\.#removed|Buckets\.#buckets|Family\.#series|HistogramCell\.#counts)$/,
   // These hold the last handshake, whose header lists the removed members up to a limit.
   /(Metadata\.wireFields|HpackDecoder\.scratch|BlockCache\.slots)$/,
+  // A leader keeps one number for each peer in these until its term ends.
+  /(HeartbeatWatch\.#sentAtMs|ReadQueue\.#acknowledged)$/,
   /^metric series$/,
   /^bytes of bucket.*\/base\//,
 ];

@@ -22,6 +22,7 @@ const sources = {
   ip: { apt: "iproute2" },
   iptables: { apt: "iptables" },
   openssl: { apt: "openssl" },
+  faketime: { apt: "faketime" },
   nginx: { apt: "nginx" },
   haproxy: { apt: "haproxy" },
   promtool: { apt: "prometheus" },

@@ -231,6 +231,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "resize", 200, `${node("memory-limit.ts 256 1024")} && ${node("memory-limit.ts 1024 128")}`, system, limited],
   ["slow", "smallest-limit", 25, node("smallest-limit.ts"), [...system, "apps/ctl/src/process/spare-memory.ts"], limited],
   ["slow", "huge-pages", 30, node("smallest-limit.ts --huge-pages"), ["tests/system/{huge-pages,smallest-limit}.ts", inServer("process")], { ...alone, needs: ["cgroups", "namespaces", "huge-pages"] }],
+  ["slow", "certificate-renewals", 50, node("certificate-renewals.ts"), ["tests/system/certificate-renewals.ts", inServer("{certificates,listen}")], { needs: ["faketime", "openssl"] }],
   ["slow", "arm64", 240, node("arm64/main.ts"), ["tests/system/arm64/**", "scripts/release/binary/**", "packages/common/src/system/**"], { ...alone, needs: ["qemu-arm64", "openssl"] }],
   ["slow", "cpu-limit", 180, node("cpu-limit.ts"), system, limited],
   ["slow", "reconnecting-clients", 40, node("reconnecting-clients.ts"), [...system, "packages/transport/src/listener/**"], { ...alone, needs: ["cgroups", "openssl"] }],

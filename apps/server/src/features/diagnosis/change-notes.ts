@@ -203,12 +203,35 @@ export class ChangeNotes {
     return number;
   }
 
-  /** Thousands of programs on thousands of machines: those that come later are not told apart any more. */
   #add(user: string, client: string): number {
-    if (this.#names.length >= authorsMax) return nobody;
+    if (this.#names.length >= authorsMax) this.#forgetOlderAuthors();
     const number = this.#names.push(`${user.replaceAll("\n", "\\n")}\n${client === "" ? "\n" : client}`) - 1;
     const users = this.#numbers.get(client) ?? new Map<string, number>();
     this.#numbers.set(client, users.set(user, number));
     return number;
+  }
+
+  /**
+   * Keeps the authors of the latest changes, up to half of the table. Older changes keep only their time.
+   * Each block in the file has its own list of names, so the new numbers do not affect it.
+   */
+  #forgetOlderAuthors(): void {
+    const names = this.#names.slice();
+    const renumbered = new Map([[nobody, nobody]]);
+    this.#names.length = 1;
+    for (let run = this.#authors.length - 1; run >= 0; run--) {
+      const old = this.#authors[run] as number;
+      if (!renumbered.has(old) && this.#names.length < authorsMax / 2)
+        renumbered.set(old, this.#names.push(names[old] as string) - 1);
+      this.#authors[run] = renumbered.get(old) ?? nobody;
+    }
+    for (const [client, users] of this.#numbers) {
+      for (const [user, old] of users) {
+        const number = renumbered.get(old);
+        if (number === undefined) users.delete(user);
+        else users.set(user, number);
+      }
+      if (users.size === 0) this.#numbers.delete(client);
+    }
   }
 }

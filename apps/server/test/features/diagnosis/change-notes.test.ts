@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { clientText } from "../../../src/core/contract/client-text.js";
 import { ChangeNotes } from "../../../src/features/diagnosis/change-notes.js";
+import { decodeBlocks } from "../../../src/features/diagnosis/note-blocks.js";
 
 const ann = { user: "ann", client: clientText("10.0.0.7", "grpc-go/1.80.0") };
 const nobody = { user: "", client: "" };
@@ -17,6 +18,24 @@ describe("ChangeNotes", () => {
     expect(notes.find(3)).toEqual({ revision: 3, timeMs: 1_000, ...author });
     expect(notes.find(4)).toEqual({ revision: 4, timeMs: 1_600, user: "", address: "", program: "" });
     expect(notes.find(5)).toEqual({ revision: 5, timeMs: 9_000, ...author });
+  });
+
+  it("names the latest authors after thousands of others, also when it reads them from the file", () => {
+    const [notes, restored] = [new ChangeNotes(), new ChangeNotes()];
+    const addressOf = (revision: number) =>
+      revision % 3 === 0 ? "10.0.0.7" : `10.1.${revision >> 8}.${revision & 255}`;
+    const revisions = Array.from({ length: 20_000 }, (_, at) => at + 2);
+    for (const revision of revisions) {
+      notes.changed(revision, revision * 1000, { user: "ann", client: clientText(addressOf(revision), "program") });
+      if (revision % 100 !== 1) continue;
+      for (const block of decodeBlocks(notes.takeUnwritten() as Uint8Array)) restored.restore(block);
+    }
+    for (const one of [notes, restored]) {
+      expect(revisions.filter((revision) => one.find(revision)?.timeMs !== revision * 1000)).toEqual([]);
+      const unnamed = revisions.filter((revision) => one.find(revision)?.address !== addressOf(revision));
+      expect(new Set(unnamed.map((revision) => one.find(revision)?.address))).toEqual(new Set([""]));
+      expect(unnamed.filter((revision) => revision % 3 === 0 || revision > 17_000)).toEqual([]);
+    }
   });
 
   it("knows nothing of revisions that it has not seen", () => {

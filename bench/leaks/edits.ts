@@ -61,7 +61,7 @@ export const edits: readonly Edit[] = [
   constant("keptMax", "96", 2),
   constant("batchesKept", "8192", 8),
   // Encoded watch IDs, reset streams, and the counts of log messages.
-  constant("sharedIdsMax", "65536n", 4),
+  constant("sharedIdsMax", "4096n", 4),
   constant("rememberedResets", "256", 4),
   [/(?<=this\.#seen\.size >= )messagesMax\S*(?=\))/, "4"],
   // Header blocks that have been encoded or decoded before.

@@ -11,7 +11,7 @@ const field = { watchId: 2, created: 3, canceled: 4, compactRevision: 5, cancelR
 export const noWatcher = -1n;
 
 /** Ids from here on are encoded for each watcher. */
-const sharedIdsMax = 65_536n;
+const sharedIdsMax = 4_096n;
 
 /** Encodes `WatchResponse` messages. The revision in the header differs from answer to answer. */
 export class WatchReplies {

@@ -35,8 +35,11 @@ export function findGrowth(checkpoints: readonly Checkpoint[]): Growth[] {
   }
   for (const [name, { noise }] of last.gauges) {
     const series = checkpoints.map(({ gauges }) => gauges.get(name)?.value ?? 0);
-    if (risesOf(series).every((rise) => rise > noise))
-      found.push({ name, isHolder: false, added: netOf(series), series });
+    const rises = risesOf(series);
+    const pauses = rises.filter((rise) => rise <= noise).length;
+    // A total falls by megabytes when a thread ends, which must not hide its growth in the other rounds.
+    const pausesMax = noise > 0 && rises.length > 1 ? 1 : 0;
+    if (pauses <= pausesMax) found.push({ name, isHolder: false, added: netOf(series), series });
   }
   return found;
 }

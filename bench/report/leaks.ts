@@ -81,7 +81,9 @@ export function leaksTable(phases: readonly PhaseResult[]): string {
 
 export function leaksText(run: LeaksRun): string {
   const year = projectYear(run.phases);
-  const total = (column: "found" | "resolution"): string => inMebibytes(sum(year.map((row) => row[column])));
+  // Each row of a phase already assumes all the growth of that phase.
+  const total = (column: "found" | "resolution"): string =>
+    inMebibytes(sum(run.phases.map((phase) => Math.max(...projectYear([phase]).map((row) => row[column])))));
   return `## A projected year
 
 \`pnpm bench leaks${run.form === "quick" ? " --quick" : ""}\` ([method](README.md#leaks)), ${provenance(run)}. The goal is that a year adds at most 20 MiB to a member whose bounded histories and caches are full.
@@ -89,7 +91,7 @@ The growth that was found amounts to **${total("found")} MiB a year**. The table
 
 ${leaksTable(run.phases)}
 
-- *Growth found* is in heap objects whose number rose in every round. *Resolution* is the smallest leak that this finds, one small object in a round, and is ${total("resolution")} MiB for all workloads together. In a collection whose size fluctuates, a leak must exceed the fluctuation.
+- *Growth found* is in heap objects whose number rose in every round. *Resolution* is the smallest leak that this finds, one small object in a round, and is ${total("resolution")} MiB for all workloads together. In a collection whose size fluctuates, a leak must exceed the fluctuation, and leaked numbers in a \`Map\` with other changes are often missed.
 - The last three columns are upper bounds from totals: the slope plus two standard errors, as if that workload alone had caused it. **Figures in italics are too coarse to show the goal.** They reflect noise and warm-up, multiplied by the ratio of a year to the run, and do not exclude a slow leak of native memory.
 
 ${markdownTable(

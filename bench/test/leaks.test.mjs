@@ -35,6 +35,8 @@ it("steady growth is a leak; a fluctuation, a history that has filled and noise 
   assert.ok(grows({ references: [5, 6, 7, 8] }));
   assert.ok(grows({ bytes: [100, 200, 400, 400, 800, 800, 800, 800] }));
   assert.ok(grows({ values: [0, 11, 22, 33] }));
+  assert.ok(grows({ values: [9000, 0, 11, 22, 33] }));
+  assert.ok(!grows({ values: [0, 11, 11, 22, 22] }));
   assert.ok(!grows({ references: [5, 9, 7, 12] }));
   assert.ok(!grows({ references: [5, 6, 7, 7] }));
   assert.ok(!grows({ bytes: [100, 150, 150, 150] }));

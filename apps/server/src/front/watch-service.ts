@@ -42,8 +42,8 @@ class WatchStream {
       front.closeWatch(this.#stream);
       streamChunks.fail(call, fault);
     };
-    front.failover.streams.join(call, end, (servesLogins) =>
-      front.link.send({ kind: "watch-move", stream: this.#stream, servesLogins, requiresLeader: requiresLeader(call) }),
+    front.failover.streams.join(call, end, () =>
+      front.link.send({ kind: "watch-move", stream: this.#stream, requiresLeader: requiresLeader(call) }),
     );
     call.onMessage((message) => this.#take(message));
     // Events go on after the client has ended its side: only the end of the call ends the watchers.

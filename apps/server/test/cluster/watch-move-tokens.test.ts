@@ -53,15 +53,15 @@ it("keeps a Go keep-alive stream with a token as long as etcd does, because its 
   expect(stream.status?.message).toBe("etcdserver: no leader");
 });
 
-it("moves a Go watch with a password from a member that lags, where its login would also succeed", async () => {
+it("moves a Go watch with a password from a member that lags only if its client has another endpoint", async () => {
   const { cluster, at, first, renew, watchAt, around } = await started();
-  const watches = [await watchAt(at, await renew(at)), await watchAt(at, first)];
+  const watches = [await watchAt(at, await renew()), await watchAt(at, await renew(at)), await watchAt(at, first)];
   for (let delayMs = 200; delayMs <= 1000; delayMs += 200) {
     around(at, { delayMs });
     await cluster.advance(600);
   }
   await cluster.advance(10_000);
-  expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined]);
+  expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined]);
 });
 
 describe("a Go watch with a token, at a member that is cut off", () => {
@@ -73,6 +73,20 @@ describe("a Go watch with a token, at a member that is cut off", () => {
     watches.push(await watchAt(at, await renew(at)));
     await cutOff(8000);
     expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, undefined, undefined, undefined]);
+  });
+
+  it("stays with its only endpoint when the partition heals, and receives the events from before a compaction", async () => {
+    const { harness, cluster, leader, at, first, renew, watchAt, cutOff } = await started();
+    const watch = await watchAt(at, await renew(at));
+    await cutOff(8000);
+    const put = (key: string) => harness.must(leader, "KV/Put", { key }, go(first));
+    await put("a");
+    await put("b");
+    await harness.must(leader, "KV/Compact", { revision: (await put("b")).header.revision }, go(first));
+    cluster.network.heal();
+    await cluster.advance(5000);
+    expect(watch.isOver).toBe(false);
+    expect(watch.take().flatMap((message) => WatchResponse.decode(message).events)).toHaveLength(1);
   });
 
   it("stays if its password has been changed", async () => {

@@ -10,7 +10,7 @@ import type { Access } from "./access.js";
 const outdatedTokensMax = 1024;
 
 /** `mayBeProxied`: the stream may be that of a proxy, which has only its client's token. */
-export type MoveCheck = (facts: Readonly<{ servesLogins: boolean; mayBeProxied: boolean }>) => boolean;
+export type MoveCheck = (facts: Readonly<{ mayBeProxied: boolean }>) => boolean;
 
 type State = Pick<MemberState, "auth" | "authSpans">;
 
@@ -72,7 +72,8 @@ export class WatchAccess {
 
   /**
    * For a stream of the Go client that is opened now. That client closes its watches if it cannot resume them.
-   * @returns a check that is true if it could log in again, here or at another member.
+   * @returns a check that is true if it could log in again at another member. A login at this one
+   *   would wait for its backlog, which may compact the revision that the watch resumes from.
    */
   moveCheck(caller: Caller): MoveCheck {
     const auth = this.#auth;
@@ -81,10 +82,10 @@ export class WatchAccess {
     const user = auth.markOfToken(caller.token) === undefined ? undefined : this.#identityOf(caller)?.user;
     const hashOf = (): string | undefined => (user === undefined ? undefined : auth.user(user)?.passwordHash);
     const passwordHash = hashOf();
-    return ({ servesLogins, mayBeProxied }) => {
+    return ({ mayBeProxied }) => {
       if (!auth.isEnabled) return true;
       const hasPassword = !mayBeProxied && passwordHash !== undefined && passwordHash === hashOf();
-      return hasPassword && (servesLogins || hasOtherMember);
+      return hasPassword && hasOtherMember;
     };
   }
 

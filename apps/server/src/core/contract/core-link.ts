@@ -65,11 +65,8 @@ export type ToCore =
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Bytes that were sent on the stream have left the front. */
   | { kind: "watch-drained"; stream: number; bytes: number }
-  /**
-   * Asks to end the stream so that its client resumes at another member. It goes on if a watch would be lost.
-   * `servesLogins`: this member could complete the login of a client that has no other.
-   */
-  | { kind: "watch-move"; stream: number; servesLogins: boolean; requiresLeader: boolean }
+  /** Asks to end the stream so that its client resumes at another member. It goes on if a watch would be lost. */
+  | { kind: "watch-move"; stream: number; requiresLeader: boolean }
   | { kind: "watch-close"; stream: number };
 
 /**

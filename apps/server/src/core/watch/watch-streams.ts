@@ -399,11 +399,11 @@ export class WatchStreams {
    * The others may have compacted since this member last heard of them, so each watch must resume from this member's
    * revision. A stream stays while one of its watches is behind, or would need a notification that it does not expect.
    */
-  #move({ stream: id, servesLogins, requiresLeader }: Extract<ToCore, { kind: "watch-move" }>): void {
+  #move({ stream: id, requiresLeader }: Extract<ToCore, { kind: "watch-move" }>): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.large !== undefined) return;
     const watches = [...stream.watches.values()];
-    if (stream.mayMove?.({ servesLogins, mayBeProxied: watches.some((watch) => watch.mayBeProxied) }) === false) return;
+    if (stream.mayMove?.({ mayBeProxied: watches.some((watch) => watch.mayBeProxied) }) === false) return;
     // A client that requires a leader prefers an error to silence, so it may try any revision that is not known to be compacted.
     const oldest = requiresLeader ? Math.max(1, this.#mvcc.compactedRevision ?? 0) : this.#mvcc.revision + 1;
     const canResume = (watch: Watch): boolean =>

@@ -26,7 +26,7 @@ type Stream = {
   staysIn: number | undefined;
   isMoving: boolean;
   end(fault: Fault): void;
-  readonly endResumably: ((servesLogins: boolean) => void) | undefined;
+  readonly endResumably: (() => void) | undefined;
 };
 
 /** Moves watch and keep-alive streams to other members, and ends streams that require a leader. */
@@ -71,7 +71,7 @@ export class StreamFailover {
    * @param end ends it, and what belongs to it.
    * @param endResumably ends a watch stream if its client can resume it, with a revision that has not been compacted and valid credentials.
    */
-  join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: (servesLogins: boolean) => void): void {
+  join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: () => void): void {
     if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
     const staysIn = this.#movesStream(call) ? this.#outage : undefined;
     this.#streams.add({ call, end, endResumably, staysIn, isMoving: false });
@@ -176,7 +176,7 @@ export class StreamFailover {
       this.#refusals.connectionOf(call).streamEnded(this.#refusals.nowMs);
       this.#refusals.trace(call);
     }
-    if (endResumably !== undefined) endResumably(this.#refusals.prospect !== "none");
+    if (endResumably !== undefined) endResumably();
     else stream.end(tryAnother);
   }
 }

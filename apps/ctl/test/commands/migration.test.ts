@@ -12,6 +12,7 @@ import {
   StatusResponse,
 } from "@quorate/proto";
 import { expect, test } from "vitest";
+import { costOfComparison } from "../../src/commands/migration/compare-hashes.js";
 import { type FakeSettings, runFake } from "../fake-world.js";
 
 type Etcd = {
@@ -218,4 +219,10 @@ test("the check looks at the certificate of each member", async () => {
   });
   expect(hidden.exitCode).toBe(0);
   expect(hidden.stdout).toMatch(/^warning +certificates +cannot read the certificate at https:\/\/peer:1/m);
+});
+
+test("a comparison is said to pause no member only if all were reached and run Quorate", () => {
+  const reached = [{ runs: "quorate", status: { dbSizeInUse: 1000n } }];
+  expect(costOfComparison({ reached, unreached: [] } as never)).toMatch(/keeps serving/);
+  expect(costOfComparison({ reached, unreached: [{}] } as never)).toMatch(/its clients wait/);
 });

@@ -1,7 +1,9 @@
 import { containerMemory, readText } from "@quorate/common/internal";
 
 /** For the code that is running, and for what this process and the member allocate between two checks. */
-const reservedBytes = 8 * 1024 * 1024;
+const reservedBytes = 4 * 1024 * 1024;
+/** The usual size of the page tables and stacks of a member and a command, for a cgroup that does not report it. */
+const overheadBytesMin = 4 * 1024 * 1024;
 
 let container: ReturnType<typeof containerMemory> | undefined;
 
@@ -16,6 +18,6 @@ export function spareBytesBesideMember(): number {
   const unusedBytes = container.roomBytes(0);
   const isMember = (pid: number): boolean => isMemberName(readText(`/proc/${pid}/comm`) ?? "");
   return Number.isFinite(unusedBytes) && container.processes().some(isMember)
-    ? unusedBytes - container.overheadBytes() - reservedBytes
+    ? unusedBytes - Math.max(container.overheadBytes(), overheadBytesMin) - reservedBytes
     : Number.POSITIVE_INFINITY;
 }

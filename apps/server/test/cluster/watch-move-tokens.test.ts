@@ -79,10 +79,8 @@ describe("a Go watch with a token, at a member that is cut off", () => {
     const { harness, cluster, leader, at, first, renew, watchAt, cutOff } = await started();
     const watch = await watchAt(at, await renew(at));
     await cutOff(8000);
-    const put = (key: string) => harness.must(leader, "KV/Put", { key }, go(first));
-    await put("a");
-    await put("b");
-    await harness.must(leader, "KV/Compact", { revision: (await put("b")).header.revision }, go(first));
+    for (const key of ["a", "b", "b"]) await harness.must(leader, "KV/Put", { key }, go(first));
+    await harness.must(leader, "KV/Compact", { revision: 4n }, go(first));
     cluster.network.heal();
     await cluster.advance(5000);
     expect(watch.isOver).toBe(false);

@@ -31,7 +31,8 @@ export function costOfComparison({ reached, unreached }: Survey): string {
   const bytes = Math.max(0, ...(etcd.length > 0 ? etcd : reached).map(({ status }) => Number(status.dbSizeInUse)));
   const scan = `${formatGoBytes(bytes)}, about ${Math.ceil(bytes / scannedBytesPerSecond)} s if its disk delivers 100 MB/s`;
   // A member that this command cannot reach may run etcd, and its peers can still ask it for a hash.
-  if (etcd.length === 0 && unreached.length === 0) return `Each member reads its whole database (${scan}) and keeps serving.`;
+  if (etcd.length === 0 && unreached.length === 0)
+    return `Each member reads its whole database (${scan}) and keeps serving.`;
   return `Each etcd member in turn reads its whole database (${scan}), and its clients wait meanwhile. The leader is last.`;
 }
 

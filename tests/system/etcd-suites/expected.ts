@@ -166,6 +166,13 @@ const e2e: readonly Exception[] = [
     evidence: /network is unreachable/,
     tests: ["TestEtcdPeerLocalAddr"],
   },
+  {
+    outcome: "FAIL",
+    mayPass: true,
+    reason: "its probe can arrive before the NOSPACE alarm is committed",
+    evidence: /expected: 503\s+actual {2}: 200\s+Test:\s+TestHTTPHealthHandler\/activated_no_space_alarm/,
+    tests: ["TestHTTPHealthHandler/activated_no_space_alarm"],
+  },
 ];
 
 export const exceptions: Readonly<Record<SuiteName, readonly Exception[]>> = { common, e2e, robustness: [] };

@@ -42,6 +42,13 @@ test("a listed test that passes, does not run or has another cause is a problem"
   ]);
 });
 
+test("a case that depends on timing may pass, and may fail only for its known cause", () => {
+  const listed = listing("FAIL", "TestA/b").map((exception) => ({ ...exception, mayPass: true as const }));
+  assert.deepEqual(problems(["PASS TestA", "PASS TestA/b"], listed), []);
+  assert.deepEqual(problems(["the known cause", "FAIL TestA", "FAIL TestA/b"], listed), []);
+  assert.equal(problems(["timed out", "FAIL TestA", "FAIL TestA/b"], listed).length, 1);
+});
+
 test("a test counts as skipped if all its cases are", () => {
   const outcome = (last: string) =>
     judge(

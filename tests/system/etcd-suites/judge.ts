@@ -9,6 +9,8 @@ export type Exception = Readonly<{
   reason: string;
   /** The output must contain this, so that another cause is not taken for the known one. */
   evidence: RegExp;
+  /** For a known difference from etcd that the test meets only with a certain timing. */
+  mayPass?: true;
   /** For a test that would wait long or for ever: it is stopped after this time. */
   timeoutSeconds?: number;
   /** Tests, or subtests. A name covers the subtests below it, and `*` stands for any text. */
@@ -47,9 +49,9 @@ export function judge({ test, output }: TestRun, exceptions: readonly Exception[
   for (const [name, outcome] of outcomes) {
     if (outcome === "FAIL" && !below(name).some(([, inner]) => inner === "FAIL")) leaves.set(name, outcome);
   }
-  const listed = exceptions.flatMap((exception) =>
-    exception.tests.filter((name) => topLevel(name) === topLevel(test)).map((name) => ({ ...exception, name })),
-  );
+  const listed = exceptions
+    .flatMap((exception) => exception.tests.map((name) => ({ ...exception, name })))
+    .filter(({ name, mayPass }) => topLevel(name) === topLevel(test) && !(mayPass && leaves.get(name) === "PASS"));
   const problems: string[] = [];
   for (const [leaf, outcome] of leaves) {
     const expected = listed.find(({ name }) => covers(name, leaf))?.outcome ?? "PASS";

@@ -5,6 +5,7 @@ import type { Exception } from "./judge.ts";
 /** These allow each command little more time than Node needs to start, so they run with etcd's `etcdctl`. */
 export const withEtcdctl: readonly string[] = [
   "TestCtlV3Lock",
+  "TestRestoreCompactionRevBump",
   "TestCtlV3AuthCertCNWithWithConcurrentOperation",
   "TestBreakConsistentIndexNewerThanSnapshot",
   "TestEtcdHealthyWithTinySnapshotCatchupEntries",

@@ -23,7 +23,7 @@ const (
 	s3Slow         // Each request takes 200 ms longer.
 	s3RequestsLost
 	s3ResponsesLost
-	s3WriteResponsesLost // Reads work, so that a member gets as far as its write.
+	s3WriteResponsesLost // Only for records, so that a member gets as far as writing one.
 	s3WritesHeld         // They arrive when the fault ends, even if the member has given up.
 )
 
@@ -67,7 +67,9 @@ func (l *s3Link) hasStruck() bool {
 func (l *s3Link) faultOf(request *http.Request) (s3Fault, chan struct{}) {
 	l.Lock()
 	defer l.Unlock()
-	if request.Method != http.MethodPut && (l.fault == s3WriteResponsesLost || l.fault == s3WritesHeld) {
+	// Members also write to check the store. A round that waits for a claim or a release must not take that for one.
+	isRecord := request.Method == http.MethodPut && strings.HasSuffix(request.URL.Path, ".json")
+	if !isRecord && (l.fault == s3WriteResponsesLost || l.fault == s3WritesHeld) {
 		return s3Well, nil
 	}
 	l.struck++

@@ -15,10 +15,13 @@ export type Growth = Readonly<{ name: string; isHolder: boolean; added: number; 
 const risesOf = (series: readonly number[]): number[] => series.slice(1).map((value, at) => value - Number(series[at]));
 const netOf = (series: readonly number[]): number => Number(series.at(-1)) - Number(series[0]);
 
+/** V8 enlarges a full array by half and doubles a map. A buffer that follows its largest use rises by less. */
+const stepMin = 1.4;
+
 /** A collection of numbers has no references, but its capacity grows at least whenever the rounds have doubled. */
 function growsInSteps(bytes: readonly number[]): boolean {
   const atHalfTheRounds = (at: number): number => Number(bytes[Math.floor((at + 1) / 2) - 1]);
-  return risesOf(bytes).every((rise, at) => rise >= 0 && Number(bytes[at + 1]) > atHalfTheRounds(at + 1));
+  return risesOf(bytes).every((rise, at) => rise >= 0 && Number(bytes[at + 1]) > stepMin * atHalfTheRounds(at + 1));
 }
 
 /** What has grown in every round. With few rounds, that includes some fluctuations. */

@@ -37,7 +37,7 @@ const phases: readonly Phase[] = [
   // A member never deletes anything at a witness.
   { name: "a witness", workloads: [claims], prepare: changeToWitness, expected: [/ bucket\/witness$/] },
 ];
-/** A value that only fluctuates rises this many times in a row once in 362,880 runs. */
+/** A count that only fluctuates rises this many times in a row once in 362,880 runs. */
 const roundsMax = 8;
 
 const names = [...phases.flatMap(({ workloads }) => workloads.map(({ name }) => name)), "planted"];

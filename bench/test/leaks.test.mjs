@@ -40,6 +40,8 @@ it("steady growth is a leak; a fluctuation, a history that has filled and noise 
   assert.ok(!grows({ references: [5, 9, 7, 12] }));
   assert.ok(!grows({ references: [5, 6, 7, 7] }));
   assert.ok(!grows({ bytes: [100, 150, 150, 150] }));
+  // V8's table of strings, which was enlarged once.
+  assert.ok(!grows({ bytes: [54200, 54248, 54272, 54272, 54272, 79888, 79888, 79888, 79888] }));
   assert.ok(!grows({ values: [0, 10, 20, 30] }));
 });
 

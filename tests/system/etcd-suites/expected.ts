@@ -2,13 +2,15 @@
 import type { SuiteName } from "./build.ts";
 import type { Exception } from "./judge.ts";
 
-/** These allow each command little more time than Node needs to start, so they run with etcd's `etcdctl`. */
+/** These allow each command little more time than Node needs to start or exit, so they run with etcd's `etcdctl`. */
 export const withEtcdctl: readonly string[] = [
   "TestCtlV3Lock",
   "TestRestoreCompactionRevBump",
   "TestCtlV3AuthCertCNWithWithConcurrentOperation",
   "TestBreakConsistentIndexNewerThanSnapshot",
   "TestEtcdHealthyWithTinySnapshotCatchupEntries",
+  "TestV3MetricsSecure",
+  "TestV3MetricsInsecure",
 ];
 
 const common: readonly Exception[] = [

@@ -13,6 +13,7 @@ export type Checkpoint = Readonly<{
 export type Growth = Readonly<{ name: string; isHolder: boolean; added: number; series: readonly number[] }>;
 
 const risesOf = (series: readonly number[]): number[] => series.slice(1).map((value, at) => value - Number(series[at]));
+const alwaysRises = (series: readonly number[]): boolean => risesOf(series).every((rise) => rise > 0);
 const netOf = (series: readonly number[]): number => Number(series.at(-1)) - Number(series[0]);
 
 /** V8 enlarges a full array by half and doubles a map. A buffer that follows its largest use rises by less. */
@@ -32,8 +33,8 @@ export function findGrowth(checkpoints: readonly Checkpoint[]): Growth[] {
   for (const name of last.holders.keys()) {
     const references = checkpoints.map(({ holders }) => holders.get(name)?.references ?? 0);
     const bytes = checkpoints.map(({ holders }) => holders.get(name)?.bytes ?? 0);
-    const hasMoreEntries = risesOf(references).every((rise) => rise > 0);
-    if (hasMoreEntries || growsInSteps(bytes))
+    const hasMoreEntries = alwaysRises(references);
+    if (hasMoreEntries || alwaysRises(bytes) || growsInSteps(bytes))
       found.push({ name, isHolder: true, added: netOf(bytes), series: hasMoreEntries ? references : bytes });
   }
   for (const [name, { noise }] of last.gauges) {

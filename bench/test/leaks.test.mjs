@@ -34,6 +34,7 @@ const grows = ({ references, bytes, values }) =>
 it("steady growth is a leak; a fluctuation, a history that has filled and noise are not", () => {
   assert.ok(grows({ references: [5, 6, 7, 8] }));
   assert.ok(grows({ bytes: [100, 200, 400, 400, 800, 800, 800, 800] }));
+  assert.ok(grows({ bytes: [1000, 1008, 1016, 1024] }));
   assert.ok(grows({ values: [0, 11, 22, 33] }));
   assert.ok(grows({ values: [9000, 0, 11, 22, 33] }));
   assert.ok(!grows({ values: [0, 11, 11, 22, 22] }));

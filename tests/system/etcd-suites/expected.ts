@@ -119,7 +119,8 @@ const e2e: readonly Exception[] = [
   {
     outcome: "FAIL",
     reason: "it opens the member's database with bbolt",
-    evidence: /invalid database/,
+    // The file has a single page if the member was killed before SQLite's first checkpoint.
+    evidence: /invalid database|file size too small 4096/,
     tests: [
       "TestCompactHashCheckDetectCorruption",
       "TestCompactHashCheckDetectCorruptionWithFeatureGate",

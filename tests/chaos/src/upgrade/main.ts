@@ -11,7 +11,7 @@ import { patiently } from "../replace-member.js";
 import { releasedBinaryOrSkip } from "./build-release.js";
 
 const { values, positionals } = parseArgs({ options: { rollback: { type: "boolean" } }, allowPositionals: true });
-const release = positionals[0] ?? "80e4096a";
+const release = positionals[0] ?? "c2dd8d67";
 const seed = Number(process.env.SEED ?? 1);
 
 finish("upgrade", seed, await upgrade(releasedBinaryOrSkip(release, "the rolling upgrade")));

@@ -25,6 +25,8 @@ function tableOf(runs: readonly PlaneRun[]): string {
     name,
     ...runs.map(({ quorate, peer }) => `${cell(of(quorate))} / ${cell(of(peer))}`),
   ]);
+  const origins = runs.map(({ version, machine }) => `${version}, ${machine.processor}`);
+  if (new Set(origins).size > 1) lines.push(["version and processor", ...origins]);
   return markdownTable(["Quorate / etcd", ...runs.map(titleOf)], lines);
 }
 

@@ -95,7 +95,7 @@ One member holds ${dataOf(local[0])}, loaded through the official Go client. Dur
 
 ${tableOf(local, kindsOfValues, localSteps)}
 
-These times depend on how much of each file stayed in the page cache, so compare them together with [the disk reads](../bench/RESULTS.md#disk-reads-of-the-pods-workload).
+The compaction has already rewritten the file, so Quorate's defragmentation has little left to do. These times depend on how much of each file stayed in the page cache, so compare them together with [the disk reads](../bench/RESULTS.md#disk-reads-of-the-pods-workload).
 
 ${volumeText(onVolume)}`.trimEnd();
 }

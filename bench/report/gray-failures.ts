@@ -52,11 +52,13 @@ export function grayFailuresText(run: GrayRun): string {
     "one healthy member: downtime, s",
     "failed",
   ];
+  const count = own[0]?.runs.length;
+  const source = count === 1 ? "from one run" : `medians of ${count} runs`;
   return [
     "## With a faulty member or link",
     "",
     "Go clients during a [fault](availability.md) of 30 s, after 5 s of load, with three members 2 ms apart. Downtime is the share of requests that fail or take over 500 ms, times the duration.",
-    `These are medians of ${own[0]?.runs.length} runs of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures)${peer ? ", beside one run on etcd" : ""} (${conditionsOf(run)}).`,
+    `These are ${source} of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures)${peer ? ", beside one run on etcd" : ""} (${conditionsOf(run)}).`,
     "",
     markdownTable(["fault", ...headings], lines),
     "",

@@ -111,13 +111,18 @@ const transactions = [
   { argv: ["txn", "x"], stdin: "", changes: true },
 ] satisfies EqualityStep[];
 
+/** etcdctl prints line by line and a signal ends it at once, so each step waits for its complete output. */
 const watches = [
-  ...forms.map((form): EqualityStep => {
-    return { argv: ["watch", "--rev", "2", "a", "-w", form], stop: { bytes: 1, signal: "SIGINT" } };
-  }),
+  { argv: ["watch", "--rev", "2", "a", "-w", "simple"], stop: { lines: 6, signal: "SIGINT" } },
+  { argv: ["watch", "--rev", "2", "a", "-w", "json"], stop: { lines: 1, signal: "SIGINT" } },
+  { argv: ["watch", "--rev", "2", "a", "-w", "fields"], stop: { lines: 18, signal: "SIGINT" } },
+  // The binary format has no lines, and the whole response is one write.
+  { argv: ["watch", "--rev", "2", "a", "-w", "protobuf"], stop: { bytes: 1, signal: "SIGINT" } },
+  // A watch refuses this format and exits by itself.
+  { argv: ["watch", "--rev", "2", "a", "-w", "table"] },
   { argv: ["watch", "--rev", "5", "--prefix", "k"], stop: { lines: 9, signal: "SIGINT" } },
   { argv: ["watch", "--rev", "3", "--prev-kv", "a"], stop: { lines: 5, signal: "SIGINT" } },
-  { argv: ["watch", "--rev", "9", "gone"], stop: { lines: 5, signal: "SIGTERM" } },
+  { argv: ["watch", "--rev", "9", "gone"], stop: { lines: 6, signal: "SIGTERM" } },
   {
     argv: ["watch", "--rev", "2", "a", "--", "sh", "-c", "echo $ETCD_WATCH_KEY"],
     stop: { lines: 8, signal: "SIGINT" },

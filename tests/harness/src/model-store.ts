@@ -43,8 +43,13 @@ export type ModelFault =
 
 export type ModelOperation = "put" | "create" | "get" | "has" | "list" | "delete";
 
-/** `name` is the prefix of a listing. `client` is whatever the test has opened the store with, such as a member's ID. */
-export type ModelRequest = Readonly<{ operation: ModelOperation; name: string; client?: unknown }>;
+/** `name` is the prefix of a listing, which begins behind `after`. `client` is whatever the test has opened the store with, such as a member's ID. */
+export type ModelRequest = Readonly<{
+  operation: ModelOperation;
+  name: string;
+  client?: unknown;
+  after?: string | undefined;
+}>;
 
 /** `isDone` is false if a creation has found its name taken, or a read has not found its object. */
 export type ModelResponse = Readonly<{
@@ -133,9 +138,13 @@ export class ModelStore {
     const { operation, name } = request;
     if (operation === "get" || operation === "has") return this.#read(request, fault);
     if (operation === "list") {
-      const found = fault === "unlisted" ? [] : [...this.objects].filter(([other]) => other.startsWith(name));
-      // No order is promised, and the newest first is the one that callers expect least.
-      return { isDone: true, listed: found.reverse().map(([other, { length }]) => ({ name: other, bytes: length })) };
+      const { after = "" } = request;
+      const names =
+        fault === "unlisted" ? [] : [...this.objects.keys()].filter((one) => one.startsWith(name) && one > after);
+      return {
+        isDone: true,
+        listed: names.sort().map((one) => ({ name: one, bytes: this.objects.get(one)?.length ?? 0 })),
+      };
     }
     if (operation === "create" && this.objects.has(name) && fault !== "overwrites") return { isDone: false };
     if (operation !== "delete" && fault === "discards") return { isDone: true };

@@ -21,8 +21,14 @@ const verbs: Readonly<Record<ModelOperation, Verb>> = {
 
 /** One client's access to a model store, as an `ObjectStore` of `@quorate/backup`. */
 export function openModelStore(model: ModelStore, StoreError: StoreErrorClass, client?: unknown) {
-  const send = (operation: ModelOperation, name: string, signal?: AbortSignal, body?: Body): Promise<ModelResponse> =>
-    model.perform({ operation, name, client }, body, signal).catch((error: unknown) => {
+  const send = (
+    operation: ModelOperation,
+    name: string,
+    signal?: AbortSignal,
+    body?: Body,
+    after?: string,
+  ): Promise<ModelResponse> =>
+    model.perform({ operation, name, client, after }, body, signal).catch((error: unknown) => {
       if (!(error instanceof ModelRefusal)) throw error;
       throw new StoreError({ code: "store/failed", operation: verbs[operation], name, reason: error.message });
     });
@@ -37,8 +43,12 @@ export function openModelStore(model: ModelStore, StoreError: StoreErrorClass, c
     },
     has: async (name: string, signal?: AbortSignal) => (await send("has", name, signal)).isDone,
     sizeOf: async (name: string, signal?: AbortSignal) => (await send("has", name, signal)).bytes?.length,
-    async *list(prefix: string, signal?: AbortSignal): AsyncGenerator<Readonly<{ name: string; bytes: number }>> {
-      yield* (await send("list", prefix, signal)).listed ?? [];
+    async *list(
+      prefix: string,
+      signal?: AbortSignal,
+      after?: string,
+    ): AsyncGenerator<Readonly<{ name: string; bytes: number }>> {
+      yield* (await send("list", prefix, signal, undefined, after)).listed ?? [];
     },
     delete: async (name: string, signal?: AbortSignal) => void (await send("delete", name, signal)),
   };

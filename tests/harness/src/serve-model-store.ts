@@ -40,7 +40,8 @@ async function respond(model: ModelStore, request: IncomingMessage, response: Se
   const client = /Credential=([^/]*)/.exec(headers.authorization ?? "")?.[1];
   const gone = new AbortController();
   response.on("close", () => gone.abort());
-  const found = await model.perform({ operation, name, client }, await buffer(request), gone.signal);
+  const after = searchParams.get("start-after") ?? undefined;
+  const found = await model.perform({ operation, name, client, after }, await buffer(request), gone.signal);
   if (found.isWebPage === true) return response.writeHead(200, { "content-type": "text/html" }).end(found.bytes);
   if (!found.isDone) {
     return operation === "create" ? refuse(response, 412, "PreconditionFailed") : refuse(response, 404, "NoSuchKey");

@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { constants } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { invalidArgument } from "@quorate/common";
 import { inheritOwnerInBackground } from "@quorate/common/internal";
@@ -8,6 +7,7 @@ import { slotsOf } from "./directory-slots.js";
 import { type FileCall, fileCalls } from "./file-calls.js";
 import { holds } from "./holds.js";
 import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
+import { type InSlot, readFolder } from "./read-folder.js";
 import { StoreError } from "./store-error.js";
 import { untilAborted } from "./until-aborted.js";
 
@@ -19,8 +19,9 @@ const abandonedAfterMs = 3_600_000;
 const temporaryPrefix = ".upload-";
 
 type Operation = "write" | "read" | "list" | "delete";
+type Query = Readonly<{ prefix: string; after: string; signal: AbortSignal | undefined }>;
 /** The system calls of one operation. Their errors are StoreErrors. */
-type Call = (<T>(work: (file: FileCall) => Promise<T>) => Promise<T>) &
+type Call = InSlot &
   Readonly<{
     /** Runs also after an abort, and never rejects. */
     cleanUp(work: (file: FileCall) => Promise<unknown>): Promise<unknown>;
@@ -72,18 +73,28 @@ export class DirectoryStore implements ObjectStore {
       if (folder !== undefined) await fileCalls()("close", folder);
       return file("open", path, "r").catch(unlessMissing);
     });
-    let reading: Promise<Uint8Array> | undefined;
+    let reading: Promise<unknown> | undefined;
     try {
       const opened = await untilAborted(opening, signal);
       if (opened === undefined) {
         if (!this.#createsRoot) await untilAborted(this.#requireRoot("read", call), signal);
         throw new StoreError({ code: "store/not-found", name });
       }
+      const read = <T>(work: (file: FileCall) => Promise<T>): Promise<T> => {
+        const result = call(work);
+        reading = result;
+        return untilAborted(result, signal);
+      };
+      let { size: left } = await read((file) => file("fstat", opened));
       for (;;) {
-        reading = call((file) => file("read", opened, Buffer.allocUnsafe(readBytes)));
-        const bytes = await untilAborted(reading, signal);
+        // With room for one more byte, the last read also shows that the file ends where its size says.
+        const room = left < 0 ? readBytes : Math.min(left + 1, readBytes);
+        const bytes = await read((file) => file("read", opened, Buffer.allocUnsafe(room)));
         if (bytes.length === 0) return;
+        left -= bytes.length;
+        const isLast = left === 0 && bytes.length < room;
         yield bytes;
+        if (isLast) return;
       }
     } finally {
       // Not awaited, because it can hang. An aborted read must end first, or it could get another file with this number.
@@ -104,8 +115,8 @@ export class DirectoryStore implements ObjectStore {
     return (await untilAborted(looking, signal))?.size;
   }
 
-  list(prefix: string, signal?: AbortSignal): AsyncGenerator<ObjectInfo> {
-    return this.#walk(prefix.slice(0, prefix.lastIndexOf("/") + 1), prefix, signal);
+  list(prefix: string, signal?: AbortSignal, after = ""): AsyncGenerator<ObjectInfo> {
+    return this.#walk(prefix.slice(0, prefix.lastIndexOf("/") + 1), { prefix, after, signal }, []);
   }
 
   delete(name: string, signal?: AbortSignal): Promise<void> {
@@ -117,20 +128,35 @@ export class DirectoryStore implements ObjectStore {
     );
   }
 
-  async *#walk(folder: string, prefix: string, signal: AbortSignal | undefined): AsyncGenerator<ObjectInfo> {
+  /** @param entered the folders that this walk has found on its way here. */
+  async *#walk(folder: string, query: Query, entered: readonly string[]): AsyncGenerator<ObjectInfo> {
+    const { prefix, after, signal } = query;
     const path = join(this.#root, folder);
-    const call = this.#caller("list", path, signal);
-    const listing = call((file) => file("readdir", path, { withFileTypes: true }).catch(unlessMissing));
-    // The root of a volume has a lost+found that only root can read.
-    const entries = ((await untilAborted(listing, signal)) ?? []).filter(
-      ({ name }) => !name.startsWith(".") && name !== "lost+found" && (folder + name).startsWith(prefix),
-    );
-    for (const entry of entries) if (entry.isDirectory) yield* this.#walk(`${folder}${entry.name}/`, prefix, signal);
-    for (const entry of entries.filter((one) => !one.isDirectory)) {
-      const looking = call((file) => file("stat", join(path, entry.name)).catch(unlessMissing));
-      const found = await untilAborted(looking, signal);
-      if (found !== undefined && (found.mode & constants.S_IFMT) === constants.S_IFREG)
-        yield { name: folder + entry.name, bytes: found.size };
+    const inSlot = this.#caller("list", path, signal);
+    const call: InSlot = (work) => untilAborted(inSlot(work), signal);
+    const filter = {
+      prefix: prefix.slice(folder.length),
+      after: after.startsWith(folder) ? after.slice(folder.length) : "",
+    };
+    // Only the first folder may be missing. One that disappears later may be on a share that was unmounted.
+    const last = await call((file) => {
+      const finding = file("lastName", path, filter);
+      return entered.length === 0 ? finding.catch(unlessMissing) : finding;
+    });
+    for await (const entries of readFolder(path, { ...filter, last: last ?? "" }, call)) {
+      for (const [file, entry] of entries) {
+        const name = folder + file;
+        if (file.startsWith(".")) continue;
+        if (typeof entry === "number") {
+          if (name > after) yield { name, bytes: entry };
+        } else if (typeof entry === "object") {
+          if (!entered.includes(entry.folderId)) yield* this.#walk(`${name}/`, query, [...entered, entry.folderId]);
+        } else if (entry === "broken link" && folder !== "") {
+          // Objects may be behind it. The root is exempt, because users keep their own links there.
+          const reason = "it is a symbolic link whose target is missing";
+          throw new StoreError({ code: "store/failed", operation: "list", name: join(path, file), reason });
+        }
+      }
     }
   }
 
@@ -223,11 +249,13 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async #removeAbandoned(folder: string, call: Call): Promise<void> {
-    for (const { name } of await call((file) => file("readdir", folder, { withFileTypes: true }))) {
-      if (!name.startsWith(temporaryPrefix)) continue;
-      const found = await call((file) => file("stat", join(folder, name)).catch(unlessMissing));
-      if (found === undefined || Date.now() - found.mtimeMs < abandonedAfterMs) continue;
-      await call((file) => file("unlink", join(folder, name)).catch(unlessMissing));
+    // The last name is above every name with the prefix.
+    for await (const entries of readFolder(folder, { prefix: temporaryPrefix, after: "", last: "/" }, call)) {
+      for (const [name] of entries) {
+        const found = await call((file) => file("stat", join(folder, name)).catch(unlessMissing));
+        if (found === undefined || Date.now() - found.mtimeMs < abandonedAfterMs) continue;
+        await call((file) => file("unlink", join(folder, name)).catch(unlessMissing));
+      }
     }
     this.#swept.add(folder);
   }

@@ -1,31 +1,35 @@
 // Makes system calls that may never return, as on a share whose server is gone. Such a call cannot be cancelled and keeps its thread.
-import fs, { type Dirent, type Stats } from "node:fs";
+import fs, { type Stats } from "node:fs";
 import { promisify } from "node:util";
 import { Worker } from "node:worker_threads";
 import { CallSlots } from "./call-slots.js";
+import { type FolderCalls, folderCallsCode } from "./folder-calls.js";
 
 /** Node's pool has four threads, which also hash passwords, compress and write logs. */
 const poolCallsMax = 2;
-/** Each takes about 8 MB. They start only while the calls in the pool are busy. */
+/** Each takes about 8 MB. They start to read a folder, and while the calls in the pool are busy. */
 const threadsMax = 8;
 const threadIdleMs = 60_000;
+/** A small heap is collected early, so reading a large folder leaves little garbage. */
+const resourceLimits = { maxYoungGenerationSizeMb: 1, maxOldGenerationSizeMb: 48 };
 
 /** The functions of `node:fs` that a directory store needs, with results that can come from another thread. */
-type FileCalls = Readonly<{
-  open(path: string, flags: string, mode?: number): number;
-  close(file: number): void;
-  read(file: number, buffer: Uint8Array): Uint8Array;
-  writeFile(file: number, bytes: Uint8Array): void;
-  fsync(file: number): void;
-  fdatasync(file: number): void;
-  stat(path: string): Pick<Stats, "mode" | "size" | "mtimeMs" | "nlink" | "uid">;
-  readdir(path: string, options: { withFileTypes: true }): Readonly<{ name: string; isDirectory: boolean }>[];
-  mkdir(path: string, options: { recursive: boolean; mode: number }): string | undefined;
-  realpath(path: string): string;
-  link(path: string, added: string): void;
-  rename(path: string, renamed: string): void;
-  unlink(path: string): void;
-}>;
+type FileCalls = FolderCalls &
+  Readonly<{
+    open(path: string, flags: string, mode?: number): number;
+    close(file: number): void;
+    read(file: number, buffer: Uint8Array): Uint8Array;
+    writeFile(file: number, bytes: Uint8Array): void;
+    fsync(file: number): void;
+    fdatasync(file: number): void;
+    stat(path: string): Pick<Stats, "mode" | "size" | "mtimeMs" | "nlink" | "uid">;
+    fstat(file: number): Pick<Stats, "size">;
+    mkdir(path: string, options: { recursive: boolean; mode: number }): string | undefined;
+    realpath(path: string): string;
+    link(path: string, added: string): void;
+    rename(path: string, renamed: string): void;
+    unlink(path: string): void;
+  }>;
 
 export type FileCall = <Name extends keyof FileCalls>(
   name: Name,
@@ -38,12 +42,12 @@ type Reply = Readonly<{ result?: unknown; failure?: Readonly<{ message: string; 
 const threadCode = `
 const fs = process.getBuiltinModule("node:fs");
 const { parentPort } = process.getBuiltinModule("node:worker_threads");
+${folderCallsCode}
 parentPort.on("message", ([name, args]) => {
   try {
-    let result = fs[name + "Sync"](...args);
+    let result = (folderCalls[name] ?? fs[name + "Sync"])(...args);
     if (name === "read") result = args[1].subarray(0, result);
-    if (name === "readdir") result = result.map((one) => ({ name: one.name, isDirectory: one.isDirectory() }));
-    parentPort.postMessage({ result });
+    parentPort.postMessage({ result }, name === "firstNames" ? [result.names.buffer] : []);
   } catch ({ message, code }) {
     parentPort.postMessage({ failure: { message, code } });
   }
@@ -56,17 +60,20 @@ let poolCalls = 0;
 /** Calls that leave half of Node's thread pool free, whatever hangs. One that still waits for a thread ends with `signal`. */
 export function fileCalls(signal?: AbortSignal): FileCall {
   const call = (name: keyof FileCalls, ...args: unknown[]): Promise<unknown> =>
-    slots.run(() => (poolCalls < poolCallsMax ? inPool(name, args) : inThread(name, args)), signal);
+    slots.run(() => (name in fs && poolCalls < poolCallsMax ? inPool(name, args) : inThread(name, args)), signal);
   return call as FileCall;
 }
 
 async function inPool(name: keyof FileCalls, args: unknown[]): Promise<unknown> {
   poolCalls++;
   try {
-    const result: unknown = await Reflect.apply(promisify(fs[name]), undefined, args);
+    const result: unknown = await Reflect.apply(
+      promisify(fs[name as Exclude<typeof name, keyof FolderCalls>]),
+      undefined,
+      args,
+    );
     if (name === "read") return (args[1] as Uint8Array).subarray(0, (result as { bytesRead: number }).bytesRead);
-    if (name !== "readdir") return result;
-    return (result as Dirent[]).map((one) => ({ name: one.name, isDirectory: one.isDirectory() }));
+    return result;
   } finally {
     poolCalls--;
   }
@@ -92,7 +99,14 @@ function takeThread(): Worker {
   const [thread, timer] = [...idleThreads].at(-1) ?? [];
   if (thread === undefined) {
     // A file may be opened in one thread and closed in another.
-    return new Worker(threadCode, { eval: true, name: "store", env: {}, execArgv: [], trackUnmanagedFds: false });
+    return new Worker(threadCode, {
+      eval: true,
+      name: "store",
+      env: {},
+      execArgv: [],
+      trackUnmanagedFds: false,
+      resourceLimits,
+    });
   }
   clearTimeout(timer);
   idleThreads.delete(thread);

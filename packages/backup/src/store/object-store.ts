@@ -28,8 +28,12 @@ export interface ObjectStore {
   has?(name: string, signal?: AbortSignal): Promise<boolean>;
   /** The size of an object, or undefined if it is missing. Without this method, a listing tells. */
   sizeOf?(name: string, signal?: AbortSignal): Promise<number | undefined>;
-  /** The objects whose names begin with `prefix`, in any order. */
-  list(prefix: string, signal?: AbortSignal): AsyncIterable<ObjectInfo>;
+  /**
+   * The objects whose names begin with `prefix`. Those of one folder come in ascending order of their names.
+   * A listing has every object that exists throughout it, or it fails. Its memory does not grow with its length.
+   * @param after a store may leave out the names up to this one.
+   */
+  list(prefix: string, signal?: AbortSignal, after?: string): AsyncIterable<ObjectInfo>;
   /** Succeeds also if there is no such object. */
   delete(name: string, signal?: AbortSignal): Promise<void>;
   /** Closes open connections. */

@@ -1,10 +1,9 @@
 import { subtle } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
-import { buffer } from "node:stream/consumers";
-import type { S3 } from "@aws-sdk/client-s3";
-import { withCode } from "@quorate/common";
+import type { ListObjectsV2Request, S3 } from "@aws-sdk/client-s3";
 import { addressedToProxy, type SignedRequest, s3Agents } from "./s3-agents.js";
+import { ListingPage } from "./s3-listing.js";
 
 /** What is absent comes from the SDK's variables and configuration files. */
 export type S3Options = Readonly<{
@@ -31,6 +30,9 @@ const renewEveryMs = 1000;
 
 /** The SDK passes this on to its credential sources, which otherwise read each file once in the life of the process. */
 const readsFilesAgain = { ignoreCache: true };
+
+/** The page that each query has received. It passes by the SDK's parser. */
+const pages = new WeakMap<object, ListingPage>();
 
 type Agents = ReturnType<typeof s3Agents>;
 
@@ -116,6 +118,7 @@ async function connect(options: S3Options, agents: Agents): Promise<S3> {
         process.env.AWS_DEFAULT_REGION ||
         (await configured.region().catch(() => "us-east-1"))),
     followRegionRedirects: true,
+    cacheMiddleware: true,
     forcePathStyle: options.usesPathStyle ?? isCustom,
     // Many other servers reject the SDK's newer checksums. Requests are signed with a SHA-256 of their body.
     requestChecksumCalculation: "WHEN_REQUIRED",
@@ -148,8 +151,11 @@ async function connect(options: S3Options, agents: Agents): Promise<S3> {
           const { socket } = body;
           body.once("end", () => socket?.destroy());
         }
-        if (statusCode === 200 && commandName === "ListObjectsV2Command")
-          Object.assign(result.response as object, { body: await requireListing(body) });
+        if (statusCode === 200 && commandName === "ListObjectsV2Command") {
+          const page = new ListingPage(Buffer.concat(await body.toArray()));
+          pages.set(call.input, page);
+          Object.assign(result.response as object, { body: Readable.from([page.rest]) });
+        }
         return result;
       },
     { step: "deserialize", priority: "low" },
@@ -157,12 +163,10 @@ async function connect(options: S3Options, agents: Agents): Promise<S3> {
   return s3;
 }
 
-/** The SDK takes any response with the status 200 for a listing, and finds no objects in it. @returns the same body. */
-async function requireListing(body: Readable): Promise<Readable> {
-  const bytes = await buffer(body);
-  if (/<(\w+:)?(ListBucketResult|IsTruncated|KeyCount|Contents)\b/.test(bytes.toString("latin1", 0, 4096)))
-    return Readable.from([bytes]);
-  throw Object.assign(withCode("store/not-a-listing", new Error("not a listing")), { name: "NotListing" });
+/** Requests one page of a listing. @returns also the token of the next one. */
+export async function listPage(s3: S3, query: ListObjectsV2Request, options: { abortSignal?: AbortSignal }) {
+  const { IsTruncated, NextContinuationToken: next } = await s3.listObjectsV2(query, options);
+  return { page: pages.get(query) as ListingPage, next, hasMore: IsTruncated ?? Boolean(next) };
 }
 
 /** As in the AWS CLI, keys in variables win over those of a profile. The SDK would prefer the profile. */

@@ -11,6 +11,7 @@ const hints: Readonly<Record<string, string>> = {
   // A read of a missing object does not come here, so a listing was taken for one.
   NoSuchKey: "the endpoint must name an S3 server, without the bucket",
   NotListing: "the response is not an S3 listing; the endpoint must name an S3 server, without the bucket",
+  IncompleteListing: "the listing is cut off or malformed",
   AccessDenied: "access was denied; check the credentials and the bucket's policy",
   InvalidAccessKeyId: "the server does not know the access key",
   SignatureDoesNotMatch: "the secret key is wrong",

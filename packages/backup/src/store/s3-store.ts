@@ -1,13 +1,15 @@
 import { createHash } from "node:crypto";
-import type { Readable } from "node:stream";
+import type { IncomingMessage } from "node:http";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { CompletedPart, PutObjectRequest, S3 } from "@aws-sdk/client-s3";
 import { invalidArgument, withCode } from "@quorate/common";
 import { holds } from "./holds.js";
-import type { ObjectInfo, ObjectStore } from "./object-store.js";
-import { idleTimeoutDefaultMs, S3Clients, type S3Options, secretsOf } from "./s3-clients.js";
+import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
+import { idleTimeoutDefaultMs, listPage, S3Clients, type S3Options, secretsOf } from "./s3-clients.js";
 import { describeS3Failure } from "./s3-failure.js";
+import { areOutOfOrder, inOrder } from "./s3-listing.js";
 import { StoreError } from "./store-error.js";
+import { Throttling } from "./throttling.js";
 import { untilAborted } from "./until-aborted.js";
 
 /** With S3's limit of 10,000 parts, an object can have 78 GiB. */
@@ -31,12 +33,15 @@ export class S3Store implements ObjectStore {
   readonly #prefix: string;
   readonly #options: S3Options;
   readonly #clients: S3Clients;
+  /** A witness has deadlines of seconds, and must learn of a refusal at once. */
+  readonly #throttling: Throttling | undefined;
 
-  constructor(location: { bucket: string; prefix: string }, options: S3Options) {
+  constructor(location: { bucket: string; prefix: string }, options: S3Options & Readonly<{ purpose?: StorePurpose }>) {
     this.#bucket = location.bucket;
     this.#prefix = location.prefix;
     this.#options = options;
     this.#clients = new S3Clients(options);
+    this.#throttling = options.purpose === "witness" ? undefined : new Throttling();
   }
 
   async put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
@@ -99,7 +104,7 @@ export class S3Store implements ObjectStore {
 
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const { Body } = await this.#send("read", name, (s3, options) => s3.getObject(this.#place(name), options), signal);
-    const stream = Body as Readable;
+    const stream = Body as IncomingMessage;
     const chunks = stream[Symbol.asyncIterator]();
     const stall = (): void =>
       void stream.destroy(Object.assign(withCode("store/stalled", new Error("stalled")), { name: "TimeoutError" }));
@@ -114,7 +119,9 @@ export class S3Store implements ObjectStore {
     } catch (error) {
       throw await this.#failure("read", name, { error }, signal);
     } finally {
-      stream.destroy();
+      // A response that has arrived whole is drained, so that its connection serves the next request.
+      if (stream.complete) while (stream.read() !== null);
+      else stream.destroy();
     }
   }
 
@@ -128,42 +135,65 @@ export class S3Store implements ObjectStore {
         ({ ContentLength }) => ContentLength,
         (error: SdkError) => (error.$metadata?.httpStatusCode === undefined ? Promise.reject(error) : undefined),
       );
-    const bytes = await this.#send("read", name, head, signal);
-    if (bytes !== undefined) return bytes;
-    // The response to HEAD has no body. A listing tells a missing object from a missing bucket or a refusal.
-    for await (const found of this.list(name, signal)) if (found.name === name) return found.bytes;
-    return undefined;
+    // The response to HEAD has no body. That to GET tells a missing object from a missing bucket or a refusal.
+    const get: Request<number | undefined> = (s3, options) =>
+      s3.getObject(this.#place(name), options).then(
+        ({ Body, ContentLength = 0 }) => {
+          (Body as IncomingMessage).destroy();
+          return ContentLength;
+        },
+        (error: SdkError) => (error.name === "NoSuchKey" ? undefined : Promise.reject(error)),
+      );
+    return (await this.#send("read", name, head, signal)) ?? this.#send("read", name, get, signal);
   }
 
-  async *list(prefix: string, signal?: AbortSignal): AsyncGenerator<ObjectInfo> {
-    const query = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, MaxKeys: this.#options.pageSize };
+  async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncGenerator<ObjectInfo> {
     const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
+    // Servers that keep objects in folders differ in what they skip for a name in another folder.
+    const skips = after > prefix && after.startsWith(prefix) && !after.includes("/", folder.length);
+    const query = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, MaxKeys: this.#options.pageSize };
+    const refuse = (reason: string): StoreError =>
+      new StoreError({ code: "store/failed", operation: "list", name: `s3://${this.#bucket}/${query.Prefix}`, reason });
     let ContinuationToken: string | undefined;
+    let previous = "";
     do {
-      const request = { ...query, ContinuationToken };
-      const page = await this.#send("list", prefix, (s3, options) => s3.listObjectsV2(request, options), signal);
-      if (page.IsTruncated === true && folder !== prefix) {
+      const StartAfter = skips && ContinuationToken === undefined ? this.#prefix + after : undefined;
+      const request: Request<Awaited<ReturnType<typeof listPage>>> = (s3, options) =>
+        listPage(s3, { ...query, ContinuationToken, StartAfter }, options);
+      const { page, next, hasMore } = await this.#send("list", prefix, request, signal);
+      if (hasMore && folder !== prefix) {
         // SeaweedFS skips objects after the first page unless the prefix is a whole folder.
-        for await (const object of this.list(folder, signal)) if (object.name.startsWith(prefix)) yield object;
+        for await (const object of this.list(folder, signal, after)) if (object.name.startsWith(prefix)) yield object;
         return;
       }
-      const next = page.NextContinuationToken;
-      if (page.IsTruncated === true && (!next || next === ContinuationToken)) {
-        const name = `s3://${this.#bucket}/${query.Prefix}`;
-        const reason =
-          "the server truncated the listing and gave no new continuation token; it must support ListObjectsV2";
-        throw new StoreError({ code: "store/failed", operation: "list", name, reason });
-      }
-      for (const { Key = "", Size = 0 } of page.Contents ?? []) {
+      if (hasMore && (!next || next === ContinuationToken))
+        throw refuse(
+          "the server truncated the listing and gave no new continuation token; it must support ListObjectsV2",
+        );
+      for (const { name: key, bytes } of inOrder(page)) {
         // Consoles and some servers represent folders as objects.
-        if (!Key.endsWith("/")) yield { name: Key.slice(this.#prefix.length), bytes: Size };
+        if (key.endsWith("/") || key === previous) continue;
+        if (areOutOfOrder(previous, key))
+          throw refuse(
+            "the server does not list objects in the order of their names; copy the archive to a directory or to a general purpose bucket",
+          );
+        previous = key;
+        const name = key.slice(this.#prefix.length);
+        if (name > after) yield { name, bytes };
       }
-      ContinuationToken = page.IsTruncated === true ? next : undefined;
+      ContinuationToken = hasMore ? next : undefined;
     } while (ContinuationToken !== undefined);
   }
 
   async delete(name: string, signal?: AbortSignal): Promise<void> {
-    await this.#send("delete", name, (s3, options) => s3.deleteObject(this.#place(name), options), signal);
+    // Google's service answers 404 for a missing object, where S3 answers 204.
+    const request: Request<unknown> = (s3, options) =>
+      s3.deleteObject(this.#place(name), options).catch(async (error: SdkError) => {
+        if (error.name === "NoSuchKey") return;
+        // A 404 without a code may also come from a server that is not S3.
+        if (error.name !== "NotFound" || (await this.has(name, signal).catch(() => true))) throw error;
+      });
+    await this.#send("delete", name, request, signal);
   }
 
   close(): void {
@@ -182,11 +212,14 @@ export class S3Store implements ObjectStore {
     signal?.throwIfAborted();
     let s3 = await untilAborted(this.#clients.current(), signal);
     const options = signal === undefined ? {} : { abortSignal: signal };
-    const sending = request(s3, options).catch(async (error: SdkError) => {
-      if (!mayBeCredentials(error) || !(await this.#clients.renew(s3))) throw error;
-      s3 = await this.#clients.current();
-      return request(s3, options);
-    });
+    const attempt = (): Promise<T> =>
+      request(s3, options).catch(async (error: SdkError) => {
+        if (!mayBeCredentials(error) || !(await this.#clients.renew(s3))) throw error;
+        s3 = await this.#clients.current();
+        return request(s3, options);
+      });
+    // The uploader repeats its own writes, and reports their failures meanwhile.
+    const sending = operation === "write" ? attempt() : (this.#throttling?.outlast(attempt, signal) ?? attempt());
     try {
       return await untilAborted(sending, signal);
     } catch (error) {

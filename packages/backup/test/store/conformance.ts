@@ -102,6 +102,22 @@ export function objectStoreConformance(open: () => ObjectStore): void {
     expect(await names(store, "c/")).toEqual([]);
   });
 
+  it("lists a folder in ascending order, from any name on", async () => {
+    const store = open();
+    const all = ["a-b/1", "a/0", "a/1", "a/10", "a/2", "a/2.x", "a/Z", "a/a&b", "b"];
+    for (const n of [4, 8, 1, 6, 0, 3, 7, 2, 5]) await store.put(all[n] as string, text("x"));
+    const listed = async (prefix: string, after?: string): Promise<string[]> => {
+      const found = [];
+      for await (const { name } of store.list(prefix, undefined, after)) found.push(name);
+      return found;
+    };
+    for (const after of ["", "a", "a-", "a/", "a/11", "a/z", ...all]) {
+      const later = all.filter((name) => name > after);
+      expect(await listed("a/", after)).toEqual(later.filter((name) => name.startsWith("a/")));
+      expect((await listed("", after)).sort()).toEqual(later);
+    }
+  });
+
   it("deletes an object, also twice", async () => {
     const store = open();
     await store.put("a/1", text("x"));

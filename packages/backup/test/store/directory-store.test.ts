@@ -5,12 +5,15 @@ import {
   closeSync,
   constants,
   existsSync,
+  linkSync,
   mkdirSync,
   mkdtempSync,
   openSync,
   readdirSync,
+  renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
@@ -22,6 +25,7 @@ import { promisify } from "node:util";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type ObjectStore, openObjectStore, type StorePurpose } from "../../src/index.js";
 import { mountOf, parseMounts } from "../../src/store/directory-slots.js";
+import { batchNamesMax } from "../../src/store/folder-calls.js";
 import { names, objectStoreConformance, read } from "./conformance.js";
 
 function open(): { store: ObjectStore; root: string } {
@@ -120,6 +124,49 @@ describe("DirectoryStore", () => {
     utimesSync(join(root, ".upload-old"), 1, 1);
     await store.put("a", Buffer.from("x"));
     expect(readdirSync(root).sort()).toEqual([".upload-new", "a"]);
+  });
+
+  /** Fills the folder `a` with links to one file, which are cheaper to make than files. */
+  function fill(root: string, count: number): string[] {
+    mkdirSync(join(root, "a"), { recursive: true });
+    writeFileSync(join(root, "model"), "x");
+    const all = Array.from({ length: count }, (_, n) => `a/${String(n).padStart(6, "0")}`);
+    for (const name of all) linkSync(join(root, "model"), join(root, name));
+    return all;
+  }
+
+  it("lists a folder of more than one batch in order, while entries come and go", async () => {
+    const { store, root } = open();
+    const all = fill(root, batchNamesMax + 100);
+    const gone = [all[1000], all.at(-2)];
+    const found: string[] = [];
+    for await (const { name } of store.list("")) {
+      if (found.push(name) > 1) continue;
+      for (const one of gone) rmSync(join(root, one as string));
+      writeFileSync(join(root, "a/later"), "x");
+    }
+    expect(found).toEqual([...all.filter((name) => !gone.includes(name)), "model"]);
+  });
+
+  it("fails a listing whose folder disappears", async () => {
+    const { store, root } = open();
+    fill(root, 300);
+    const listing = async (): Promise<void> => {
+      for await (const _ of store.list("a/")) if (existsSync(root)) renameSync(root, `${root} unmounted`);
+    };
+    await expect(listing()).rejects.toThrow(`cannot list ${root}/a/: ENOENT`);
+  });
+
+  it("lists a folder that was moved and linked, and fails while its target is missing", async () => {
+    const { store, root } = open();
+    await store.put("a/b/c", Buffer.from("x"));
+    renameSync(join(root, "a/b"), `${root} moved`);
+    symlinkSync(`${root} moved`, join(root, "a/b"));
+    symlinkSync(".", join(root, "a/loop"));
+    symlinkSync("nowhere", join(root, "latest"));
+    expect(await names(store)).toEqual(["a/b/c:1"]);
+    rmSync(`${root} moved`, { recursive: true });
+    await expect(names(store)).rejects.toThrow("a/b: it is a symbolic link whose target is missing");
   });
 
   it("names the path and the cause of a failure", async () => {

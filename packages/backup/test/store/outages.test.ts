@@ -1,13 +1,14 @@
 // Real stores that are full, stopped, frozen and restarted. It mounts file systems: run it as root, under `unshare -m`.
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { pbkdf2 } from "node:crypto";
-import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, statfsSync, symlinkSync } from "node:fs";
+import { once } from "node:events";
+import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, statfsSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openObjectStore } from "../../src/index.js";
-import { objectStoreOutages, read } from "./conformance.js";
+import { names, objectStoreOutages, read } from "./conformance.js";
 import { isServerInstalled, s3Environment, serverKinds, startS3Server } from "./s3-servers.js";
 
 /** A volume in memory for the tests of one `describe`. It becomes full by shrinking to what it holds. */
@@ -67,6 +68,23 @@ describe("DirectoryStore", () => {
         return afterMounting();
       };
     },
+  });
+
+  it("lists every object where entries have no types, as on NFS 3, while temporary files come and go", async () => {
+    const [image, share] = [join(path(), "image"), mkdtempSync(`${path()}/`)];
+    execFileSync("mkfs.ext4", ["-q", "-O", "^filetype", "-N", "4000", image, "32M"]);
+    execFileSync("mount", ["-o", "loop", image, share]);
+    onTestFinished(() => void execFileSync("umount", ["-l", share]));
+    for (let n = 0; n < 2000; n++) writeFileSync(join(share, String(n)), "");
+    const churn = `for (let n = 0; n < 1e6; n++) {
+      fs.writeFileSync(".upload-" + (n + 9), "");
+      fs.rmSync(".upload-" + n, { force: true });
+      if (n === 0) console.log();
+    }`;
+    const uploader = spawn(process.execPath, ["-e", churn], { cwd: share });
+    onTestFinished(() => void uploader.kill());
+    await once(uploader.stdout, "data");
+    for (let round = 0; round < 10; round++) expect(await names(open(share))).toHaveLength(2000);
   });
 
   it.each(["its path", "a link"])("uses a share again that was replaced while it hung, through %s", async (way) => {

@@ -12,6 +12,7 @@ import { inspect } from "node:util";
 import { type ModelFault, ModelStore, serveModelStore } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ObjectStore, openObjectStore, parseStoreUrl, type S3Options } from "../../src/index.js";
+import { Throttling } from "../../src/store/throttling.js";
 import { names, pieces, read } from "./conformance.js";
 import { s3Environment } from "./s3-servers.js";
 
@@ -98,6 +99,100 @@ describe("S3Store", () => {
       await expect(names(store)).rejects.toThrow("cannot list s3://bucket/prefix/: the response is not an S3 listing");
     },
   );
+
+  const rows = (...keys: string[]): string =>
+    keys.map((key) => `<Contents><Key>prefix/${key}</Key><Size>1</Size></Contents>`).join("");
+  const inServerOrder = (store: ObjectStore): Promise<string[]> =>
+    Readable.from(store.list(""))
+      .map(({ name }) => name)
+      .toArray();
+  /** Serves these pages, whose responses lack `IsTruncated`. */
+  const paged = (...pages: string[]) =>
+    storeAt(({ url = "" }, response) => {
+      const n = Number(/continuation-token=(\d)/.exec(url)?.[1] ?? 0);
+      const next = n + 1 < pages.length ? `<NextContinuationToken>${n + 1}</NextContinuationToken>` : "";
+      response.end(`<?xml version="1.0"?>\n<ListBucketResult xmlns="x">${pages[n]}${next}</ListBucketResult>\n`);
+    });
+
+  it("reads escaped keys, empty pages, a repeated key and a page that is not sorted", async () => {
+    const store = await paged(rows("b", "a&amp;&#x41;&#66;é"), "", rows("b", "c/", "d"));
+    expect(await inServerOrder(store)).toEqual(["a&ABé", "b", "d"]);
+  });
+
+  it("fails a listing whose pages are not in order", async () => {
+    await expect(names(await paged(rows("b"), rows("a")))).rejects.toThrow("in the order of their names");
+  });
+
+  it.each([rows("a"), `${rows("a")}<Contents><Key>pre`, "<Contents></Contents></ListBucketResult>"])(
+    "fails the incomplete listing %s",
+    async (rest) => {
+      const store = await storeAt((_, response) => response.end(`<ListBucketResult>${rest}`));
+      await expect(names(store)).rejects.toThrow("the listing is cut off or malformed");
+    },
+  );
+
+  it("asks the server to skip the names that the caller does not need", async () => {
+    const { model, store } = await modelServer();
+    const asked: unknown[] = [];
+    model.fault = ({ after }) => void asked.push(after);
+    await Readable.from(store.list("a/", undefined, "a/5")).toArray();
+    expect(asked).toEqual(["a/5"]);
+  });
+
+  it.each([
+    ["<Error><Code>NoSuchKey</Code></Error>", "deleted"],
+    ["", "deleted"],
+    ["<Error><Code>NoSuchBucket</Code></Error>", "the bucket does not exist"],
+    ["<html><body>No such page</body></html>", "HTTP 404"],
+  ])("takes 404 with the body %j for: %s", async (body, outcome) => {
+    const store = await storeAt(({ method }, response) =>
+      response.writeHead(404).end(method === "GET" && body === "" ? "<Error><Code>NoSuchKey</Code></Error>" : body),
+    );
+    expect(await store.delete("a").then(() => "deleted", String)).toContain(outcome);
+  });
+
+  it("tells a missing object from a missing bucket without a listing", async () => {
+    const { model, store } = await modelServer();
+    expect([await store.sizeOf?.("a"), model.requests.list]).toEqual([undefined, 0]);
+    const lost = await storeAt((_, response) =>
+      response.writeHead(404).end("<Error><Code>NoSuchBucket</Code></Error>"),
+    );
+    await expect(lost.sizeOf?.("a")).rejects.toThrow("the bucket does not exist");
+  });
+
+  it("reuses the connections of 64 concurrent reads, also of those that stop early, without a warning", async () => {
+    const [ports, warn, { signal }] = [new Set<unknown>(), vi.spyOn(process, "emitWarning"), new AbortController()];
+    const store = await storeAt(({ socket }, response) => {
+      ports.add(socket.remotePort);
+      response.end("x");
+    });
+    const reader = async (): Promise<void> => {
+      for (let n = 0; n < 4; n++) for await (const _ of store.get("a", signal)) if (n % 2 === 0) break;
+    };
+    await Promise.all(Array.from({ length: 64 }, reader));
+    // A connection becomes free a moment after its response, so a few more than 64 may be opened.
+    expect(ports.size).toBeLessThan(128);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it("outlasts throttling that the SDK gives up on", async () => {
+    const { model, store } = await modelServer();
+    model.objects.set("a", Buffer.from("x"));
+    model.fault = () => (model.requests.get <= 3 ? "unavailable" : undefined);
+    expect(String(await read(store, "a"))).toBe("x");
+  });
+
+  it.each([
+    ["serves nothing", false, 13],
+    ["serves only other requests", true, 161],
+  ])("stops repeating a throttled request at a server that %s", async (_, servesOthers, expected) => {
+    const throttling: Throttling = new Throttling(async () => {
+      if (servesOthers) await throttling.outlast(async () => {}, undefined);
+    });
+    const request = vi.fn(() => Promise.reject({ $metadata: { httpStatusCode: 503 } }));
+    await expect(throttling.outlast(request, undefined)).rejects.toBeDefined();
+    expect(request).toHaveBeenCalledTimes(expected);
+  });
 
   it("takes a listing without any field for an empty one", async () => {
     expect(await names(await storeAt((_, response) => response.end("<ListBucketResult/>")))).toEqual([]);

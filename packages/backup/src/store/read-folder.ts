@@ -1,0 +1,44 @@
+import type { FileCall } from "./file-calls.js";
+import type { Entry, NameFilter } from "./folder-calls.js";
+
+const entriesPerCall = 256;
+const slash = 0x2f;
+
+/** Makes system calls in one of the store's slots. */
+export type InSlot = <T>(work: (file: FileCall) => Promise<T>) => Promise<T>;
+
+/**
+ * The selected entries of a folder in ascending order, a few at a time, in memory that does not depend on the folder's size.
+ *
+ * A folder is read in the order of a hash, so one pass may miss a new segment and find the one after it, which would look
+ * like a gap. A listing therefore gets `filter.last` from a pass of its own, and whatever was created before that name is found by the others.
+ */
+export async function* readFolder(
+  path: string,
+  filter: NameFilter & Readonly<{ last: string }>,
+  call: InSlot,
+): AsyncGenerator<(readonly [name: string, entry: Entry])[]> {
+  for (let above = ""; above < filter.last; ) {
+    const { names, hasMore } = await call((file) => file("firstNames", path, { ...filter, above }));
+    const text = Buffer.from(names.buffer, names.byteOffset, names.length);
+    try {
+      for (let at = 0; at < text.length; ) {
+        const some: string[] = [];
+        while (at < text.length && some.length < entriesPerCall) {
+          const end = text.indexOf(slash, at);
+          const name = text.toString("utf8", at, end);
+          at = end + 1;
+          // A folder that changes may return a name twice. Only root can read the lost+found of a volume.
+          if (name !== above && name !== "lost+found") some.push(name);
+          above = name;
+        }
+        const entries = await call((file) => file("entries", path, some));
+        yield some.map((name, n) => [name, entries[n]]);
+      }
+    } finally {
+      // The garbage collector would let many batches pile up.
+      names.buffer.transfer(0);
+    }
+    if (!hasMore) return;
+  }
+}

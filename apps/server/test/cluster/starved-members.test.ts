@@ -93,6 +93,25 @@ it.each([
   for (const key of "abc") await harness.must(at, "KV/Put", { key }, client);
 });
 
+it.each([
+  ["process", 0],
+  ["process", 1],
+  ["power", 0],
+  ["power", 1],
+] as const)("a starved leader keeps serving when a %s failure has just ended follower %i", async (kind, place) => {
+  const { harness, cluster, leader, followers, elections } = await started();
+  cluster.crash(followers[place], kind);
+  for (let cycle = 0; cycle < 16; cycle++) {
+    cluster.pause(leader);
+    const put = harness.begin(followers[1 - place] as MemberId, "KV/Put", { key: "a" });
+    await cluster.advance(400);
+    cluster.wake(leader);
+    await cluster.advance(100);
+    expect([cycle, put.status?.code]).toEqual([cycle, 0]);
+  }
+  expect([harness.member(leader).core.availability.isStarved, elections()]).toEqual([true, 0]);
+});
+
 it("a single long pause of the leader changes nothing", async () => {
   const { leader, starve, elections } = await started();
   expect([await starve([leader], 9100, 900, 7000), elections()]).toEqual([[], 0]);

@@ -160,16 +160,22 @@ function mayLead({ grade, status }: LinkView): boolean {
   return isConnected(grade) && status?.canLead === true && !status.isBackingOff;
 }
 
-/** The successor must commit without this member, and reach as many of the others. The evidence has lasted already. */
+/**
+ * The successor must commit without this member, and reach as many of the others. The evidence has lasted already.
+ * Only peers that respond right now count. A starved member takes many seconds to call a link cut, and as long to give up
+ * a transfer to a member that is down, during which it accepts no write.
+ */
 function forCpu(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
   if (!view.isMasking || view.starvation === "none" || isAppointed) return undefined;
-  const reach = (link: LinkView): MemberId[] => reachWithoutSelf(view, link, isUsable);
+  const responding = ownReach(view, (_, link) => !link.isOverdue && !link.isRefusing);
+  const reach = (link: LinkView): MemberId[] =>
+    reachWithoutSelf(view, link, isUsable).filter((id) => responding.includes(id));
   const canCommit = (link: LinkView): boolean => view.mayPeerClaim || isQuorum(view.voters, reach(link));
-  const others = ownReach(view, isUsable).length - 1;
+  const others = ownReach(view, isUsable).filter((id) => responding.includes(id)).length - 1;
   const best = bestOf(
-    view.links.filter(
-      (link) => mayLead(link) && hasMoreCpu(view, link) && canCommit(link) && reach(link).length >= others,
-    ),
+    view.links
+      .filter((link) => responding.includes(link.id) && mayLead(link) && hasMoreCpu(view, link))
+      .filter((link) => canCommit(link) && reach(link).length >= others),
     (link) => [-tried.lastIndexOf(link.id), reach(link).length],
   );
   return best && { to: best.id, reason: "cpu-starved", afterMs: 0 };

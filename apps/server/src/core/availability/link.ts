@@ -10,7 +10,7 @@ const { link: limits, time } = thresholds;
 
 /** A peer and the link to it. Decisions use `grade`. Metrics and diagnoses use `state`, which names its cause. */
 export type LinkView = LinkSummary &
-  Pick<LinkMeter, "isPrompt" | "isSlightlySlow" | "isTooSlow" | "isUnresponsive"> &
+  Pick<LinkMeter, "isOverdue" | "isPrompt" | "isSlightlySlow" | "isTooSlow" | "isUnresponsive"> &
   Readonly<{
     id: MemberId;
     grade: LinkGrade;
@@ -60,6 +60,7 @@ export class Link {
       id: this.#id,
       grade: this.#grade,
       state: this.#state,
+      isOverdue: isMeasured && meter.isOverdue,
       isPrompt: !isMeasured || meter.isPrompt,
       isSlightlySlow: isMeasured && meter.isSlightlySlow,
       isTooSlow: isMeasured && meter.isTooSlow,

@@ -7,12 +7,11 @@ export type Answer = Readonly<{ ok: PlainMessage } | { error: Readonly<{ code: n
 const codecs = new Map<string, { request: MessageCodec<unknown>; response: MessageCodec<unknown> }>();
 
 /** The path of a method like "KV/Put". */
-export const pathOf = (method: string): string =>
-  method.startsWith("Lock/")
-    ? `/v3lockpb.${method}`
-    : /^(Insight|Migration|Witness)\//.test(method)
-      ? `/quoratepb.${method}`
-      : `/etcdserverpb.${method}`;
+export function pathOf(method: string): string {
+  if (method.startsWith("Lock/")) return `/v3lockpb.${method}`;
+  if (method.startsWith("Election/")) return `/v3electionpb.${method}`;
+  return /^(Insight|Migration|Witness)\//.test(method) ? `/quoratepb.${method}` : `/etcdserverpb.${method}`;
+}
 
 /** The codecs of a method like "KV/Put". */
 export function codecsOf(method: string): { request: MessageCodec<unknown>; response: MessageCodec<unknown> } {

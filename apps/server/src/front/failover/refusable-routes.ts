@@ -46,6 +46,9 @@ function needOf(path: string, message: Uint8Array, txnOperationsMax: number): "n
       }
       case "/etcdserverpb.KV/Put":
       case "/etcdserverpb.Lease/LeaseGrant":
+      case "/v3lockpb.Lock/Lock":
+      case "/v3electionpb.Election/Campaign":
+      case "/v3electionpb.Election/Proclaim":
         return "space";
       default:
         return path === "/etcdserverpb.Lease/LeaseLeases" ? "nothing" : "quorum";

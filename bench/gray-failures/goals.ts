@@ -1,6 +1,8 @@
 /** What the clients of one kind experienced, as go/client.go prints it. */
 export type Summary = Readonly<
-  Record<"down_s" | "failed" | "failed_reads" | "put_ms" | "get_ms" | "watch_lag_s" | "lost_leases", number>
+  Record<"down_s" | "failed" | "failed_reads" | "put_ms" | "get_ms" | "watch_lag_s" | "lost_leases", number> & {
+    plain_watch_lag_s?: number;
+  }
 >;
 
 export const kinds = ["balanced", "victim", "others", "library", "proxied", "gateway"] as const;
@@ -140,7 +142,7 @@ export function medianOf(runs: readonly Result[]): Result {
     const all = runs.flatMap((run) => run[kind] ?? []);
     if (all[0] === undefined) return [];
     const names = Object.keys(all[0]) as (keyof Summary)[];
-    return [[kind, Object.fromEntries(names.map((name) => [name, median(all.map((one) => one[name]))]))]];
+    return [[kind, Object.fromEntries(names.map((name) => [name, median(all.map((one) => one[name] ?? 0))]))]];
   });
   const distinct = new Set(runs.flatMap(({ diagnosis }) => diagnosis ?? []));
   return {

@@ -47,9 +47,7 @@ export function unexpectedMessages(kinds: readonly ClientKind[], clients: readon
 
 function harmsOf(kind: ClientKind, own: Experience, peer: Experience): Map<string, string> {
   const harms = new Map<string, string>();
-  // The manual's exception for a moved watch that resumes without a progress notification.
-  const isExcused = kind.requiresLeader && !kind.wantsProgress && own.watchLostBy?.includes("has been compacted");
-  if (own.watchLostBy !== undefined && peer.watchLostBy === undefined && !isExcused)
+  if (own.watchLostBy !== undefined && peer.watchLostBy === undefined)
     harms.set("watch", `lost its watch: ${own.watchLostBy}`);
   if (own.hasLostLock === true && peer.hasLostLock !== true) harms.set("lock", "lost its lease and lock");
   if (failuresOf(own) > failuresOf(peer) + margin.requests + Math.floor(margin.ms / kind.everyMs)) {

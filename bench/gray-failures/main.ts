@@ -165,13 +165,14 @@ for (const scenario of scenarios) {
   }
 }
 
-const headings = ["downtime, s", "failed (reads)", "put / get, ms", "watch lag, s", "lost leases", "elections"];
+const headings = ["downtime, s", "failed (reads)", "put / get, ms", "watch lag (plain), s", "lost leases", "elections"];
 const lines = rows.flatMap(({ scenario, side, median }) =>
   kinds.flatMap((kind) => {
     const seen = median[kind];
     if (seen === undefined) return [];
     const [failed, latency] = [`${seen.failed} (${seen.failed_reads})`, `${seen.put_ms} / ${seen.get_ms}`];
-    return [[scenario, side, kind, seen.down_s, failed, latency, seen.watch_lag_s, seen.lost_leases, median.elections]];
+    const lag = `${seen.watch_lag_s} (${kind === "library" ? "-" : seen.plain_watch_lag_s})`;
+    return [[scenario, side, kind, seen.down_s, failed, latency, lag, seen.lost_leases, median.elections]];
   }),
 );
 console.log(markdownTable(["scenario", "store", "clients", ...headings], lines));

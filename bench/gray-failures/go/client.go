@@ -32,17 +32,25 @@ type request struct {
 	isPut, failed bool
 }
 
+// events are what one watch has received.
+type events struct {
+	next int64 // the revision of the next one
+	seen map[int64]time.Time
+}
+
+func noEvents() events { return events{2, map[int64]time.Time{}} }
+
 type client struct {
 	*etcd.Client // nil for a client of the TypeScript library
 	do           func(key string, isPut bool) (revision int64, err error)
-	next         int64 // the revision of the next event
+	watched      events
+	watchedPlain events // empty for a client of the TypeScript library
 	requests     []request
-	seen         map[int64]time.Time
 	lostLease    bool
 }
 
 func newClient(do func(string, bool) (int64, error)) *client {
-	return &client{do: do, next: 2, seen: map[int64]time.Time{}}
+	return &client{do: do, watched: noEvents(), watchedPlain: noEvents()}
 }
 
 // connect uses kube-apiserver's settings.
@@ -106,26 +114,47 @@ func checked(isPut bool, do func() (revision int64, err error)) error {
 	return err
 }
 
-// watch requires a leader and starts again after an error, as kube-apiserver's do.
-func (c *client) watch() {
+// watchAsCache requires a leader and asks for progress notifications, as kube-apiserver's watch cache does.
+func (c *client) watchAsCache() {
+	c.watch(etcd.WithRequireLeader(context.Background()), &c.watched, etcd.WithProgressNotify())
+}
+
+func (c *client) watchPlain() { c.watch(context.Background(), &c.watchedPlain) }
+
+// watch starts again after an error.
+func (c *client) watch(parent context.Context, into *events, options ...etcd.OpOption) {
 	for ; ; time.Sleep(100 * time.Millisecond) {
-		ctx, cancel := context.WithCancel(etcd.WithRequireLeader(context.Background()))
-		for response := range c.Watch(ctx, "/", etcd.WithPrefix(), etcd.WithRev(c.next)) {
+		ctx, cancel := context.WithCancel(parent)
+		for response := range c.Watch(ctx, "/", append(options, etcd.WithPrefix(), etcd.WithRev(into.next))...) {
 			for _, event := range response.Events {
-				c.sawEvent(event.Kv.ModRevision)
+				into.saw(event.Kv.ModRevision)
 			}
 		}
 		cancel()
 	}
 }
 
-func (c *client) sawEvent(revision int64) {
+func (e *events) saw(revision int64) {
 	history.Lock()
 	defer history.Unlock()
-	if revision != c.next {
+	if revision != e.next {
 		history.wrong++
 	}
-	c.seen[revision], c.next = time.Now(), revision+1
+	e.seen[revision], e.next = time.Now(), revision+1
+}
+
+// lag is the longest time from the acknowledgement of a write to its event.
+func (e *events) lag(began time.Time) (lag time.Duration) {
+	for revision, at := range history.acknowledged {
+		seen, wasSeen := e.seen[revision]
+		if !wasSeen {
+			seen = time.Now()
+		}
+		if at.After(began) {
+			lag = max(lag, seen.Sub(at))
+		}
+	}
+	return lag
 }
 
 func (c *client) holdLease() {
@@ -148,11 +177,12 @@ type summary struct {
 	PutMs           float64 `json:"put_ms"` // medians during the second half of the fault
 	GetMs           float64 `json:"get_ms"`
 	WatchLagSeconds float64 `json:"watch_lag_s"`
+	PlainLagSeconds float64 `json:"plain_watch_lag_s"`
 	LostLeases      int     `json:"lost_leases"`
 }
 
 func summarize(clients []*client, began, healed time.Time) (s summary) {
-	var down, lag time.Duration
+	var down, lag, plainLag time.Duration
 	took, middle := map[bool][]time.Duration{}, began.Add(healed.Sub(began)/2)
 	for _, c := range clients {
 		for _, r := range c.requests {
@@ -169,14 +199,9 @@ func summarize(clients []*client, began, healed time.Time) (s summary) {
 				took[r.isPut] = append(took[r.isPut], r.took)
 			}
 		}
-		for revision, at := range history.acknowledged {
-			seen, wasSeen := c.seen[revision]
-			if !wasSeen {
-				seen = time.Now()
-			}
-			if at.After(began) {
-				lag = max(lag, seen.Sub(at))
-			}
+		lag = max(lag, c.watched.lag(began))
+		if c.Client != nil {
+			plainLag = max(plainLag, c.watchedPlain.lag(began))
 		}
 		if c.lostLease {
 			s.LostLeases++
@@ -187,6 +212,7 @@ func summarize(clients []*client, began, healed time.Time) (s summary) {
 		return float64(all[len(all)/2].Microseconds()/100) / 10
 	}
 	s.DownSeconds, s.WatchLagSeconds = float64(down.Milliseconds()/100)/10, float64(lag.Milliseconds()/100)/10
+	s.PlainLagSeconds = float64(plainLag.Milliseconds()/100) / 10
 	s.PutMs, s.GetMs = median(took[true]), median(took[false])
 	return s
 }

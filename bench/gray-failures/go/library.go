@@ -46,7 +46,7 @@ func startLibraryClients(script string, count int, arguments []string) (clients 
 			must(0, output.Decode(&r))
 			switch r.Kind {
 			case "event":
-				clients[r.Client].sawEvent(r.Revision)
+				clients[r.Client].watched.saw(r.Revision)
 			case "lease-lost":
 				clients[r.Client].loseLease()
 			default:

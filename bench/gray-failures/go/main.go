@@ -77,7 +77,8 @@ func main() {
 	var pending sync.WaitGroup
 	for index, client := range all {
 		if client.Client != nil {
-			go client.watch()
+			go client.watchAsCache()
+			go client.watchPlain()
 			go client.holdLease()
 		}
 		pending.Go(func() { client.send(load, fmt.Sprint("/client/", index), &pending) })

@@ -42,6 +42,10 @@ var scenarios = map[string]scenario{
 	"leader-mtu":        {true, toPeers(fault{largestPacket: 1400})},
 	"leader-starved":    {true, starved(70*time.Millisecond, 630*time.Millisecond)},
 	"follower-starved":  {false, starved(70*time.Millisecond, 630*time.Millisecond)},
+	"survivor-starved": {true, func(c *cluster, victim int) {
+		killed(c, (victim+1)%len(c.members))
+		go c.starve(victim, 100*time.Millisecond, 400*time.Millisecond)
+	}},
 	"one-link-cut":      {false, func(c *cluster, victim int) { c.between(victim, c.leader, cut) }},
 	"leader-deaf":       {true, deaf},
 	"follower-deaf":     {false, deaf},

@@ -233,11 +233,6 @@ export class AuthStore {
     return this.#tokens.entryOf(token);
   }
 
-  /** The letter that was appended to the nonce of a token's login, if any. */
-  markOfToken(token: string): string | undefined {
-    return this.#tokens.markOf?.(token);
-  }
-
   // Questions. `undefined` as identity is somebody without credentials.
 
   /** Whether these keys may be read, or written. */

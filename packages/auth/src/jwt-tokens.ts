@@ -3,7 +3,7 @@ import { createSigner, createVerifier } from "fast-jwt";
 import { AuthError } from "./auth-error.js";
 import { type JwtKeyFiles, type JwtMethod, jwtMethods, readJwtKeys } from "./jwt-keys.js";
 import type { AuthRevision, Identity } from "./records.js";
-import { type Login, markOfNonce, type TokenProvider } from "./token-provider.js";
+import type { Login, TokenProvider } from "./token-provider.js";
 
 export type JwtTokensOptions = Readonly<{
   method: JwtMethod;
@@ -13,8 +13,8 @@ export type JwtTokensOptions = Readonly<{
   rememberedMax?: number;
 }>;
 
-type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; nbf?: unknown; mark?: unknown }>;
-type Verified = Readonly<{ identity: Identity; endsSeconds: number; mark: string | undefined }>;
+type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; nbf?: unknown }>;
+type Verified = Readonly<{ identity: Identity; endsSeconds: number }>;
 
 /**
  * Signed tokens with the claims `username`, `revision` and `exp`. Any member that has the key knows them, also after a restart. They cannot be
@@ -49,11 +49,10 @@ export class JwtTokens implements TokenProvider {
     return this.#sign === undefined;
   }
 
-  issue({ user, revision, nonce }: Pick<Login, "user" | "revision"> & Partial<Pick<Login, "nonce">>): string {
+  issue({ user, revision }: Pick<Login, "user" | "revision"> & Partial<Pick<Login, "nonce">>): string {
     if (this.#sign === undefined) throw new AuthError({ code: "auth/cannot-sign" });
     const exp = Math.floor((this.#clock.wallMs() + this.#options.ttlMs) / 1000);
-    const mark = markOfNonce(nonce ?? "");
-    return this.#sign({ username: user, revision, exp, ...(mark !== undefined && { mark }) });
+    return this.#sign({ username: user, revision, exp });
   }
 
   identify(token: string): Identity | undefined {
@@ -70,10 +69,6 @@ export class JwtTokens implements TokenProvider {
   }
 
   entryOf(): undefined {}
-
-  markOf(token: string): string | undefined {
-    return (this.#verified.get(token) ?? this.#read(token, this.#clock.wallMs() / 1000))?.mark;
-  }
 
   endUser(): void {}
 
@@ -96,11 +91,7 @@ export class JwtTokens implements TokenProvider {
       user: username,
       revision: Math.min(Math.trunc(revision), Number.MAX_SAFE_INTEGER) as AuthRevision,
     };
-    return {
-      identity,
-      endsSeconds: exp ?? Number.POSITIVE_INFINITY,
-      mark: typeof claims.mark === "string" ? claims.mark : undefined,
-    };
+    return { identity, endsSeconds: exp ?? Number.POSITIVE_INFINITY };
   }
 
   #remember(token: string, verified: Verified): void {

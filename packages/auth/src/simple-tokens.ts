@@ -1,6 +1,6 @@
 import { checkInteger, checkNumber, checkType, type Clock, type LogIndex, type Random } from "@quorate/common";
 import type { AuthRevision, Identity } from "./records.js";
-import { type Login, markOfNonce, nonceLetters, type TokenProvider } from "./token-provider.js";
+import type { Login, TokenProvider } from "./token-provider.js";
 
 export type SimpleTokensOptions = Readonly<{
   /** A token ends when it has not been used for this long. Default 300_000. */
@@ -71,10 +71,6 @@ export class SimpleTokens implements TokenProvider {
     return index === undefined ? undefined : (Number(index) as LogIndex);
   }
 
-  markOf(token: string): string | undefined {
-    return markOfNonce(token.slice(0, token.indexOf(".")));
-  }
-
   endUser(user: string): void {
     for (const [text, token] of this.#tokens) if (token.identity.user === user) this.#tokens.delete(text);
   }
@@ -115,12 +111,12 @@ export class SimpleTokens implements TokenProvider {
   }
 }
 
+const nonceLetters = 16;
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /**
  * The secret part of a simple token: whoever knows it speaks for the user.
  * @param random has to be a source that nobody can predict.
- * A caller may append one letter as a mark, which `AuthStore.markOfToken` returns.
  */
 export function makeNonce(random: Pick<Random, "integer">): string {
   let nonce = "";

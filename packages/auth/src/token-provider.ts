@@ -11,13 +11,6 @@ export type Login = Readonly<{
   index: LogIndex;
 }>;
 
-export const nonceLetters = 16;
-
-/** A mark is one more letter of the nonce. That needs no new field in the log, and etcd accepts any length. */
-export function markOfNonce(nonce: string): string | undefined {
-  return nonce.length === nonceLetters + 1 ? nonce.at(-1) : undefined;
-}
-
 /** Makes tokens and knows whom they speak for. */
 export interface TokenProvider {
   /** True: a member knows a token only when it has issued the same one itself, so each has to carry out every login. */
@@ -33,7 +26,7 @@ export interface TokenProvider {
    * before it can say that the token is not valid.
    */
   entryOf(token: string): LogIndex | undefined;
-  /** The mark of the nonce from which the token was made. This neither checks the token nor counts as its use. */
+  /** @deprecated Tokens have no marks, and this is never called. */
   markOf?(token: string): string | undefined;
   /** The password has changed or the user is gone: tokens made for it before end, where that is possible. */
   endUser(user: string): void;

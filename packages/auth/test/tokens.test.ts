@@ -1,4 +1,5 @@
 import { createHmac, generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
+import { createSigner } from "fast-jwt";
 import { describe, expect, it } from "vitest";
 import { type AuthRevision, type JwtMethod, JwtTokens, makeNonce, noTokens, SimpleTokens } from "../src/index.js";
 import { codeOf, HandClock, login } from "./build.js";
@@ -117,14 +118,17 @@ describe("JwtTokens", () => {
     expect(new JwtTokens({ method }, files(pair), { clock }).identify(token)).toBeUndefined();
   });
 
-  it("carries the mark of its nonce, as a simple token does", () => {
+  it("accepts the tokens of release 0.6.0, which have a mark", () => {
     const clock = new HandClock();
-    const nonce = makeNonce({ integer: () => 0 });
-    const marksOf = (tokens: JwtTokens | SimpleTokens) =>
-      [nonce, `${nonce}k`].map((one) => tokens.markOf(tokens.issue(login("u", revision, one))));
-    const signed = new JwtTokens({ method: "ES256" }, files(p256), { clock });
-    expect([...marksOf(signed), ...marksOf(new SimpleTokens({}, { clock }))]).toEqual([undefined, "k", undefined, "k"]);
-    expect(signed.markOf("made up")).toBeUndefined();
+    const key = Buffer.from("secret");
+    const marked = createSigner({ key, algorithm: "HS256" })({ username: "u", revision, mark: "k" });
+    const signed = new JwtTokens({ method: "HS256" }, { privateKey: key }, { clock });
+    expect(signed.identify(marked)).toEqual({ user: "u", revision });
+    const simple = new SimpleTokens({}, { clock });
+    const issued = login("u", revision, "abcdefghijklmnopk");
+    const token = `abcdefghijklmnopk.${issued.index}`;
+    expect([simple.issue(issued), simple.entryOf(token)]).toEqual([token, issued.index]);
+    expect(simple.identify(token, revision)).toEqual({ user: "u", revision });
   });
 
   it("verifies with the public key alone, and then signs nothing", () => {

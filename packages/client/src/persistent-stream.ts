@@ -15,6 +15,8 @@ export interface PersistentStreamHooks {
   onMessage(message: Uint8Array): void;
   /** What was said on the stream counts no longer. A new one comes by itself unless `isFinal`. */
   onBroken(error: ClientError, isFinal: boolean): void;
+  /** Whether the stream may now leave an endpoint that cannot serve, although it has not broken. Default: always. */
+  mayMove?(): boolean;
 }
 
 /** A stream on which nothing has come for so long after it was opened is given up. */
@@ -186,7 +188,7 @@ export class PersistentStream {
     this.#monitor = endpoints.policy.monitor(connection, "stream", ({ reason, responds }, isDown) => {
       const ageMs = clock.nowMs() - openedMs;
       const mustStay = !responds && this.#moves > 0 && ageMs < backoffMs(stayBackoff, this.#moves, 0);
-      if (!isDown || mustStay) return;
+      if (!isDown || mustStay || this.#hooks.mayMove?.() === false) return;
       this.#moves = responds || ageMs > 2 * stayBackoff.maxMs ? 0 : this.#moves + 1;
       this.restart(this.#unavailable(reason));
     });

@@ -75,6 +75,22 @@ describe.each(["vanishes", "is slow", "is cut off"] as const)("when a member %s"
     expect((await simulation.run(watch[Symbol.asyncIterator]().next())).value).toMatchObject({ key: "k" });
   });
 
+  it("a persistent stream stays for as long as its owner forbids a move", async () => {
+    const { simulation, client, strikes, wait } = buildCluster();
+    const hooks = { onOpen() {}, onMessage() {}, onBroken() {}, mayMove: () => false };
+    const stream = client.keepStream("/etcdserverpb.Watch/Watch", {}, hooks);
+    stream.start();
+    await wait(100);
+    stream.proved();
+    strikes[fault](a);
+    await wait(20_000);
+    const urls = () => [...simulation.calls].filter(({ method }) => method === "Watch").map(({ url }) => url);
+    expect(urls()).toEqual([a]);
+    hooks.mayMove = () => true;
+    await wait(9_000);
+    expect(urls()).toEqual([b]);
+  });
+
   it("a streamed read starts again elsewhere", async () => {
     const { simulation, client, strikes, load } = buildCluster();
     await load(client, 1);

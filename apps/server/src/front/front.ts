@@ -222,8 +222,7 @@ export class Front {
 
   openWatch(stream: number, client: { caller: Caller; logsInAgain: boolean }, reader: WatchReader): void {
     this.#watchReaders.set(stream, reader);
-    const mayBeMoving = client.logsInAgain && !this.failover.isServing;
-    this.link.send({ kind: "watch-open", stream, ...client, mayBeMoving });
+    this.link.send({ kind: "watch-open", stream, ...client });
   }
 
   closeWatch(stream: number): void {
@@ -349,7 +348,7 @@ export class Front {
     if (call !== undefined) {
       this.#calls.delete(serial);
       this.#largeReplies.forget(serial);
-      return call.isOver ? endCancelled(call) : this.fail(call, this.failover.faultFor(call, fault));
+      return call.isOver ? endCancelled(call) : this.fail(call, fault);
     }
     this.#watchReaders.get(serial)?.end(fault);
     this.#watchReaders.delete(serial);

@@ -6,7 +6,8 @@ import { callerOf, logsInForEachStream } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type Front } from "./front.js";
 import type { Routes } from "./failover/refusable-routes.js";
-import { requiresLeader } from "./failover/retry-habit.js";
+import { tryAnother } from "./failover/refusals.js";
+import { retryHabitOf } from "./failover/retry-habit.js";
 
 /** The watch service: carries requests to the core and answers back, in order. */
 export function registerWatch(services: Routes, front: Front): void {
@@ -24,6 +25,7 @@ class WatchStream {
   readonly #reportBytes: number;
   #unreported = 0;
   #isFull = false;
+  #isNew = true;
 
   constructor(front: Front, call: StreamCall) {
     this.#front = front;
@@ -35,7 +37,10 @@ class WatchStream {
       { caller: callerOf(front, call), logsInAgain: logsInForEachStream(call) },
       {
         message: (parts, restBytes) => this.#send(parts, restBytes),
-        end: (fault) => streamChunks.fail(call, fault),
+        end: (fault) => {
+          if (fault.code === tryAnother.code) front.failover.streams.moved(call);
+          streamChunks.fail(call, fault);
+        },
       },
     );
     const end = (fault: Fault): void => {
@@ -43,7 +48,7 @@ class WatchStream {
       streamChunks.fail(call, fault);
     };
     front.failover.streams.join(call, end, () =>
-      front.link.send({ kind: "watch-move", stream: this.#stream, requiresLeader: requiresLeader(call) }),
+      front.link.send({ kind: "watch-move", stream: this.#stream, hasAsked: retryHabitOf(call) === "moves" }),
     );
     call.onMessage((message) => this.#take(message));
     // Events go on after the client has ended its side: only the end of the call ends the watchers.
@@ -51,10 +56,17 @@ class WatchStream {
   }
 
   #take(message: Uint8Array): void {
-    // Decoded here only to refuse what is malformed; the core reads the bytes again.
-    if (decodeRequest(this.#call, WatchRequest, message) === undefined) return this.#front.closeWatch(this.#stream);
+    // Decoded here only to refuse it or its stream; the core reads the bytes again.
+    const request = decodeRequest(this.#call, WatchRequest, message);
+    if (request === undefined || this.#refuseNew(request)) return this.#front.closeWatch(this.#stream);
     const trace = this.#call.span?.spanContext();
     this.#front.link.send({ kind: "watch-request", stream: this.#stream, request: new Uint8Array(message), trace });
+  }
+
+  #refuseNew({ requestUnion }: WatchRequest): boolean {
+    const mayMove = this.#isNew && requestUnion?.kind === "createRequest" && requestUnion.value.progressNotify;
+    this.#isNew = false;
+    return mayMove && this.#front.failover.streams.refuseWatch(this.#call);
   }
 
   #send(parts: readonly Uint8Array[], restBytes: number | undefined): void {

@@ -46,7 +46,7 @@ function refreshed(
   tokens: JwtTokens,
   first: { files: KeyFiles; paths: JwtKeyPaths },
   { clock, logger, readFile }: { clock: Clock; logger: Logger; readFile: ReadFile },
-): Required<TokenProvider> {
+): Required<Omit<TokenProvider, "markOf">> {
   let { files } = first;
   let nextLookMs = clock.monotonicMs() + lookMs;
   let lastProblem: string | undefined;
@@ -83,7 +83,6 @@ function refreshed(
       return tokens.identify(token);
     },
     entryOf: () => undefined,
-    markOf: (token) => tokens.markOf(token),
     endUser: () => {},
     endAll: () => {},
   };

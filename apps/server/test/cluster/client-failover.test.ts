@@ -24,7 +24,13 @@ async function started(settings = {}) {
     return parts.cluster.advance(forMs);
   };
   const open = (method: string, options = {}) => parts.harness.stream(at, pathOf(method), undefined, options);
-  return { ...parts, at, cutOff, open };
+  const watch = (options = {}) => {
+    const stream = open("Watch/Watch", options);
+    const value = WatchCreateRequest.create({ key: Buffer.from("a"), progressNotify: true });
+    if (!stream.isOver) stream.receive(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
+    return stream;
+  };
+  return { ...parts, at, cutOff, open, watch };
 }
 
 describe("a member that is cut off", () => {
@@ -128,9 +134,9 @@ describe("a member that is cut off", () => {
   });
 
   it("moves the streams that their clients open again", async () => {
-    const { cluster, cutOff, open } = await started();
+    const { cluster, cutOff, open, watch } = await started();
     const keepAlive = open("Lease/LeaseKeepAlive", go(["hasleader", "true"]));
-    const watches = [go(), go(["hasleader", "true"]), {}].map((options) => open("Watch/Watch", options));
+    const watches = [go(), go(["hasleader", "true"]), {}].map((options) => watch(options));
     await cutOff(700);
     await cluster.advance(1600);
     expect([keepAlive.status, watches.some(({ isOver }) => isOver)]).toMatchObject([refusal, false]);
@@ -138,12 +144,12 @@ describe("a member that is cut off", () => {
     expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, refusal.message, undefined]);
     // A watch that requires a leader may come back, and lasts as long as it would have on etcd.
     const requiring = go(["hasleader", "true"]);
-    const returned = Array.from({ length: 9 }, () => open("Watch/Watch", requiring)).at(-1);
+    const returned = Array.from({ length: 9 }, () => watch(requiring)).at(-1);
     expect(returned?.isOver).toBe(false);
     await cluster.advance(1000);
-    expect([returned?.status, open("Watch/Watch", requiring).status]).toMatchObject([noLeader, noLeader]);
+    expect([returned?.status, watch(requiring).status]).toMatchObject([noLeader, noLeader]);
     const client = go();
-    const again = Array.from({ length: 9 }, () => open("Watch/Watch", client));
+    const again = Array.from({ length: 9 }, () => watch(client));
     await cluster.advance(5000);
     expect(again.map(({ isOver }) => isOver)).toEqual([...Array(8).fill(true), false]);
   });
@@ -202,7 +208,11 @@ describe("a member that is cut off", () => {
     const memory = memoryWith({ watchBytes: 1000, watchRevisionBytes: 500, pieceBytes: 500 });
     const { harness, cluster, at, cutOff, open } = await started({ options: { memory } });
     const watch = open("Watch/Watch", go());
-    const value = WatchCreateRequest.create({ key: Buffer.from("a"), rangeEnd: Buffer.from("z") });
+    const value = WatchCreateRequest.create({
+      key: Buffer.from("a"),
+      rangeEnd: Buffer.from("z"),
+      progressNotify: true,
+    });
     watch.receive(WatchRequest.encode({ requestUnion: { kind: "createRequest", value } }));
     await cluster.advance(100);
     watch.room = 0;
@@ -252,9 +262,9 @@ describe("a member that is cut off", () => {
   });
 
   it("bounds its refusals of streams that each have a new connection", async () => {
-    const { cutOff, open } = await started();
+    const { cutOff, watch } = await started();
     await cutOff(5000);
-    expect(Array.from({ length: 9 }, () => open("Watch/Watch", go()).isOver)).toEqual([...Array(8).fill(true), false]);
+    expect(Array.from({ length: 9 }, () => watch(go()).isOver)).toEqual([...Array(8).fill(true), false]);
   });
 
   it("is not ready, but alive", async () => {
@@ -305,13 +315,14 @@ describe("a member with healthy links", () => {
     expect(await harness.must(followers[0], "KV/Range", { key: "a" })).toMatchObject({ kvs: [{ version: 3n }] });
   });
 
-  it("accepts a Go watch that requires a leader during the election after the leader's process has ended", async () => {
+  it("accepts a watch that requires a leader during the election after the leader's process has ended", async () => {
     const { harness, cluster, leader, at, open } = await started();
     cluster.crash(leader, "process");
     await cluster.until(() => harness.member(at).front.state.leader === undefined, 2000);
-    const watch = open("Watch/Watch", go(["hasleader", "true"]));
+    const clients = [go(["hasleader", "true"]), { metadata: new Metadata([["hasleader", "true"]]) }];
+    const watches = clients.map((client) => open("Watch/Watch", client));
     await cluster.advance(5000);
-    expect(watch.isOver).toBe(false);
+    expect(watches.map(({ isOver }) => isOver)).toEqual([false, false]);
   });
 
   it("sends clients away while its disk is stalled, unless all are", async () => {
@@ -322,12 +333,13 @@ describe("a member with healthy links", () => {
     expect([await load(2500), causeAt(at)]).toEqual([[at], "disk-stalled"]);
   });
 
-  it("keeps the keep-alive streams while only its disk is stalled", async () => {
-    const { cluster, at, load, open } = await started();
-    const streams = ["Lease/LeaseKeepAlive", "Watch/Watch"].map((method) => open(method, go()));
+  it("keeps and accepts keep-alive streams while only its disk is stalled", async () => {
+    const { cluster, at, load, open, watch } = await started();
+    const keepAlive = () => open("Lease/LeaseKeepAlive", go(["hasleader", "true"]));
+    const streams = [keepAlive(), watch(go())];
     cluster.machine(at).syncMs = { min: 9000, max: 9000 };
-    await load(5000);
-    expect(streams.map(({ isOver }) => isOver)).toEqual([false, true]);
+    await load(7000);
+    expect([...streams, keepAlive()].map(({ isOver }) => isOver)).toEqual([false, true, false]);
   });
 
   it("sends clients away while its disk is full, and tells one that returns", async () => {
@@ -354,6 +366,13 @@ describe("a member with healthy links", () => {
     const additions = { "KV/Put": { key: "a" }, "KV/Txn": txnOf("requestPut"), "Lease/LeaseGrant": { TTL: 5n } };
     for (const [method, request] of Object.entries(additions))
       expect(harness.begin(at, method, request, go()).status).toMatchObject(refusal);
+    const name = Buffer.from("e");
+    const leader = { name, key: "e/1", rev: 1n };
+    const locking = { "Lock/Lock": { name }, "Election/Campaign": { name }, "Election/Proclaim": { leader } };
+    for (const [method, request] of Object.entries(locking))
+      expect(harness.begin(at, method, request, go()).status).toMatchObject(refusal);
+    await harness.must(at, "Lock/Unlock", { key: "l/1" }, client);
+    await harness.must(at, "Election/Resign", { leader }, client);
     around(at, { delayMs: 125 });
     await load(2000);
     expect(harness.begin(at, "KV/Put", { key: "b" }, go()).status).toMatchObject(refusal);

@@ -240,7 +240,7 @@ describe("leadership and bad disks", () => {
 });
 
 describe.each(faults)("a follower with a %s", (fault) => {
-  it("passes renewals on, but fails its readiness and sends readers and watchers elsewhere", async () => {
+  it("passes renewals on and keeps its watches, but fails its readiness and sends readers elsewhere", async () => {
     const { harness, leader, follower } = await withLease(200n);
     const ports = { clock: harness.cluster.clock, probed: () => {} };
     const view = viewMember(harness.member(follower), { server: "", storage: "" }, ports);
@@ -256,7 +256,7 @@ describe.each(faults)("a follower with a %s", (fault) => {
     await harness.cluster.advance(2000);
     expect(read.status).toMatchObject({ code: 14 });
     await harness.cluster.advance(3000);
-    expect(watch.status).toMatchObject({ code: 14, message: "etcdserver: no leader" });
+    expect(watch.isOver).toBe(false);
     expect(harness.leader).toBe(leader);
     repair(harness, follower);
     await harness.level();

@@ -65,15 +65,6 @@ describe("openTokens", () => {
     expect(tokens.identify(token, login.revision)).toBeUndefined();
   });
 
-  it.each(["simple", "jwt,sign-method=HS256,priv-key=f"])("reads the mark of a token of the type %s", (type) => {
-    const ports = { clock: new SimulatedClock(), logger: silentLogger, readFile: () => Buffer.from("secret") };
-    const tokens = openTokens(mustPlan(type), ports);
-    const marks = ["", "q"].map((mark) =>
-      tokens.markOf?.(tokens.issue({ ...login, nonce: `abcdefghijklmnop${mark}` })),
-    );
-    expect(marks).toEqual([undefined, "q"]);
-  });
-
   it("goes on with keys that have changed, and with the old ones when the new ones are bad", async () => {
     const clock = new SimulatedClock();
     const lines: string[] = [];

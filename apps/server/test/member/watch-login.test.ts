@@ -40,9 +40,10 @@ describe("a watch stream of the Go client", () => {
     const plain = await watch(fromGo());
     await guard(must, ann);
     await must("KV/Put", { key: "k" }, await logIn(must, "root"));
-    expect([plain.stream.status?.code, plain.responses()]).toEqual([Code.Unavailable, []]);
     // Without the progress notification, the client would resume with the event before its watch.
-    expect([stream.status?.code, responses()]).toMatchObject([Code.Unavailable, [{ canceled: false, events: [] }]]);
+    const notified = [Code.Unavailable, [{ canceled: false, events: [] }]];
+    expect([stream.status?.code, responses()]).toMatchObject(notified);
+    expect([plain.stream.status?.code, plain.responses()]).toMatchObject(notified);
   });
 
   it("keeps its watchers when it adds one with an expired token, like that of any client", async () => {
@@ -70,16 +71,23 @@ describe("a watch stream of the Go client", () => {
     expect(responses()).toMatchObject([{ events: [{}] }, { events: [{}] }]);
   });
 
-  it("is first told its progress if it would otherwise resume before a compaction, and has asked for that", async () => {
+  it("is then first told its progress, unless it has had an event of the latest revision", async () => {
     const { must, watch } = await start();
-    const { responses } = await watch(fromGo(), "k", true);
-    const plain = await watch(fromGo());
+    const [quiet, current] = [await watch(fromGo()), await watch(fromGo(), "c")];
     for (const key of ["k", "b", "c"]) await must("KV/Put", { key });
-    responses();
     await must("KV/Compact", { revision: 4n });
     await guard(must, ann);
-    expect(responses()).toMatchObject([{ watchId: 0n, header: { revision: 4n }, canceled: false, events: [] }]);
-    expect(plain.responses()).toMatchObject([{ events: [{}] }]);
+    const progress = { watchId: 0n, header: { revision: 4n }, canceled: false, events: [] };
+    expect(quiet.responses()).toMatchObject([{ events: [{}] }, progress]);
+    expect(current.responses()).toMatchObject([{ events: [{}] }]);
+  });
+
+  it("is then told its progress by a proxy, whose own watches get that before they are canceled", async () => {
+    const { must, watch } = await start();
+    const [proxy, plain] = [await watch({}, "k", true), await watch({})];
+    await guard(must, ann);
+    expect(proxy.responses()).toMatchObject([{ canceled: false, events: [] }, { canceled: true }]);
+    expect(plain.responses()).toMatchObject([{ canceled: true }]);
   });
 
   it("is not ended if another login would not help", async () => {

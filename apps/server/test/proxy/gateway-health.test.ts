@@ -72,15 +72,19 @@ it.each([
   ["leaderless", false],
   ["silent", false],
   ["leaderless", true],
-])("moves clients away from a %s member until it serves again (TLS: %s)", async (state, isTls) => {
-  const { routes, open, openAtFirst } = await started({ isTls, hasCertificate: isTls });
-  const session = await openAtFirst();
-  routes[0].state = state;
-  await until("the end of the connection", () => session.destroyed);
-  expect(await memberOf(open())).toBe("1");
-  routes[0].state = "serving";
-  await openAtFirst();
-});
+])(
+  "sends no new client to a %s member until it serves again, and closes no connection (TLS: %s)",
+  async (state, isTls) => {
+    const { routes, open, openAtFirst } = await started({ isTls, hasCertificate: isTls });
+    const session = await openAtFirst();
+    routes[0].state = state;
+    await until("a connection to the second member", async () => (await memberOf(open())) === "1");
+    await new Promise<void>((resolve) => clock.after(8_000, resolve));
+    expect([await memberOf(session), await memberOf(open())]).toEqual(["0", "1"]);
+    routes[0].state = "serving";
+    await openAtFirst();
+  },
+);
 
 it.each(["leaderless", "learner", "closing"])("keeps a leaderless member beside a %s one", async (state) => {
   const { routes, open, openAtFirst } = await started();

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { textOf } from "../../src/proxy/keys/key-span.js";
 import { tellsProgressRightly } from "../../src/proxy/members/progress-trust.js";
 import { SeenHeader } from "../../src/proxy/members/seen-header.js";
+import type { ClientHabits } from "../../src/proxy/watch/client-habits.js";
 import { ClientStream } from "../../src/proxy/watch/client-stream.js";
 import { Histories } from "../../src/proxy/watch/histories.js";
 import { SharedWatches } from "../../src/proxy/watch/shared-watches.js";
@@ -28,7 +29,10 @@ function setUp() {
     forget: watches.forget.bind(watches),
   };
   const seen = new SeenHeader();
-  const connect = () => new Client((call) => new ClientStream(call, home, seen));
+  const connect = (habits: Partial<ClientHabits> = {}) =>
+    new Client(
+      (call) => new ClientStream(call, { moves: "if-expecting-progress", logsInLater: false, ...habits }, home, seen),
+    );
   return { clock, member, watches, shared, connect };
 }
 
@@ -190,17 +194,36 @@ describe("SharedWatches", () => {
     expect([member.watcherCount, watches.isEmpty]).toEqual([0, true]);
   });
 
-  it("ends the streams of its clients when no member serves them for too long", async () => {
+  it("ends the streams that may move, and no others, when no member serves them for too long", async () => {
     const { member, connect, clock } = setUp();
-    const client = connect();
-    client.watch("a");
+    const [client, plain] = [connect(), connect()];
+    client.watch("a", { progressNotify: true });
+    plain.watch("a");
     await member.settle();
     const [stream] = member.streams;
     stream?.break();
     expect(client.call.status).toBeUndefined();
     await clock.advance(11_000);
     stream?.break();
-    expect(client.call.status).toEqual({ code: 14, message: "gone" });
+    expect([client.call.status, plain.call.status]).toEqual([{ code: 14, message: "gone" }, undefined]);
+  });
+
+  it("may move only while the stream of every client may", async () => {
+    const { member, connect, watches } = setUp();
+    const [asking, expecting, withToken] = [connect({ moves: "always" }), connect(), connect({ moves: "never" })];
+    const steps: [() => void, boolean][] = [
+      [() => asking.watch("a"), true],
+      [() => expecting.watch("a", { progressNotify: true }), true],
+      [() => expecting.watch("b"), false],
+      [() => expecting.askProgress(), true],
+      [() => withToken.watch("a", { progressNotify: true }), false],
+    ];
+    for (const [step, mayMove] of steps) {
+      step();
+      expect(watches.mayMove).toBe(mayMove);
+      await member.settle();
+      expect(watches.mayMove).toBe(mayMove);
+    }
   });
 });
 

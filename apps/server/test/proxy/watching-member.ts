@@ -84,6 +84,18 @@ export class MemberStream implements KeptStream {
 
   proved(): void {}
 
+  get mayMove(): boolean {
+    return this.#hooks.mayMove?.() ?? true;
+  }
+
+  /** Authentication has been enabled. */
+  refuseCaller(): void {
+    for (const watchId of this.watchers.keys()) this.#answer({ watchId });
+    for (const watchId of this.watchers.keys())
+      this.#answer({ watchId, canceled: true, cancelReason: "etcdserver: user name is empty" });
+    this.watchers.clear();
+  }
+
   pause(): void {
     this.isPaused = true;
   }

@@ -43,14 +43,13 @@ export async function compareMasking(seed: number, keep?: (line: string) => void
 }
 
 /**
- * The manual publishes five exceptions, and the counts say how many clients needed each:
+ * The manual publishes these exceptions, and the counts say how many clients needed each:
  * - The leadership moves at the cost of the clients that do not reach the new leader. They fare as they would without
  *   masking, had that member led from the start.
  * - Clients that are sent away compete with others for a link with too little bandwidth. Then only the total of failed
  *   requests is no higher.
  * - A leader cannot tell such a link from one that drops large packets, and steps down. If a second fault leaves no
  *   healthy quorum to replace it, nothing is promised.
- * - A moved watch that requires a leader, and gets no progress notification, is lost if its revision has just been compacted.
  * - A change of the leader fails the writes in flight at a member that then needs a snapshot.
  */
 async function comparePair(run: Run) {
@@ -62,29 +61,26 @@ async function comparePair(run: Run) {
       const errors = client.errors.filter((error) => error !== excused);
       return harmsOf({ ...client, errors }, generated?.clients[at] ?? client);
     });
+  const plainWatches = clients.filter(({ plainWatch }) => plainWatch !== undefined).length;
   const harms = harmsBeside(unmasked);
   const harmed = countHarmed(harms);
   if (hasNarrowLink && !hasHealthyQuorum) return { masked, harms: [], exceptions: { clientsWithoutQuorum: harmed } };
-  for (const [at, { kind, watchLostBy }] of clients.entries())
-    if (kind.requiresLeader && !kind.wantsProgress && watchLostBy === "compaction") harms[at]?.delete("watch");
-  const clientsCompacted = harmed - countHarmed(harms);
-  const harmedStill = countHarmed(harms);
   if (hasNarrowLink && failuresOf(masked) <= failuresOf(unmasked))
     for (const ofClient of harms) ofClient.delete("requests");
-  const clientsCrowdedOut = harmedStill - countHarmed(harms);
+  const clientsCrowdedOut = harmed - countHarmed(harms);
   if (masked.counts.elections > unmasked.counts.elections && masked.counts.snapshots > 0)
     keepShared(harms, harmsBeside(unmasked, leaderFailed));
-  const clientsBehindSnapshot = harmedStill - clientsCrowdedOut - countHarmed(harms);
+  const clientsBehindSnapshot = harmed - clientsCrowdedOut - countHarmed(harms);
   for (const leader of leaders) {
     const isLeftBehind = (at: number): boolean => harms[at]?.size !== 0 && !clients[at]?.members.includes(leader);
     if (!clients.some((_, at) => isLeftBehind(at))) continue;
     keepShared(harms, harmsBeside(await run({ masksFaults: false, leaderDuringFaults: Number(leader) })), isLeftBehind);
   }
-  const clientsLeftBehind = harmedStill - clientsCrowdedOut - clientsBehindSnapshot - countHarmed(harms);
+  const clientsLeftBehind = harmed - clientsCrowdedOut - clientsBehindSnapshot - countHarmed(harms);
   return {
     masked,
     harms,
-    exceptions: { clientsLeftBehind, clientsCrowdedOut, clientsBehindSnapshot, clientsCompacted },
+    exceptions: { clientsLeftBehind, clientsCrowdedOut, clientsBehindSnapshot, plainWatches },
   };
 }
 
@@ -121,12 +117,27 @@ function findSlowdown(own: Experience, baseline: Experience): string | undefined
   return isSlower ? `has a median latency of ${ownMs} ms instead of ${baselineMs}` : undefined;
 }
 
+/**
+ * A watch that must not be moved gets the same responses in both runs. Other writes succeed in each, so its events are
+ * compared with the history of its own run. Masking may only spare it a loss, by giving its member a leader or the log.
+ */
+function findWatchDifference({ plainWatch: own, watchLostBy }: Experience, baseline: Experience): string | undefined {
+  if (own === undefined || baseline.plainWatch === undefined) return undefined;
+  const { responses, wrongEvents } = baseline.plainWatch;
+  if (own.wrongEvents !== undefined && wrongEvents === undefined) return own.wrongEvents;
+  const isSpared = baseline.watchLostBy !== undefined && watchLostBy === undefined;
+  const expected = isSpared ? responses.slice(0, own.responses.length) : responses;
+  return `${own.responses}` === `${expected}` ? undefined : `got [${own.responses}] instead of [${responses}]`;
+}
+
 function harmsOf(own: Experience, baseline: Experience): Map<string, string> {
   const { kind, errors, watchLostBy, hasLostLock } = own;
   const client = `the client ${JSON.stringify(kind).replaceAll('"', "")}`;
   const harms = new Map<string, string>();
   if (watchLostBy !== undefined && baseline.watchLostBy === undefined)
     harms.set("watch", `${client} lost its watch: ${watchLostBy}`);
+  const difference = findWatchDifference(own, baseline);
+  if (difference !== undefined) harms.set("responses", `the watch of ${client} ${difference}`);
   if (hasLostLock && !baseline.hasLostLock) harms.set("lock", `${client} lost its lease and lock`);
   if (errors.length > baseline.errors.length + margin.requests + Math.floor(margin.ms / kind.everyMs)) {
     const counts = `${errors.length} requests instead of ${baseline.errors.length}`;

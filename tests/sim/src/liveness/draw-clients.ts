@@ -51,3 +51,7 @@ export function drawClient(
     wantsProgress: isGo && wantsProgress,
   };
 }
+
+export function mayMoveWatch({ wantsProgress, credentials }: ClientKind): boolean {
+  return wantsProgress && credentials === "certificate";
+}

@@ -14,7 +14,7 @@ import type { Connection } from "../call.js";
 import { keyName } from "../client-work.js";
 import { SimFailure } from "../sim-failure.js";
 import type { CallEnd, SimWorld } from "../sim-world.js";
-import { type ClientKind, drawClient } from "./draw-clients.js";
+import { type ClientKind, drawClient, mayMoveWatch } from "./draw-clients.js";
 import { describeFaults, drawFaults, type Faults, type Roles } from "./draw-faults.js";
 import { GoSession, sessionTtlSeconds } from "./go-session.js";
 import { GoWatch } from "./go-watch.js";
@@ -37,6 +37,8 @@ export type Experience = Readonly<{
   served: ReadonlyMap<number, Outcome>;
   watchLostBy: string | undefined;
   hasLostLock: boolean;
+  /** Of a watch that must not be moved: what it has received besides its events, and what is wrong with those. */
+  plainWatch: Readonly<{ responses: readonly string[]; wrongEvents: string | undefined }> | undefined;
 }>;
 export type GeneratedRun = Readonly<{
   faults: string;
@@ -123,6 +125,10 @@ export async function runGeneratedClients(parts: Parts, seed: number): Promise<G
           .map((outcome) => [Math.round(outcome.beganMs - faultsAtMs), outcome]),
       ),
       watchLostBy: watch?.lostBy,
+      plainWatch:
+        watch === undefined || mayMoveWatch(kind)
+          ? undefined
+          : { responses: watch.responses, wrongEvents: watch.findWrongEvents() },
       hasLostLock: session?.isLost === true,
     })),
   };

@@ -36,14 +36,11 @@ const anonymous: Identified = { identity: undefined };
 export class Access {
   readonly #state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">;
   readonly #permissionOf: (path: string) => Permission;
-  readonly #tokenMark: string;
 
   constructor(
     state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">,
     permissionOf: (path: string) => Permission,
-    tokenMark = "",
   ) {
-    this.#tokenMark = tokenMark;
     this.#state = state;
     this.#permissionOf = permissionOf;
   }
@@ -82,11 +79,6 @@ export class Access {
     const named = auth.entryOfToken(caller.token);
     const index = named === undefined ? undefined : ((named + compatibility.tokenIndexOffset) as LogIndex);
     return index !== undefined && index > applied ? index : undefined;
-  }
-
-  /** Whether another member has issued this token to a client that already had one. That client logs in, and has a choice. */
-  hasRenewedElsewhere({ token }: Caller): boolean {
-    return token !== undefined && (this.#state.auth.markOfToken(token) ?? this.#tokenMark) !== this.#tokenMark;
   }
 
   /** Why a question is not answered, or undefined. Only to be asked while `isEnabled`. */

@@ -1,3 +1,4 @@
+import type { LogIndex } from "@quorate/common";
 import type { Caller, ToCore, CoreLink } from "../contract/core-link.js";
 import { type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { Progress } from "../contract/progress.js";
@@ -9,6 +10,7 @@ type WatchMessage = Extract<ToCore, { kind: `watch-${string}` }>;
 type AdmissionParts = Readonly<{
   access: Access;
   progress: Progress;
+  gate: Readonly<{ caughtUp(timeoutMs: number): Promise<boolean> }>;
   requests: Requests;
   /** Takes a message that had to wait, as if it came only then. */
   core: CoreLink;
@@ -19,6 +21,8 @@ type AdmissionParts = Readonly<{
  * valid.
  */
 const waitingMax = 20_000;
+/** A watch stream that has sent more than this does not wait for its token beyond the usual time. */
+const patientStream = { messagesMax: 64, bytesMax: 4096 };
 
 /**
  * Looks at what fronts say while authorization is on. Reads that wait for a leader are looked at
@@ -155,13 +159,32 @@ export class Admission {
       const isKnown = access.entryToAwait(caller, progress.applied.index) === undefined;
       const held = message.kind === "watch-open" ? (this.#held.get(message.stream) ?? []) : [];
       if (message.kind === "watch-open") this.#held.delete(message.stream);
-      // It may have logged in elsewhere to move its watches. An invalid token would close them all.
-      if (!isKnown && message.kind === "watch-open" && message.mayBeMoving === true)
-        return this.#parts.requests.fail(message.stream, { code: "server/try-another-member" });
       core.send(isKnown ? message : ({ ...message, caller: { ...caller, token: "" } } as ToCore));
       for (const later of held) core.send(later);
     };
-    progress.whenApplied(index, this.#waitMs, run);
+    if (message.kind === "watch-open") this.#awaitWatchToken(message.stream, index, run);
+    else progress.whenApplied(index, this.#waitMs, run);
     return true;
   }
+
+  /**
+   * The Go client closes all watches of a stream whose token is refused. So a stream waits, as on etcd, until this member
+   * has caught up and knows whether the token was made up.
+   */
+  #awaitWatchToken(stream: number, index: LogIndex, run: () => void): void {
+    const { progress, gate } = this.#parts;
+    progress.whenApplied(index, this.#waitMs, (isApplied) => {
+      if (isApplied || !mayKeepWaiting(this.#held.get(stream) ?? [])) return run();
+      void gate.caughtUp(this.#waitMs).then((isCurrent) => {
+        if (isCurrent) run();
+        else this.#awaitWatchToken(stream, index, run);
+      });
+    });
+  }
+}
+
+function mayKeepWaiting(held: readonly WatchMessage[]): boolean {
+  const bytes = held.reduce((sum, one) => sum + (one.kind === "watch-request" ? one.request.length : 0), 0);
+  const isClosed = held.some(({ kind }) => kind === "watch-close");
+  return !isClosed && held.length <= patientStream.messagesMax && bytes <= patientStream.bytesMax;
 }

@@ -9,9 +9,6 @@ import type { Access } from "./access.js";
 
 const outdatedTokensMax = 1024;
 
-/** `mayBeProxied`: the stream may be that of a proxy, which has only its client's token. */
-export type MoveCheck = (facts: Readonly<{ mayBeProxied: boolean }>) => boolean;
-
 type State = Pick<MemberState, "auth" | "authSpans">;
 
 /** Who may watch which keys: when a watcher is made, and as long as it lives. */
@@ -58,39 +55,17 @@ export class WatchAccess {
   loginCheck(caller: Caller): (() => boolean) | undefined {
     const auth = this.#auth;
     if (!auth.issuesTokens) return undefined;
-    if (!auth.isEnabled) return () => this.#isRefused(caller);
+    if (!auth.isEnabled) return () => this.isRefused(caller);
     // A client that comes without valid credentials would do so again and again.
     const identity = this.#identityOf(caller);
-    // A member that has caught up from a snapshot lacks the tokens that were issued meanwhile.
-    if (identity === undefined && this.#access.hasRenewedElsewhere(caller) && this.#takeRetry(caller))
-      return () => true;
-    if (identity === undefined || (this.#isRefused(caller) && !this.#takeRetry(caller))) return undefined;
+    if (identity === undefined || (this.isRefused(caller) && !this.#takeRetry(caller))) return undefined;
     const passwordHash = auth.user(identity.user)?.passwordHash;
     if (passwordHash === undefined) return undefined;
-    return () => this.#isRefused(caller) && auth.user(identity.user)?.passwordHash === passwordHash;
-  }
-
-  /**
-   * For a stream of the Go client that is opened now. That client closes its watches if it cannot resume them.
-   * @returns a check that is true if it could log in again at another member. A login at this one
-   *   would wait for its backlog, which may compact the revision that the watch resumes from.
-   */
-  moveCheck(caller: Caller): MoveCheck {
-    const auth = this.#auth;
-    if (caller.token === undefined) return () => true;
-    const hasOtherMember = this.#access.hasRenewedElsewhere(caller);
-    const user = auth.markOfToken(caller.token) === undefined ? undefined : this.#identityOf(caller)?.user;
-    const hashOf = (): string | undefined => (user === undefined ? undefined : auth.user(user)?.passwordHash);
-    const passwordHash = hashOf();
-    return ({ mayBeProxied }) => {
-      if (!auth.isEnabled) return true;
-      const hasPassword = !mayBeProxied && passwordHash !== undefined && passwordHash === hashOf();
-      return hasPassword && hasOtherMember;
-    };
+    return () => this.isRefused(caller) && auth.user(identity.user)?.passwordHash === passwordHash;
   }
 
   /** Whether a caller is refused for its credentials, whatever its permissions are. */
-  #isRefused(caller: Caller): boolean {
+  isRefused(caller: Caller): boolean {
     if (!this.#auth.isEnabled) return false;
     const identity = this.#identityOf(caller);
     return identity === undefined || identity.revision < this.#auth.revision;

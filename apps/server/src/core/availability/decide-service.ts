@@ -19,10 +19,9 @@ const { service, time } = thresholds;
 
 /** Whether this member should take requests. It sends clients away only if another member may serve them better. */
 export function decideService(view: View): Service {
-  const { timing, stall, leaderlessMs, links } = view;
+  const { timing, leaderlessMs, links } = view;
   const cause = view.isMasking && links.length > 0 ? findCause(view) : "none";
-  const endsLeaderStreams =
-    leaderlessMs >= service.noLeader * timing.electionMs || (links.length > 0 && stall.stage === 3);
+  const endsLeaderStreams = leaderlessMs >= service.noLeader * timing.electionMs;
   return { level: levelOf(view, cause), cause, endsLeaderStreams };
 }
 

@@ -48,7 +48,7 @@ export class DiskStall implements Stall {
     return this.#cause !== undefined;
   }
 
-  /** From stage 2 the member acts as if it had no leader, and in stage 3 it ends the streams that require one. */
+  /** From stage 2 the member fails requests as if it had no leader. In stage 3 any healthy member may take over from it. */
   get stage(): 0 | 1 | 2 | 3 {
     if (!this.isStalled) return 0;
     const elections = this.#waitTicks / this.#timing.electionTicks;

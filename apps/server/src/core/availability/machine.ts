@@ -92,7 +92,7 @@ export class AvailabilityMachine {
     return this.#claimWish;
   }
 
-  /** A stalled member delivers no events. Clients that require a leader are to leave it, as they leave a partitioned one. */
+  /** A stalled member fails the requests and probes that require a leader, as a partitioned one does. */
   get hidesLeader(): boolean {
     return this.stall.stage >= 2 && this.#peers.length > 0;
   }

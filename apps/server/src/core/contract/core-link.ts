@@ -57,16 +57,13 @@ export type ToCore =
    */
   | { kind: "give-up"; serial: number; waitedMs: number }
   | { kind: "raise-no-space" }
-  /**
-   * `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches.
-   * `mayBeMoving`: such a client has come while this member sends clients away.
-   */
-  | { kind: "watch-open"; stream: number; caller: Caller; logsInAgain?: boolean; mayBeMoving?: boolean }
+  /** `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches. */
+  | { kind: "watch-open"; stream: number; caller: Caller; logsInAgain?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Bytes that were sent on the stream have left the front. */
   | { kind: "watch-drained"; stream: number; bytes: number }
-  /** Asks to end the stream so that its client resumes at another member. It goes on if a watch would be lost. */
-  | { kind: "watch-move"; stream: number; requiresLeader: boolean }
+  /** Moves the stream to another member, if its client has asked for fault masking or it expects progress notifications. */
+  | { kind: "watch-move"; stream: number; hasAsked: boolean }
   | { kind: "watch-close"; stream: number };
 
 /**

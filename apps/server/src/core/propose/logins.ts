@@ -194,7 +194,7 @@ export class Logins implements RequestOwner {
     const { serial, user, caller = anybody, trace } = login;
     const { flows, writes, proposals } = this.#parts;
     login.limit = this.#limit(serial);
-    const simpleToken = makeNonce(this.#random) + (caller.token === undefined ? "" : this.#parts.ids.tokenMark);
+    const simpleToken = makeNonce(this.#random);
     const body = InternalAuthenticateRequest.encode({ name: user, simpleToken });
     const entry = encodeEntry(EntryField.authenticate, body, { proposer: this.#parts.ids.proposer, serial });
     const signed = signEntry(entry, { user: "", revision });

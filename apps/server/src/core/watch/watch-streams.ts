@@ -24,7 +24,7 @@ import { internalsOf, splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
-import { type MoveCheck, WatchAccess } from "../access/watch-access.js";
+import { WatchAccess } from "../access/watch-access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore, FromCore, Caller } from "../contract/core-link.js";
 import {
@@ -48,6 +48,7 @@ import { StreamCatchUp } from "./stream-catch-up.js";
 import { noWatcher, WatchReplies } from "./watch-reply.js";
 import { planWatch } from "./watch-request.js";
 import type { Allotment, FairShare } from "../contract/fair-share.js";
+import { expectsProgress } from "../contract/expects-progress.js";
 import { watcherBytesOf, watcherShare } from "./watcher-memory.js";
 
 /** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
@@ -74,15 +75,13 @@ export type Watch = {
   /** The user that it was made for; undefined if authorization was off then. */
   readonly user: string | undefined;
   readonly progressNotify: boolean;
-  /** It has the options with which etcd's gRPC proxy watches. */
-  readonly mayBeProxied: boolean;
   readonly fragment: boolean;
   readonly stream: Stream;
   readonly observer: WatcherObserver | undefined;
   watcher: Watcher<Watch> | undefined;
   /** Events were sent since the last progress notification, so none is due. */
   isFresh: boolean;
-  /** Its start revision, or the one after its last event. Without either it is 0, and the Go client resumes it one revision too early. */
+  /** Its start revision, or the one after its last event. Without either it is 0. */
   nextRevision: number;
 };
 
@@ -92,9 +91,6 @@ type Stream = {
   readonly caller: Caller;
   /** True once its credentials are invalid and another login would help. */
   readonly needsLogin: (() => boolean) | undefined;
-  /** Whether another member would accept its credentials. Undefined: its client deals with a refusal itself. */
-  readonly mayMove: MoveCheck | undefined;
-  readonly compactedAtOpen: Revision | undefined;
   readonly flow: Flow;
   /** The last request that created a watcher. Time spent on catching up is attributed to it. */
   request: ToCore | undefined;
@@ -229,8 +225,6 @@ export class WatchStreams {
       id,
       caller,
       needsLogin: logsInAgain === true ? this.#access.loginCheck(caller) : undefined,
-      mayMove: logsInAgain === true ? this.#access.moveCheck(caller) : undefined,
-      compactedAtOpen: this.#mvcc.compactedRevision,
       flow: this.#flows.of(caller),
       request: undefined,
       watches: new Map(),
@@ -369,6 +363,9 @@ export class WatchStreams {
       // Watchers that were added while authentication was disabled belong to the same user as the others.
       const user = watches.find((watch) => watch.user !== undefined)?.user;
       if (user === undefined && watches.length > 0 && this.#endsForLogin(stream)) continue;
+      // A proxy passes these on to its Go clients, which then log in and resume.
+      if (user === undefined && this.#access.isRefused(stream.caller))
+        this.#tellProgress(watches.filter(({ progressNotify }) => progressNotify));
       for (const watch of watches) {
         if (watch.watcher === undefined) continue;
         const refusal = this.#access.findLoss(stream.caller, user, this.#hub.rangeOf(watch.watcher));
@@ -391,37 +388,35 @@ export class WatchStreams {
    */
   #endsForLogin(stream: Stream): boolean {
     if (stream.needsLogin?.() !== true) return false;
-    this.#endResumably(stream, { code: "server/stream-needs-login" });
+    // Only a stream from before authentication was enabled has watches here. Without the notification, its client would
+    // resume each from its last event, which may be compacted, or from before its start.
+    this.#tellProgress([...stream.watches.values()]);
+    this.#fail(stream, { code: "server/stream-needs-login" });
     return true;
   }
 
-  /**
-   * The others may have compacted since this member last heard of them, so each watch must resume from this member's
-   * revision. A stream stays while one of its watches is behind, or would need a notification that it does not expect.
-   */
-  #move({ stream: id, requiresLeader }: Extract<ToCore, { kind: "watch-move" }>): void {
+  /** A stream waits until its watches have all events, because only then can they resume from this member's revision. */
+  #move({ stream: id, hasAsked }: Extract<ToCore, { kind: "watch-move" }>): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.large !== undefined) return;
     const watches = [...stream.watches.values()];
-    if (stream.mayMove?.({ mayBeProxied: watches.some((watch) => watch.mayBeProxied) }) === false) return;
-    // A client that requires a leader prefers an error to silence, so it may try any revision that is not known to be compacted.
-    const oldest = requiresLeader ? Math.max(1, this.#mvcc.compactedRevision ?? 0) : this.#mvcc.revision + 1;
-    const canResume = (watch: Watch): boolean =>
-      watch.watcher !== undefined &&
-      !this.#hub.isCatchingUp(watch.watcher) &&
-      (expectsProgress(watch) || watch.nextRevision >= oldest);
-    if (watches.every(canResume)) this.#endResumably(stream, { code: "server/try-another-member" }, true);
+    if (!hasAsked && !expectsProgress(watches, stream.hasRequestedProgress)) return;
+    if (watches.some(({ watcher }) => watcher === undefined || this.#hub.isCatchingUp(watcher))) return;
+    this.#tellProgress(watches.filter(({ progressNotify }) => progressNotify || stream.hasRequestedProgress));
+    this.#fail(stream, { code: "server/try-another-member" });
   }
 
-  #endResumably(stream: Stream, fault: Fault, isOutdated = false): void {
-    // The client resumes each watch after its last response, which a compaction may have passed.
-    const mayBeCompacted = isOutdated || this.#mvcc.compactedRevision !== stream.compactedAtOpen;
-    for (const watch of stream.watches.values()) {
+  /** Tells watches that are about to be ended from which revision they can resume. */
+  #tellProgress(watches: readonly Watch[]): void {
+    const { revision } = this.#mvcc;
+    for (const watch of watches) {
       // Older Go clients resume at a notification's revision, and would receive an event of that revision again.
-      if (watch.nextRevision > (mayBeCompacted ? this.#mvcc.revision : 0)) continue;
-      if (expectsProgress(watch) && this.#isCaughtUp(watch))
-        this.#sendAll(stream, [this.#replies.progress(watch.id, this.#mvcc.revision)]);
+      if (watch.nextRevision <= revision && this.#isCaughtUp(watch))
+        this.#sendAll(watch.stream, [this.#replies.progress(watch.id, revision)]);
     }
+  }
+
+  #fail(stream: Stream, fault: Fault): void {
     this.#close(stream.id);
     this.#emit({ kind: "fail", serial: stream.id, fault });
   }
@@ -452,7 +447,6 @@ export class WatchStreams {
       allotment,
       user,
       progressNotify,
-      mayBeProxied: progressNotify && request.prevKv,
       fragment,
       observer,
       stream,
@@ -482,8 +476,7 @@ export class WatchStreams {
     this.#refusals.add(reason);
     this.#refuse(stream, reason);
     if (stream.watches.size > 0 || !this.#streams.has(stream.id)) return;
-    this.#close(stream.id);
-    this.#emit({ kind: "fail", serial: stream.id, fault: { code: "server/too-many-requests" } });
+    this.#fail(stream, { code: "server/too-many-requests" });
   }
 
   #refuse(stream: Stream, reason: string): void {
@@ -570,16 +563,12 @@ export class WatchStreams {
       const reason = "an event of this watch has a record that cannot be decoded, which is probably a bug";
       return this.#end(watch, this.#replies.ended(watch.id, this.#mvcc.revision, reason));
     }
-    this.#close(watch.stream.id);
-    this.#emit({ kind: "fail", serial: watch.stream.id, fault });
+    this.#fail(watch.stream, fault);
   }
 
   #largeEnded(stream: Stream, fault: Fault | undefined): void {
     stream.large = undefined;
-    if (fault !== undefined) {
-      this.#close(stream.id);
-      return this.#emit({ kind: "fail", serial: stream.id, fault });
-    }
+    if (fault !== undefined) return this.#fail(stream, fault);
     for (const parts of stream.held.splice(0)) this.#send(stream, parts);
     this.#catchUp.wake(stream);
   }
@@ -671,11 +660,6 @@ export class WatchStreams {
     if (this.#streams.has(stream.id)) this.#inFlightTotal += bytes;
     this.#emit({ kind: "watch", stream: stream.id, parts, restBytes });
   }
-}
-
-/** etcd sends no other watch a response without events, and many programs read the first event of each response. */
-function expectsProgress({ progressNotify, stream }: Watch): boolean {
-  return progressNotify || stream.hasRequestedProgress;
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {

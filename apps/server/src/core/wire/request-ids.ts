@@ -19,8 +19,6 @@ const onlyFront: FrontPlace = { front: 0, fronts: 1 };
 export class RequestIds {
   /** The low 16 bits of this member's id: the same in all its request ids. */
   readonly proposer: number;
-  /** Marks a token that this member issues to a client which already had one. Few other members have the same letter. */
-  readonly tokenMark: string;
   readonly #place: FrontPlace;
   readonly #first: number;
   #serial: number;
@@ -28,7 +26,6 @@ export class RequestIds {
   /** @param startMs wall time of the start, in milliseconds since the Unix epoch; the same for all fronts. */
   constructor(member: MemberId, startMs: number, place = onlyFront) {
     this.proposer = Number(member & 0xffffn);
-    this.tokenMark = String.fromCharCode(97 + (this.proposer % 26));
     this.#place = place;
     const first = (Math.floor(startMs) % 2 ** 40) * 256;
     this.#first = first - (first % place.fronts);

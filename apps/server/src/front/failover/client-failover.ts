@@ -1,14 +1,10 @@
 import { crc32 } from "node:zlib";
-import type { Fault } from "@quorate/state-machine";
-import type { CallInfo } from "@quorate/transport";
 import type { FrontState, ToCore } from "../../core/contract/core-link.js";
 import { ServiceLevel } from "../../core/contract/service-level.js";
-import { type FailoverPorts, type RefusableCall, Refusals, tryAnother } from "./refusals.js";
+import { type FailoverPorts, type RefusableCall, Refusals } from "./refusals.js";
 import { RefusedRequests } from "./refused-requests.js";
-import { hasToken, requiresLeader, retryHabitOf } from "./retry-habit.js";
+import { requiresLeader, retryHabitOf } from "./retry-habit.js";
 import { StreamFailover } from "./stream-failover.js";
-
-const loginPath = "/etcdserverpb.Auth/Authenticate";
 
 /**
  * Carries out the member's service level. It refuses only clients that have asked for that, or that are known to try
@@ -51,15 +47,6 @@ export class ClientFailover {
   refuseCheck(call: RefusableCall): boolean {
     const isCheck = requiresLeader(call) && retryHabitOf(call) === "moves";
     return isCheck && this.#refusals.service.level >= ServiceLevel.movingWatches && this.#refusals.fail(call);
-  }
-
-  /**
-   * The error that a call gets for a fault. The Go client logs in before it resumes its watches, and closes them if its
-   * last attempt ends with one of etcd's timeout errors. After a refusal it starts again.
-   */
-  faultFor(call: Partial<CallInfo>, fault: Fault): Fault {
-    if (call.path !== loginPath || !fault.code.startsWith("server/timed-out")) return fault;
-    return hasToken(call as CallInfo) && retryHabitOf(call as CallInfo) === "retries" ? tryAnother : fault;
   }
 
   serviceChanged(): void {

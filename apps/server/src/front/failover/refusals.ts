@@ -34,6 +34,10 @@ export class Refusals {
     return this.#front.state.hasRoom;
   }
 
+  get isImpaired(): boolean {
+    return this.#front.state.isImpaired;
+  }
+
   get nowMs(): number {
     return this.#ports.clock.monotonicMs();
   }

@@ -41,10 +41,10 @@ export class RefusedConnection {
     this.#streamRefusals -= 2;
   }
 
-  refusesStream(nowMs: number, weight = 1): boolean {
+  refusesStream(nowMs: number): boolean {
     if (nowMs - this.#streamRefusedAtMs > memoryMs) this.#streamRefusals = 0;
     if (this.isPinned(nowMs) || this.#streamRefusals >= streamRefusals) return false;
-    this.#streamRefusals += weight;
+    this.#streamRefusals++;
     this.#streamRefusedAtMs = nowMs;
     return true;
   }

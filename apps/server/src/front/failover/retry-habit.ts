@@ -27,6 +27,6 @@ export function mayBeRefused(call: CallInfo): boolean {
   return habit === "moves" || habit === "retries";
 }
 
-export function hasToken({ metadata }: CallInfo): boolean {
+export function hasToken({ metadata }: Pick<CallInfo, "metadata">): boolean {
   return (metadata.get("token") ?? metadata.get("authorization")) !== undefined;
 }

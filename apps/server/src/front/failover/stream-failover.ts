@@ -24,9 +24,8 @@ type Stream = {
   readonly call: RefusableCall;
   /** It was opened during this outage and accepted, so its client has no better member. */
   staysIn: number | undefined;
-  isMoving: boolean;
   end(fault: Fault): void;
-  readonly endResumably: (() => void) | undefined;
+  readonly askToMove: (() => void) | undefined;
 };
 
 /** Moves watch and keep-alive streams to other members, and ends streams that require a leader. */
@@ -50,32 +49,46 @@ export class StreamFailover {
 
   /** Refuses a new stream, unless its client is better off here. @returns true if refused. */
   refuse(call: RefusableCall): boolean {
-    if (!this.#movesStream(call) || !mayBeRefused(call)) return false;
-    const isRefused = retryHabitOf(call) === "moves" || this.#refusesNewStream(call);
-    if (isRefused) this.#noteMove(call);
-    return isRefused && this.#refusals.fail(call);
+    // Only its first request shows whether a watch stream expects progress notifications.
+    return (call.path !== watchPath || retryHabitOf(call) === "moves") && this.#refuse(call);
+  }
+
+  /** The same for a watch stream whose first watch asks for progress notifications. */
+  refuseWatch(call: RefusableCall): boolean {
+    return this.#refuse(call);
   }
 
   /**
-   * Whether a stream that requires a leader is accepted without one. It may be one that this member has ended, and on etcd
-   * that would have lasted until `endsLeaderStreams`. Or it comes from a leader that has just ended, which etcd would not have noticed yet.
+   * Whether a stream that requires a leader is accepted although this member shows none, because etcd would serve it:
+   * - It may be one that this member has ended, and on etcd that would have lasted until `endsLeaderStreams`.
+   * - The leader has just ended, which etcd would not have noticed yet.
+   * - The member only hides its leader, because its disk is stalled.
    */
   readmits(call: CallInfo): boolean {
-    const isElecting = this.#refusals.nowMs - this.#leaderLostAtMs < thresholds.periodMsMin;
-    if (!(this.#hasMovedLeaderStream || isElecting) || this.#refusals.service.endsLeaderStreams) return false;
-    return streamLevels.has(call.path) && mayBeRefused(call);
+    const { nowMs, service, isImpaired } = this.#refusals;
+    if (!streamLevels.has(call.path) || service.endsLeaderStreams) return false;
+    const isElecting = nowMs - this.#leaderLostAtMs < thresholds.periodMsMin;
+    return isElecting || isImpaired || (this.#hasMovedLeaderStream && mayBeRefused(call));
   }
 
   /**
    * A stream has begun.
    * @param end ends it, and what belongs to it.
-   * @param endResumably ends a watch stream if its client can resume it, with a revision that has not been compacted and valid credentials.
+   * @param askToMove is for a watch stream, of which only the core knows whether it moves. Its owner then calls `moved`.
    */
-  join(call: RefusableCall, end: (fault: Fault) => void, endResumably?: () => void): void {
+  join(call: RefusableCall, end: (fault: Fault) => void, askToMove?: () => void): void {
     if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
     const staysIn = this.#movesStream(call) ? this.#outage : undefined;
-    this.#streams.add({ call, end, endResumably, staysIn, isMoving: false });
+    this.#streams.add({ call, end, askToMove, staysIn });
     this.#sweepLater();
+  }
+
+  /** An open stream is being ended, so that its client opens it at another member. */
+  moved(call: RefusableCall): void {
+    this.#hasMovedLeaderStream ||= requiresLeader(call);
+    this.#noteMove(call);
+    this.#refusals.connectionOf(call).streamEnded(this.#refusals.nowMs);
+    this.#refusals.trace(call);
   }
 
   leaderLost(): void {
@@ -100,17 +113,22 @@ export class StreamFailover {
     return this.#refusals.service.level === ServiceLevel.serving;
   }
 
+  #refuse(call: RefusableCall): boolean {
+    if (!this.#movesStream(call) || !mayBeRefused(call)) return false;
+    const isRefused = retryHabitOf(call) === "moves" || this.#refusesNewStream(call);
+    if (isRefused) this.#noteMove(call);
+    return isRefused && this.#refusals.fail(call);
+  }
+
   /** Behind a proxy each stream may have a new connection, so the first one of a connection counts for its address. */
   #refusesNewStream(call: RefusableCall): boolean {
     const { peer } = call;
     const nowMs = this.#refusals.nowMs;
-    // With a token, each refusal costs another member a login.
-    const weight = hasToken(call) ? 4 : 1;
-    if (!this.#refusals.isNewConnection(call)) return this.#refusals.connectionOf(call).refusesStream(nowMs, weight);
+    if (!this.#refusals.isNewConnection(call)) return this.#refusals.connectionOf(call).refusesStream(nowMs);
     const address = this.#addresses.get(peer.remoteAddress) ?? new RefusedConnection();
     if (this.#addresses.size >= addressesMax && !this.#addresses.has(peer.remoteAddress)) return false;
     this.#addresses.set(peer.remoteAddress, address);
-    return address.refusesStream(nowMs) && this.#refusals.connectionOf(call).refusesStream(nowMs, weight);
+    return address.refusesStream(nowMs) && this.#refusals.connectionOf(call).refusesStream(nowMs);
   }
 
   #movesStream(call: RefusableCall): boolean {
@@ -118,14 +136,16 @@ export class StreamFailover {
     const { cause } = this.#refusals.service;
     const isKeepAlive = call.path !== watchPath;
     if (isKeepAlive && cause !== "no-quorum" && cause !== "no-leader") return false;
-    if (isKeepAlive && retryHabitOf(call) === "retries" && this.#keepsKeepAlive(call)) return false;
+    // With a token, the Go client has to log in before it opens a stream again, which can fail or outlast a lease.
+    if (retryHabitOf(call) === "retries" && (hasToken(call) || (isKeepAlive && this.#keepsKeepAlive(call))))
+      return false;
     const level = streamLevels.get(call.path);
     return level !== undefined && this.#refusals.service.level >= level;
   }
 
   /**
    * A move drops the Go client's renewals in flight, and it waits up to a second before the next. On a flapping link that
-   * can happen in every cycle. With a token it also logs in first, which takes longer than a renewal at a slow member.
+   * can happen in every cycle.
    * Each client has its own limit, because it may arrive after the others have left. A new connection may be a proxy's
    * next attempt, so it shares the member's.
    */
@@ -133,7 +153,7 @@ export class StreamFailover {
     const shared = this.#refusals.isNewConnection(call) ? this.#keepAliveMove : noMove;
     const { outage, atMs } = this.#keepAliveMoves.get(call.peer) ?? shared;
     const agoMs = this.#refusals.nowMs - atMs;
-    return hasToken(call) || (outage === this.#outage ? agoMs > keepAliveMove.lastsMs : agoMs < keepAliveMove.restMs);
+    return outage === this.#outage ? agoMs > keepAliveMove.lastsMs : agoMs < keepAliveMove.restMs;
   }
 
   #noteMove(call: RefusableCall): void {
@@ -167,16 +187,9 @@ export class StreamFailover {
     return !this.#isServing && staysIn !== this.#outage && this.#movesStream(call) && this.#refusals.mayMove(call);
   }
 
-  #move(stream: Stream): void {
-    const { call, endResumably } = stream;
-    if (!stream.isMoving) {
-      stream.isMoving = true;
-      this.#hasMovedLeaderStream ||= requiresLeader(call);
-      this.#noteMove(call);
-      this.#refusals.connectionOf(call).streamEnded(this.#refusals.nowMs);
-      this.#refusals.trace(call);
-    }
-    if (endResumably !== undefined) endResumably();
-    else stream.end(tryAnother);
+  #move({ call, end, askToMove }: Stream): void {
+    if (askToMove !== undefined) return askToMove();
+    this.moved(call);
+    end(tryAnother);
   }
 }

@@ -3,15 +3,7 @@ import { type EndpointFault, EndpointPolicy } from "@quorate/common/internal";
 import { MemberProbe, type ProbeOptions, rejectsProbes } from "./member-probe.js";
 import type { Route } from "./routes.js";
 
-type Ports = Readonly<{
-  clock: Clock;
-  logger: Logger;
-  /** Called, repeatedly, while a member has been unable to serve for a while and another one serves. */
-  abandon(route: Route): void;
-}>;
-
-/** Closing a connection fails its calls, and not every client resumes its watches. So a brief fault is waited out. */
-const abandonAfterMs = 3_000;
+type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 
 /** Applies the endpoint policy for the TCP gateway, which sees no calls and therefore probes all members all the time. */
 export class MemberHealth {
@@ -19,7 +11,6 @@ export class MemberHealth {
   readonly #policy: EndpointPolicy<Route>;
   readonly #probes: ReadonlyMap<Route, MemberProbe>;
   readonly #failing = new Set<Route>();
-  readonly #downSinceMs = new Map<Route, number>();
   readonly #retryMs: number;
   #monitors: (Timer | undefined)[] = [];
 
@@ -39,15 +30,7 @@ export class MemberHealth {
   }
 
   start(): void {
-    this.#monitors = [...this.#probes].map(([route, probe]) =>
-      this.#policy.monitor(route, "stream", (_, isDown) => {
-        if (!isDown || probe.isRejected) return;
-        const nowMs = this.#ports.clock.monotonicMs();
-        const sinceMs = this.#downSinceMs.get(route) ?? nowMs;
-        this.#downSinceMs.set(route, sinceMs);
-        if (nowMs - sinceMs >= abandonAfterMs) this.#ports.abandon(route);
-      }),
-    );
+    this.#monitors = [...this.#probes.keys()].map((route) => this.#policy.monitor(route, "stream"));
     for (const route of this.#probes.keys()) this.#policy.suspect(route);
   }
 
@@ -77,7 +60,6 @@ export class MemberHealth {
     const { logger } = this.#ports;
     const address = joinHostPort(route.host, route.port);
     if (fault === undefined) {
-      this.#downSinceMs.delete(route);
       if (this.#failing.delete(route)) logger.info("activated", { address });
     } else if (!this.#failing.has(route)) {
       this.#failing.add(route);

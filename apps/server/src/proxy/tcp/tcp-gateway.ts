@@ -21,7 +21,10 @@ const headStartMs = 300;
 /** Beyond, connections are closed at once. */
 const connectionsMax = 50_000;
 
-/** Carries TCP connections to members, and looks at nothing in them. */
+/**
+ * Carries TCP connections to members, and looks at nothing in them. It therefore never closes one because its member is
+ * faulty: the connection may carry a watch that cannot resume elsewhere.
+ */
 export class TcpGateway {
   readonly #options: GatewayOptions;
   readonly #clock: Clock;
@@ -32,15 +35,13 @@ export class TcpGateway {
   /** Connections to members that are being opened. */
   readonly #dials = new Set<AbortController>();
   readonly #health: MemberHealth;
-  /** The member of each client. */
-  readonly #carried = new Map<Socket, Readonly<{ route: Route | undefined; member: Socket }>>();
 
   constructor(options: GatewayOptions, ports: { clock: Clock; random: Random; logger: Logger }) {
     this.#options = options;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#routes = new Routes(ports);
-    this.#health = new MemberHealth(options, { ...ports, abandon: (route) => this.#abandon(route) });
+    this.#health = new MemberHealth(options, ports);
     const settings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
     this.#server = createServer(settings, (socket) => void this.#carry(socket));
     this.#server.maxConnections = connectionsMax;
@@ -65,14 +66,12 @@ export class TcpGateway {
   async #carry(client: Socket): Promise<void> {
     this.#keep(client);
     const tried: Route[] = [];
-    const routes = new Map<Socket, Route>();
     const attempt = async (): Promise<Socket> => {
       const route = this.#routes.choose(this.#health.preferred(tried)) as Route;
       tried.push(route);
       // An attempt that loses the race goes on, to find out whether its member has failed.
       const member = await this.#connect(route);
       if (member === undefined) throw new Error(`no connection to ${addressOf(route)}`);
-      routes.set(member, route);
       return member;
     };
     const gone = new AbortController();
@@ -84,21 +83,7 @@ export class TcpGateway {
       client.destroy();
       return;
     }
-    this.#carried.set(client, { route: routes.get(member), member });
-    client.once("close", () => this.#carried.delete(client));
     join(client, member);
-  }
-
-  /** Its clients reconnect, and get another member. */
-  #abandon(faulty: Route): void {
-    const affected = [...this.#carried].filter(([, { route }]) => route === faulty);
-    if (affected.length === 0) return;
-    const fields = { address: addressOf(faulty), connections: affected.length };
-    this.#logger.warn("closing the connections to an endpoint that cannot serve", fields);
-    for (const [client, { member }] of affected) {
-      client.destroy();
-      member.destroy();
-    }
   }
 
   async #connect(route: Route): Promise<Socket | undefined> {

@@ -1,7 +1,10 @@
-import { type WatchCreateRequest, type WatchRequest, WatchResponse } from "@quorate/proto";
+import { ResponseHeader, type WatchCreateRequest, type WatchRequest, WatchResponse } from "@quorate/proto";
 import type { StreamCall } from "@quorate/transport";
+import { expectsProgress } from "../../core/contract/expects-progress.js";
 import type { SeenHeader } from "../members/seen-header.js";
 import type { Reader, WatchClient } from "./reader.js";
+import type { ClientHabits } from "./client-habits.js";
+import { lostMember } from "./refusal.js";
 import { hasHeard, isLive } from "./source.js";
 import { filterOf, specOf } from "./watch-spec.js";
 
@@ -30,6 +33,7 @@ type Waiting =
 /** One watch stream of a client: its watchers under their ids, and answers in the order of its requests. */
 export class ClientStream implements WatchClient {
   readonly #call: StreamCall;
+  readonly #habits: ClientHabits;
   readonly #home: WatchHome;
   readonly #seen: SeenHeader;
   readonly #readers = new Map<bigint, Reader>();
@@ -42,8 +46,10 @@ export class ClientStream implements WatchClient {
   #isGone = false;
   /** The client has asked for progress while one of its watchers was behind. */
   #wantsProgress = false;
+  #hasRequestedProgress = false;
 
-  constructor(call: StreamCall, home: WatchHome, seen: SeenHeader) {
+  constructor(call: StreamCall, habits: ClientHabits, home: WatchHome, seen: SeenHeader) {
+    this.#habits = habits;
     this.#call = call;
     this.#home = home;
     this.#seen = seen;
@@ -60,6 +66,15 @@ export class ClientStream implements WatchClient {
     return this.#isGone;
   }
 
+  get mayMove(): boolean {
+    const { moves } = this.#habits;
+    const creating = this.#waiting.flatMap((one) => (one.kind === "create" ? [one.reader] : []));
+    const readers = [...this.#readers.values(), ...creating];
+    // A stream without watches must not hold up those with which it shares the stream to the member.
+    if (moves === "always" || readers.length === 0) return true;
+    return moves === "if-expecting-progress" && expectsProgress(readers, this.#hasRequestedProgress);
+  }
+
   take({ requestUnion }: WatchRequest): void {
     switch (requestUnion?.kind) {
       case "createRequest":
@@ -67,6 +82,7 @@ export class ClientStream implements WatchClient {
       case "cancelRequest":
         return this.#inTurn(() => this.#cancel(requestUnion.value.watchId));
       case "progressRequest":
+        this.#hasRequestedProgress = true;
         return this.#inTurn(() => this.#askProgress());
     }
   }
@@ -108,6 +124,15 @@ export class ClientStream implements WatchClient {
     if (this.#wantsProgress) this.#askProgress();
   }
 
+  refused(): void {
+    // As at a member, the client would otherwise resume from a revision that may be compacted, or from before its start.
+    for (const { id, next, resumesAt } of this.#habits.logsInLater ? this.#readers.values() : []) {
+      const header = ResponseHeader.create({ ...this.#seen.current, revision: next - 1n });
+      if (resumesAt < next) this.#send({ header, watchId: id });
+    }
+    this.fail(lostMember);
+  }
+
   fail(status: { code: number; message: string }): void {
     if (this.#isGone) return;
     this.#call.fail(status);
@@ -119,10 +144,11 @@ export class ClientStream implements WatchClient {
       client: this,
       spec: specOf(request),
       filter: filterOf(request),
-      wantsProgress: request.progressNotify,
+      progressNotify: request.progressNotify,
       start: request.startRevision,
       id: noWatcher,
       next: request.startRevision,
+      resumesAt: request.startRevision,
       home: undefined,
       state: "late",
     };

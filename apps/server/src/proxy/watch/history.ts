@@ -154,7 +154,7 @@ export class History {
 
   #lost(answer: WatchResponse): void {
     for (const reader of [...this.#source.readers]) {
-      if (isCallerRefused(answer)) reader.client.fail(lostMember);
+      if (isCallerRefused(answer)) reader.client.refused();
       else reader.client.ended(reader, answer);
     }
     this.#source.readers.clear();

@@ -7,6 +7,8 @@ export interface WatchClient {
   readonly isFull: boolean;
   /** True once its stream has ended. */
   readonly isOver: boolean;
+  /** Whether its watches may leave a faulty member. Otherwise they stay there, as behind etcd's proxy. */
+  readonly mayMove: boolean;
   /** The member has answered the creation of a watcher. @returns whether the watcher lives. */
   created(reader: Reader, answer: WatchResponse): boolean;
   /** Sends a message whose events are encoded already. */
@@ -17,6 +19,8 @@ export interface WatchClient {
   progressed(answer: WatchResponse): void;
   /** A watcher hears again what its home hears. */
   settled(): void;
+  /** The member no longer accepts its credentials. Ends the stream, so that the client logs in and resumes. */
+  refused(): void;
   /** Ends the whole stream. */
   fail(status: { code: number; message: string }): void;
 }
@@ -35,13 +39,15 @@ export type Reader = {
   readonly spec: WatchSpec;
   /** What it wants to hear of; undefined: everything. */
   readonly filter: ((event: Event) => boolean) | undefined;
-  readonly wantsProgress: boolean;
+  readonly progressNotify: boolean;
   /** The first revision that its client asked for; 0: whatever comes. */
   readonly start: bigint;
   /** As its client knows it; decided when it is created. */
   id: bigint;
   /** The first revision that it has not been told of. 0 until it is created: whatever comes then. */
   next: bigint;
+  /** Its start revision, or the one after its last event. Without either it is 0. */
+  resumesAt: bigint;
   /** The shared watcher that it belongs to, once it is created. */
   home: SharedWatcher | undefined;
   /**

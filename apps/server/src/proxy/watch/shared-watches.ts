@@ -14,12 +14,12 @@ import type { Reader, SharedWatcher, WatchClient } from "./reader.js";
 import { isCallerRefused, lostMember } from "./refusal.js";
 import { isLive, type SharingCount, Source } from "./source.js";
 
-/** So long clients wait without a word for a member that can serve them. */
+/** So long clients that may move wait for a member that can serve them. The others wait without a limit, as on etcd. */
 const patienceMs = 10_000;
 /** So long a question about progress may stay without an answer. */
 const progressMs = 1_000;
 /** How often every position is brought up to date. One that is far behind may be compacted when it is needed. */
-const positionMs = 30_000;
+const positionMs = { moving: 2_000, staying: 30_000 };
 
 /** The watch id of answers that belong to no watcher. */
 const noWatcher = -1n;
@@ -81,6 +81,11 @@ export class SharedWatches {
     return this.#clients.size === 0;
   }
 
+  /** The other members may have compacted, so the streams to a faulty member leave it only if every client allows that. */
+  get mayMove(): boolean {
+    return [...this.#clients].every(({ mayMove }) => mayMove);
+  }
+
   /** A client has opened a watch stream. */
   join(client: WatchClient): void {
     this.#clients.add(client);
@@ -128,6 +133,10 @@ export class SharedWatches {
     return this.#sources.size === 0 && this.#creations.length === 0;
   }
 
+  get #positionMs(): number {
+    return this.mayMove ? positionMs.moving : positionMs.staying;
+  }
+
   #closeIfIdle(): void {
     if (this.#isIdle && !this.#ports.needsLeader) this.#close();
   }
@@ -157,7 +166,7 @@ export class SharedWatches {
     for (const creation of this.#creations) this.#request(creation);
     if (this.#isIdle) this.#stream.proved(); // there is nothing that the member could answer
     if (this.#isAsked) this.#sendProgress();
-    this.#positionTimer ??= this.#ports.clock.after(positionMs, () => this.#updatePositions());
+    this.#positionTimer ??= this.#ports.clock.after(this.#positionMs, () => this.#updatePositions());
   }
 
   #receive(message: Uint8Array): void {
@@ -236,7 +245,7 @@ export class SharedWatches {
     for (const reader of readers) {
       reader.home = undefined;
       this.#ports.histories.leave(reader);
-      if (isCallerRefused(answer)) reader.client.fail(lostMember);
+      if (isCallerRefused(answer)) reader.client.refused();
       else reader.client.ended(reader, answer);
     }
   }
@@ -285,7 +294,7 @@ export class SharedWatches {
   }
 
   #updatePositions(): void {
-    this.#positionTimer = this.#ports.clock.after(positionMs, () => this.#updatePositions());
+    this.#positionTimer = this.#ports.clock.after(this.#positionMs, () => this.#updatePositions());
     if (!this.#isAsked) this.#askNext();
   }
 
@@ -293,12 +302,16 @@ export class SharedWatches {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#brokenSinceMs ??= nowMs;
     // Whoever wants to be served by members with a leader only has to hear that there is none.
-    const isOver = isFinal || error.code === "etcd/no-leader" || nowMs - this.#brokenSinceMs > patienceMs;
+    const isOver = isFinal || error.code === "etcd/no-leader";
+    const isOverdue = nowMs - this.#brokenSinceMs > patienceMs;
     const status = { code: error.status ?? lostMember.code, message: error.message };
     const cut = [...this.#sources.values()].filter((source) => source.isInPieces);
-    const lost = isOver ? this.#clients : cut.flatMap(({ readers }) => Array.from(readers, ({ client }) => client));
-    for (const client of [...lost]) client.fail(status);
-    if (isOver) this.#brokenSinceMs = undefined;
+    const lost = [
+      ...cut.flatMap(({ readers }) => Array.from(readers, ({ client }) => client)),
+      ...[...this.#clients].filter((client) => isOver || (isOverdue && client.mayMove)),
+    ];
+    for (const client of lost) client.fail(status);
+    if (isOver || isOverdue) this.#brokenSinceMs = undefined;
   }
 }
 

@@ -49,6 +49,7 @@ export class Source implements SharedWatcher {
         const encoded = isWhole && whole !== undefined ? whole : WatchResponse.encode({ events: wanted });
         if (isWhole) whole = encoded;
         reader.client.send({ header, watchId: reader.id, fragment }, encoded);
+        if (!fragment) reader.resumesAt = (wanted.at(-1)?.kv?.modRevision ?? 0n) + 1n;
       }
       // The rest of a revision may be in the next piece.
       if (!fragment && reader.next <= last) reader.next = last + 1n;
@@ -70,7 +71,7 @@ export class Source implements SharedWatcher {
     const revision = header?.revision ?? 0n;
     this.passed(revision, isLive);
     for (const reader of this.readers) {
-      if (!reader.wantsProgress || !hasHeard(reader, revision)) continue;
+      if (!reader.progressNotify || !hasHeard(reader, revision)) continue;
       reader.client.send({ header, watchId: reader.id }, noEvents);
     }
   }

@@ -2,11 +2,13 @@ import type { PersistentStreamHooks } from "@quorate/client";
 import type { Clock } from "@quorate/common";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
+import { failoverHeader } from "../../front/failover/retry-habit.js";
 import type { Namespace } from "../keys/namespace.js";
 import { identityOf } from "../members/caller-identity.js";
 import type { Members } from "../members/members.js";
 import { decodeOr } from "../members/malformed.js";
 import { ProgressTrust } from "../members/progress-trust.js";
+import { habitsOf } from "./client-habits.js";
 import { ClientStream, type WatchHome } from "./client-stream.js";
 import { Histories } from "./histories.js";
 import type { DecodeAnswer } from "./kept-stream.js";
@@ -50,29 +52,42 @@ export class WatchService {
   }
 
   #open(call: StreamCall): void {
-    const identity = identityOf(call.metadata);
+    let stream: ClientStream | undefined;
+    call.onMessage((message) => {
+      const request = decodeOr(WatchRequest, message, (status) => (stream ?? call).fail(status));
+      if (request === undefined) return;
+      stream ??= this.#place(call, request);
+      stream.take(this.#inside(request));
+    });
+  }
+
+  /** Streams that will probably stay at a faulty member get a home of their own, so that they do not hold up the others. */
+  #place(call: StreamCall, { requestUnion: first }: WatchRequest): ClientStream {
+    const habits = habitsOf(call);
+    const isPlain = first?.kind === "createRequest" && !first.value.progressNotify;
+    const stays = habits.moves === "never" || (habits.moves === "if-expecting-progress" && isPlain);
+    // The metadata tells the same to another proxy behind this one.
+    const identity = { ...identityOf(call.metadata), ...(stays && { [failoverHeader]: "false" }) };
     const name = JSON.stringify(identity);
     const home = this.#homes.get(name) ?? this.#makeHome(identity);
     this.#homes.set(name, home);
-    const stream = new ClientStream(call, this.#viewOf(name, home), this.#ports.members.seen);
-    call.onMessage((message) => {
-      const request = decodeOr(WatchRequest, message, (status) => stream.fail(status));
-      if (request !== undefined) stream.take(this.#inside(request));
-    });
+    return new ClientStream(call, habits, this.#viewOf(name, home), this.#ports.members.seen);
   }
 
   #makeHome(metadata: Readonly<Record<string, string>>): Home {
     const { members, clock } = this.#ports;
     const ports = {
       clock,
-      open: (hooks: PersistentStreamHooks) => members.keepStream(path, metadata, hooks),
+      open: (hooks: PersistentStreamHooks) =>
+        members.keepStream(path, metadata, { ...hooks, mayMove: () => watches.mayMove }),
       decode: this.#decode,
       trusts: ({ header }: WatchResponse) => this.#trust.trusts(header, metadata),
       shared: this.#shared,
     };
     const histories = new Histories(ports);
     const needsLeader = metadata.hasleader === "true";
-    return { watches: new SharedWatches({ ...ports, histories, needsLeader }), histories };
+    const watches: SharedWatches = new SharedWatches({ ...ports, histories, needsLeader });
+    return { watches, histories };
   }
 
   /** A home as one stream sees it. It is given up with its last stream. */

@@ -44,7 +44,7 @@ describe("a script fails without the threshold", () => {
       vote: [never, "distant-members"],
     },
     disk: {
-      lastStage: [never, "follower-disk"],
+      lastStage: [never, "all-disks-slow"],
       stallFactor: [0, "all-disks-slow"],
       memory: [0, "all-disks-slow"],
       throttledShare: [1, "follower-disk"],

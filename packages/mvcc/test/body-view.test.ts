@@ -21,6 +21,7 @@ function open() {
     return all.filter((key) => spanHas(span, key)).slice(0, limit);
   };
   const reader = {
+    verifyCount: () => {},
     count: (span: TextSpan) => ask(span).length,
     volume: (span: TextSpan) => ({ keys: ask(span).length, bytes: 1 }),
     keys: (span: TextSpan, limit: number) => ask(span, limit).map((key) => ({ key })),

@@ -16,6 +16,7 @@ import {
   modRevisionOf,
   withoutValue,
 } from "../record/record.js";
+import { FenceChecks } from "./fence-checks.js";
 import { type Located, mergeByKey, type StoredKey } from "./located.js";
 
 /** Bytes meant to be read from the body in one piece: a few milliseconds. */
@@ -54,6 +55,7 @@ type GoneKey = Readonly<{ key: string; seq?: number }>;
 export class BodyView {
   readonly #reader: BodyReader;
   readonly #fences: Fences;
+  readonly #fenceChecks: FenceChecks;
   readonly #blocks: BlockCache;
   readonly #counts: CountLog;
   readonly #lent = new LentRecords();
@@ -77,6 +79,7 @@ export class BodyView {
   ) {
     this.#reader = parts.reader;
     this.#fences = parts.fences;
+    this.#fenceChecks = new FenceChecks(parts.fences, parts.reader);
     this.#blocks = parts.blocks;
     this.#counts = parts.counts;
     this.revision = state.revision;
@@ -99,9 +102,15 @@ export class BodyView {
     // A transaction compares a key and then writes it: the same question twice.
     const { lastSeq } = this;
     if (this.#asked.key !== keyLatin1 || this.#asked.lastSeq !== lastSeq) {
-      this.#asked = { key: keyLatin1, lastSeq, found: this.#reader.meta(key) };
+      this.#asked = { key: keyLatin1, lastSeq, found: this.#meta(key, keyLatin1) };
     }
     return this.#asked.found;
+  }
+
+  #meta(key: Uint8Array, keyLatin1: string): FoundKey | undefined {
+    const found = this.#reader.meta(key);
+    if (found === undefined) this.#fenceChecks.verify(this.#fences.find(keyLatin1));
+    return found;
   }
 
   /** The record in a place that was read just now. */
@@ -113,6 +122,12 @@ export class BodyView {
   latestOf(key: Uint8Array): Uint8Array | undefined {
     const keyLatin1 = latin1FromBytes(key);
     const place = this.#fences.find(keyLatin1);
+    const record = this.#latestIn(place, key, keyLatin1);
+    if (record === undefined) this.#fenceChecks.verify(place);
+    return record;
+  }
+
+  #latestIn(place: number, key: Uint8Array, keyLatin1: string): Uint8Array | undefined {
     const found = this.#blocks.find(place, key, keyLatin1);
     if (found !== null) return found;
     if (!this.#blocks.isUnfit(place)) return this.#reader.latestOf(key);
@@ -128,14 +143,21 @@ export class BodyView {
 
   /** The record of a key as of a revision that is still kept: along the chain of what supersedes what, from the first signpost after it. */
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {
-    const latest = this.#reader.meta(key);
+    const latest = this.#meta(key, latin1FromBytes(key));
     if (latest !== undefined && latest.revision <= revision) return this.record(latest.seq);
-    return this.#recordBefore(key, this.#reader.signpostAfter(key, revision) ?? latest?.seq ?? 0, revision);
+    return this.#recordOf(key, this.#rowAt(key, latest?.seq ?? 0, revision));
   }
 
-  #recordBefore(key: Uint8Array, from: number, revision: Revision): Uint8Array | undefined {
-    const row = this.#rowBefore(from, revision);
+  #recordOf(key: Uint8Array, row: BodyRow | undefined): Uint8Array | undefined {
     return row === undefined ? undefined : this.#reader.recordOf(key, row.seq);
+  }
+
+  /** The row of a key as of a revision. `latestSeq` is its latest row, or 0. */
+  #rowAt(key: Uint8Array, latestSeq: number, revision: Revision): BodyRow | undefined {
+    const row = this.#rowBefore(this.#reader.signpostAfter(key, revision) ?? latestSeq, revision);
+    // Any later row leads to the right one, unless the key was deleted in between.
+    if (row === undefined) this.#reader.verifySignpostAfter(key, revision);
+    return row;
   }
 
   #rowBefore(from: number, revision: Revision): BodyRow | undefined {
@@ -171,7 +193,8 @@ export class BodyView {
     }
     const older = ({ key, seq }: GoneKey): Walked => {
       const bytes = bytesFromLatin1(key);
-      const record = seq === undefined ? this.recordAt(bytes, revision) : this.#recordBefore(bytes, seq, revision);
+      const record =
+        seq === undefined ? this.recordAt(bytes, revision) : this.#recordOf(bytes, this.#rowBefore(seq, revision));
       if (record === undefined) return key;
       return options.keysOnly ? withoutValue(this.#slab, record) : record;
     };
@@ -197,7 +220,7 @@ export class BodyView {
       if ("modRevision" in found && found.modRevision <= revision) yield found;
       else {
         const { key, seq = 0 } = found;
-        const row = this.#rowBefore(this.#reader.signpostAfter(bytesFromLatin1(key), revision) ?? seq, revision);
+        const row = this.#rowAt(bytesFromLatin1(key), seq, revision);
         yield row === undefined ? { key, record: undefined } : { key, seq: row.seq, modRevision: row.revision };
       }
     }
@@ -218,7 +241,10 @@ export class BodyView {
 
   /** The keys of a span with their numbers, in order, the newest state. */
   keys(span: TextSpan, rows: number): Generator<BodyKey> {
-    return inPieces(span.start, rows, (start, limit) => this.#reader.keys({ start, end: span.end }, limit));
+    return inPieces(span.start, rows, (start, limit) => {
+      this.#fenceChecks.verifyScan(start, span.end, limit);
+      return this.#reader.keys({ start, end: span.end }, limit);
+    });
   }
 
   /** As `keys`: those from `from` on that are attached to a lease. */
@@ -293,14 +319,15 @@ export class BodyView {
       for (const key of this.#counts.deletedAfter(span, revision)) yield { key };
       return;
     }
+    const after = { revision, seq: this.seqOf((revision + 1) as Revision) };
     // Any number of older signposts may lie before the next match. Naming a key among them lets the caller pause.
     for (let rest: TextSpan | undefined = span; rest !== undefined; ) {
       const stop = this.#reader.signedKeyAfter(rest, siftedRowsMax);
       const end = stop ?? span.end;
-      let signed = this.#reader.nextSigned({ start: rest.start, end }, revision);
+      let signed = this.#reader.nextSigned({ start: rest.start, end }, after);
       while (signed !== undefined) {
         yield signed;
-        signed = this.#reader.nextSigned({ start: `${signed.key}\0`, end }, revision);
+        signed = this.#reader.nextSigned({ start: `${signed.key}\0`, end }, after);
       }
       if (stop === undefined) return;
       yield { key: stop };
@@ -327,6 +354,7 @@ export class BodyView {
     let left = limit;
     let rowsMax = rowsOfSize(this.averageRecordBytes);
     for (let place = fences.find(start); place < fences.length && left > 0; ) {
+      this.#fenceChecks.verify(place);
       const fenceEnd = this.#fenceEnd(place);
       const isLast = fenceEnd === undefined || (span.end !== undefined && span.end <= fenceEnd);
       const count = fences.countAt(place);
@@ -385,6 +413,7 @@ export class BodyView {
 
   #countPart(place: number, span: TextSpan): number {
     if (this.#fences.countAt(place) === 0) return 0;
+    this.#fenceChecks.verify(place);
     const block = this.#blocks.forPart(place, rowsOfCount);
     if (block === undefined) return this.#reader.count(span);
     const to = span.end === undefined ? block.length : block.lowerBound(span.end);

@@ -1,5 +1,5 @@
 import { assert, type Revision, type Steps } from "@quorate/common";
-import type { SignpostPosition } from "../body/read/reader.js";
+import type { SignpostPosition } from "../body/read/index-edges.js";
 import type { HistoryBatch, HistoryLimits, HistorySearch, HistorySearchLimits } from "../mvcc.js";
 import { bytesFromLatin1, isEmptySpan, spanAfter, type TextSpan } from "../record/key-range.js";
 import { changesAt, collectBatch, type HistorySource } from "./history.js";
@@ -127,7 +127,6 @@ export class IndexSearch implements HistorySearch {
       const { key, revision, seq } = signpost;
       if (revision < this.#from) after = { key, revision: this.#from, seq: 0 };
       else {
-        this.#store.reader.verifySignpost(signpost);
         yield* this.#followLinks(seq);
         after = seq < this.#endSeq ? signpost : { key, revision: Number.MAX_SAFE_INTEGER, seq: 0 };
       }

@@ -333,17 +333,17 @@ describe("the reader of the file", () => {
       () => reader.row(1),
       () => reader.latestOf(a),
       () => reader.signpostAfter(c, 0),
-      () => reader.nextSigned(all, 0),
+      () => reader.nextSigned(all, { revision: 0, seq: 1 }),
       () => reader.record(1),
     ];
-    expect(calls.map((call) => call() && reader.lookups)).toEqual([1, 2, 3, 4, 5, 6]);
+    expect(calls.map((call) => call() && reader.lookups)).toEqual([1, 2, 3, 4, 7, 8]);
     expect(reader.recordBytesRead).toBe(reader.record(1).length);
     expect([reader.latest(all, 9).length, [...reader.keys(all, 9)].length, reader.scannedRows]).toEqual([2, 2, 4]);
     expect([reader.bounds(), reader.row(5), reader.history(5, 1)]).toEqual([{ lastSeq: 4 }, undefined, []]);
   });
 
   it("names what is wrong with a record that an index leads to", async () => {
-    const reader = await open("DELETE FROM history WHERE seq = 2");
+    const reader = await open("DELETE FROM history WHERE seq = 2; UPDATE versions SET main = main + 1");
     const record = reader.record(1);
     const cases: [() => unknown, string][] = [
       [() => reader.record(2), "an index names a record that is missing"],
@@ -356,7 +356,7 @@ describe("the reader of the file", () => {
       ],
       [() => reader.latestOf(bytes("b")), "a key has lost its value"],
       [() => reader.historyAt([1, 2, 3]), "the history lacks the change after number 1"],
-      [() => reader.verifySignpost({ key: bytes("c"), seq: 3, revision: 4, matches: 0 }), "differs from the history"],
+      [() => reader.verifySignpostAfter(bytes("c"), 0), "differs from the history"],
     ];
     for (const [call, reason] of cases) expect(call).toThrow(reason);
   });

@@ -63,11 +63,20 @@ const putAll = (mvcc: Mvcc, count: number, keyOf: (i: number) => string): void =
 const perFlush = 30;
 
 describe("statements", () => {
-  it("are one read for the put of a key, and few writes for hundreds", async () => {
-    const mvcc = mustOpen();
+  it("are one read for an update, three for a creation, none for ascending creations, and few writes for hundreds", async () => {
+    const path = `${scratchDirectory()}/db`;
+    const earlier = mustOpen({ path });
+    putAll(earlier, 400, (i) => `k${i}`);
+    await earlier.close();
+    const mvcc = mustOpen({ path });
+    put(mvcc, "z", "the first miss verifies the number of keys");
     const statements = countStatements();
-    putAll(mvcc, 500, (i) => `k${i}`);
-    expect(statements.take()).toEqual({ writes: 0, reads: 500 });
+    putAll(mvcc, 400, (i) => `z${i}`);
+    expect(statements.take()).toEqual({ writes: 0, reads: 0 });
+    putAll(mvcc, 400, (i) => `k${i}`);
+    expect(statements.take()).toEqual({ writes: 0, reads: 400 });
+    putAll(mvcc, 400, (i) => `k${i}!`);
+    expect(statements.take()).toEqual({ writes: 0, reads: 3 * 400 });
     await mvcc.flush();
     expect(statements.take().writes).toBeLessThanOrEqual(perFlush);
     await mvcc.close();
@@ -121,7 +130,8 @@ describe("statements", () => {
     const statements = countStatements();
     const list = () => mvcc.range({ range: { kind: "span", start: bytes("k01"), end: bytes("l") }, limit: 100 });
     expect(list()).toMatchObject({ count: 10_000, more: true });
-    expect(statements.take().reads).toBeLessThanOrEqual(3);
+    // Three scans, and the lookups that verify their ends and the numbers of their keys.
+    expect(statements.take().reads).toBeLessThanOrEqual(3 + 14);
     expect(mvcc.count(everything)).toBe(20_000);
     expect(statements.take().reads).toBe(0);
     for (let i = 0; i < 40; i++) list();

@@ -35,18 +35,23 @@ export type RowSql = Readonly<{
   size: string;
   /** The checksum of `l`. */
   latestChecksum: string;
+  /** True unless the `seq` of `l` contradicts its checksum. */
+  hasIntactSeq: string;
   /** True when `h` is the row that `l` was written for. */
   isLatest: string;
 }>;
 
 export function rowSqlOf(format: DataFormat): RowSql {
-  if (format === 1) return { isSound: "1", size: "NULL", latestChecksum: "NULL", isLatest: "h.main = l.mod" };
+  if (format === 1)
+    return { isSound: "1", size: "NULL", latestChecksum: "NULL", hasIntactSeq: "1", isLatest: "h.main = l.mod" };
   const sum = "h.seq + 3 * h.main + 7 * h.sub + 13 * h.kind + 29 * ifnull(h.previous, 0) + 61 * ifnull(h.size, 0)";
+  const hasIntactSeq = `ifnull((l.checksum - l.seq) % ${seqModulus} = 0, 1)`;
   return {
     isSound: `ifnull(h.checksum = (${sum}) % ${prime}, 1)`,
     size: "h.size",
     latestChecksum: "l.checksum",
-    isLatest: `h.main = l.mod AND ifnull((l.checksum - l.seq) % ${seqModulus} = 0, 1)`,
+    hasIntactSeq,
+    isLatest: `h.main = l.mod AND ${hasIntactSeq}`,
   };
 }
 

@@ -1,5 +1,6 @@
 import type { DataFormat } from "../../mvcc.js";
 import { stateNames } from "../format/body-state.js";
+import { selectSignposts } from "./index-edges.js";
 import { join, joinedRecord, joinedRecordBytesMax } from "./large-records.js";
 import { type Query, queryOf } from "../format/query.js";
 import { rowSqlOf } from "../format/row-checksums.js";
@@ -12,10 +13,7 @@ export type SpanStatement = Readonly<{ bounded: Query; open: Query }>;
 export type ReadStatements = Readonly<
   Record<"meta" | "lease" | "record" | "latestOne" | "row" | "leasedKeys" | "leaseVolume" | "signpost", Query> &
     Record<"history" | "historyAt" | "changes" | "bounds" | "unconverted", Query> &
-    Record<
-      "latest" | "changedSince" | "keys" | "count" | "volume" | "nextSigned" | "nextSignpost" | "signedKeyAfter",
-      SpanStatement
-    > & {
+    Record<"latest" | "changedSince" | "keys" | "count" | "volume" | "nextSigned" | "signedKeyAfter", SpanStatement> & {
       format: DataFormat;
       mainAt: RowProbe;
     }
@@ -37,7 +35,8 @@ export function prepareReads(db: Connection): ReadStatements {
   // A key that is too large for the join has the size 0, and is read from its record.
   const keysOf = (rows: string): string =>
     `SELECT CAST(group_concat(CASE WHEN size > 0 THEN CAST(key AS TEXT) ELSE '' END, '') AS BLOB),
-       group_concat(concat(size, ',', seq, ',', created, ',', mod, ',', version, ',', lease, ',', ${sql.latestChecksum}))
+       group_concat(concat(size, ',', seq, ',', created, ',', mod, ',', version, ',', lease, ',', ${sql.latestChecksum})),
+       count(*)
      FROM (SELECT *, CASE WHEN length(key) > ${joinedRecordBytesMax} THEN 0 ELSE length(key) END AS size
            FROM ${rows} ORDER BY key ${givenLimit}) l`;
   const historyOf = (rows: string): Query =>
@@ -45,11 +44,11 @@ export function prepareReads(db: Connection): ReadStatements {
       `SELECT ${join("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
        FROM (SELECT seq, main, sub, kind, previous, ${soundRecord} AS r FROM history h WHERE ${rows})`,
     );
-  const nextSignpost = (end: string): Query =>
-    raw(
-      `SELECT key, main, seq, ${signpostMatches} FROM versions
-       WHERE (key, main, seq) > (${givenValue}, ${givenValue}, ${givenValue}) ${end} ORDER BY key, main, seq LIMIT 1`,
-    );
+  const nextSigned = (isPastEnd: string): Query =>
+    raw(`${selectSignposts} WHERE key >= ? AND (${isPastEnd} main > ? OR seq >= ?) ORDER BY key, main, seq LIMIT 1`);
+  // Without the outer join, SQLite would silently skip an entry whose key is not in the table.
+  const leased = `SELECT e.key, e.lease, l.seq, l.mod, l.created, l.version, ${sql.latestChecksum} AS checksum
+    FROM latest e INDEXED BY leased LEFT JOIN latest l ON l.key = e.key`;
   const volume = "SELECT count(*), total(length(key)) FROM latest";
   const meta = (name: string): string => `(SELECT value FROM meta WHERE name = '${name}')`;
   return {
@@ -67,24 +66,22 @@ export function prepareReads(db: Connection): ReadStatements {
     ),
     changedSince: span(
       `SELECT ${join("r")}, count(*) - count(r)
-       FROM (SELECT CASE WHEN l.seq > ? THEN ifnull((SELECT ${latestRecord} FROM history h WHERE h.seq = l.seq), x'00') END AS r
+       FROM (SELECT CASE WHEN l.seq > ? OR NOT ${sql.hasIntactSeq}
+               THEN ifnull((SELECT ${latestRecord} FROM history h WHERE h.seq = l.seq), x'00') END AS r
              FROM latest l WHERE SPAN ORDER BY key)`,
       raw,
     ),
     keys: span(keysOf("latest WHERE SPAN"), raw),
-    leasedKeys: raw(keysOf(`latest INDEXED BY leased WHERE lease = ${givenValue} AND key >= ?`)),
+    leasedKeys: raw(keysOf(`(${leased}) WHERE lease = ${givenValue} AND key >= ?`)),
     count: span("SELECT count(*) FROM latest WHERE SPAN", pluck),
     volume: span(`${volume} WHERE SPAN`, raw),
     leaseVolume: raw(`${volume} INDEXED BY leased WHERE lease = ?`),
     signpost: raw(
       `SELECT seq, ${signpostMatches} FROM versions WHERE key = ${givenValue} AND main > ? ORDER BY main, seq LIMIT 1`,
     ),
-    nextSigned: span(
-      `SELECT key, seq, ${signpostMatches} FROM versions WHERE SPAN AND main > ? ORDER BY key, main, seq LIMIT 1`,
-      raw,
-    ),
+    // The scan also returns the entry that ends it, so that this one can be verified.
+    nextSigned: { bounded: nextSigned("+key >= ? OR"), open: nextSigned("") },
     signedKeyAfter: span("SELECT key FROM versions WHERE SPAN ORDER BY key LIMIT 1 OFFSET ? + 0", pluck),
-    nextSignpost: { bounded: nextSignpost(`AND key < ${givenValue}`), open: nextSignpost("") },
     history: historyOf(`seq >= ? ORDER BY seq ${givenLimit}`),
     historyAt: historyOf(`seq IN (SELECT value FROM json_each(?)) ORDER BY seq ${givenLimit}`),
     changes: raw(

@@ -1,16 +1,16 @@
-import { equalBytes, type LeaseId, type Revision } from "@quorate/common";
+import { compareBytes, equalBytes, type LeaseId, type Revision } from "@quorate/common";
 import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, spanHas, type TextSpan } from "../../record/key-range.js";
 import type { Attachment, KeyVolume } from "../../mvcc.js";
 import type { Block } from "../../record/block.js";
 import { type FoundKey, isBlank, keyLatin1Of, keyOf, modRevisionOf } from "../../record/record.js";
 import { decoderOf } from "../format/body-state.js";
 import { corruption, unsoundRow } from "../verify/corruption.js";
+import { IndexEdges, type Neighbours, type SignpostPosition } from "./index-edges.js";
 import { isStandIn, seqOfStandIn } from "./large-records.js";
 import { NumberList } from "./number-list.js";
 import { type Piece, PieceReader, type PieceRequest } from "./piece-reader.js";
 import { prepareReads, type ReadStatements, type SpanStatement } from "./read-statements.js";
 import type { DecodeOptions, RecordDecoder } from "../format/record-decoder.js";
-import { type LatestNumbers, latestChecksum } from "../format/row-checksums.js";
 import { type Connection, formatOf, rowKind } from "../format/schema.js";
 
 /** One row of the history, without its record. */
@@ -21,11 +21,6 @@ export type BodyRow = Readonly<{
   hasSignpost: boolean;
   previous: number;
 }>;
-
-/** A position in the order of table `versions`. */
-export type SignpostPosition = Readonly<{ key: Uint8Array; revision: number; seq: number }>;
-
-type Signpost = SignpostPosition & Readonly<{ matches: number }>;
 
 /** A key with its numbers, value unread. */
 export type BodyKey = Readonly<{
@@ -48,6 +43,9 @@ export type HistoryRow = Readonly<{
   record: Uint8Array;
 }>;
 
+/** The keys of a scan and their numbers, each joined, and how many there are. */
+type KeysRow = [bytes: Uint8Array | null, numbers: string | null, count: number];
+
 /** SQLite passes this many rows in the time of one lookup. */
 const skippedRowsPerLookup = 16;
 const nothing = Buffer.alloc(0);
@@ -67,6 +65,9 @@ export class BodyReader {
   scannedRows = 0;
   #db: Connection;
   #sql: ReadStatements;
+  #edges: IndexEdges;
+  /** The verified neighbours of the last key that was absent. Ascending creations fall between the same two. */
+  #gap: Neighbours | undefined;
   #pieces: PieceReader | undefined;
   readonly #decoder: RecordDecoder;
 
@@ -74,6 +75,7 @@ export class BodyReader {
     this.#db = db;
     this.#sql = prepareReads(db);
     this.#decoder = decoderOf(db);
+    this.#edges = new IndexEdges(db, this.#decoder);
     this.#begin();
   }
 
@@ -85,9 +87,9 @@ export class BodyReader {
 
   /** Moves on to another file with the same content, and closes the old one. */
   reconnect(db: Connection): void {
-    const sql = prepareReads(db);
+    const [sql, edges] = [prepareReads(db), new IndexEdges(db, this.#decoder)];
     this.#db.close();
-    [this.#db, this.#sql] = [db, sql];
+    [this.#db, this.#sql, this.#edges] = [db, sql, edges];
     this.#pieces = undefined;
     this.#begin();
   }
@@ -124,11 +126,12 @@ export class BodyReader {
 
   meta(key: Uint8Array): FoundKey | undefined {
     this.lookups++;
+    if (this.#isInGap(key)) return undefined;
     const row = this.#sql.meta.get(key) as [number, Revision, Revision, number, number, number | null] | undefined;
-    if (row === undefined) return undefined;
+    if (row === undefined) return this.#verifyMiss(key);
     const lease = row[4] === 1 ? (this.#sql.lease.get(key) as LeaseId) : undefined;
     const numbers = { seq: row[0], modRevision: row[1], createRevision: row[2], version: row[3], lease };
-    this.#verifyLatest(key, 0, key.length, numbers, row[5]);
+    this.#edges.verifyEntry(key, 0, key.length, numbers, row[5]);
     return { seq: row[0], revision: row[1], createRevision: row[2], version: row[3], lease };
   }
 
@@ -184,6 +187,7 @@ export class BodyReader {
   latest(span: TextSpan, limit: number): Block {
     const block = this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null);
     this.scannedRows += block.length;
+    this.#verifyScan(span, block.length);
     return this.#inSpan(block, span);
   }
 
@@ -193,7 +197,9 @@ export class BodyReader {
     const { bounded, open } = this.#sql.changedSince;
     const row = span.end === undefined ? open.get(seq, start) : bounded.get(seq, start, bytesFromLatin1(span.end));
     const [bytes, unchanged] = row as [Uint8Array | null, number];
-    return { changed: this.#inSpan(this.#decoder.decodeAll(bytes), span), unchanged };
+    const changed = this.#inSpan(this.#decoder.decodeAll(bytes), span);
+    this.#verifyScan(span, changed.length + unchanged);
+    return { changed, unchanged };
   }
 
   /** The record itself, when a stand-in was read for it. */
@@ -204,8 +210,9 @@ export class BodyReader {
   /** The latest record of a key. */
   latestOf(key: Uint8Array): Uint8Array | undefined {
     this.lookups++;
+    if (this.#isInGap(key)) return undefined;
     const stored = this.#sql.latestOne.get(key);
-    if (stored === undefined) return undefined;
+    if (stored === undefined) return this.#verifyMiss(key);
     const record = stored instanceof Uint8Array && stored[0] !== 0 ? this.#decoder.decode(stored) : nothing;
     if (!equalBytes(keyOf(record), key)) throw corruption(this.#db.name, "a key has lost its value", key);
     return record;
@@ -213,16 +220,19 @@ export class BodyReader {
 
   /** Up to `limit` keys of the latest state with their numbers, in key order. Long keys are read when it is their turn. */
   keys(span: TextSpan, limit: number): Generator<BodyKey> {
-    return this.#splitKeys(runSpan(this.#sql.keys, span, limit));
+    const row = runSpan(this.#sql.keys, span, limit) as KeysRow;
+    this.#verifyScan(span, row[2]);
+    return this.#splitKeys(row, span);
   }
 
   /** As `keys`: those from `start` on that are attached to a lease. */
   leasedKeys(lease: LeaseId, start: string, limit: number): Generator<BodyKey> {
-    return this.#splitKeys(this.#sql.leasedKeys.get(lease, bytesFromLatin1(start), limit));
+    const row = this.#sql.leasedKeys.get(lease, bytesFromLatin1(start), limit) as KeysRow;
+    this.#edges.verifyLeasedKeys(lease, bytesFromLatin1(start), row[2]);
+    return this.#splitKeys(row, { start, end: undefined });
   }
 
-  *#splitKeys(row: unknown): Generator<BodyKey> {
-    const [bytes, text] = row as [Uint8Array | null, string | null];
+  *#splitKeys([bytes, text]: KeysRow, span: TextSpan): Generator<BodyKey> {
     if (bytes === null || text === null) return;
     const numbers = new NumberList(text);
     for (let at = 0; !numbers.isOver; ) {
@@ -239,23 +249,50 @@ export class BodyReader {
         version: numbers.number(),
         lease: numbers.lease(),
       };
-      this.#verifyLatest(source, start, end, found, numbers.numberOrNull());
+      this.#edges.verifyEntry(source, start, end, found, numbers.numberOrNull());
+      if (!spanHas(span, found.key))
+        throw corruption(this.#db.name, "keys are out of order", source.subarray(start, end));
       this.scannedRows++;
       yield found;
       at += size;
     }
   }
 
-  /** The key lies in `bytes` from `start` to `end`. */
-  #verifyLatest(bytes: Uint8Array, start: number, end: number, row: LatestNumbers, checksum: number | null): void {
-    if (checksum === null ? this.#decoder.acceptsUnchecked : checksum === latestChecksum(bytes, start, end, row))
-      return;
-    throw corruption(this.#db.name, "an index entry does not match its checksum", bytes.subarray(start, end));
-  }
-
   /** Counts by walking: for stretches known to be short. */
   count(span: TextSpan): number {
-    return runSpan(this.#sql.count, span) as number;
+    const count = runSpan(this.#sql.count, span) as number;
+    this.#verifyScan(span, count);
+    // An entry at either end may have been counted only because its key is corrupt.
+    if (count > 0) for (const offset of [0, count - 1]) this.#edges.verifyKeyAt(bytesFromLatin1(span.start), offset);
+    return count;
+  }
+
+  /** Verifies that a span has `count` keys. It skips entries instead of comparing their keys, which can be long. */
+  verifyCount(span: TextSpan, count: number): void {
+    const isInSpan = (offset: number): boolean => {
+      const key = this.#edges.verifyKeyAt(bytesFromLatin1(span.start), offset);
+      return key !== undefined && spanHas(span, latin1FromBytes(key));
+    };
+    if ((count === 0 || isInSpan(count - 1)) && !isInSpan(count)) return;
+    throw corruption(this.#db.name, "the index of keys has lost or gained entries");
+  }
+
+  #verifyScan(span: TextSpan, rows: number): void {
+    this.#edges.verifyKeys(bytesFromLatin1(span.start), rows);
+  }
+
+  /** Verifies that a key is absent, after a search has not found it. */
+  #verifyMiss(key: Uint8Array): undefined {
+    this.#gap = this.#edges.verifyKeys(key, 0);
+    return undefined;
+  }
+
+  #isInGap(key: Uint8Array): boolean {
+    if (this.#gap === undefined) return false;
+    const { before, after } = this.#gap;
+    return (
+      (before === undefined || compareBytes(before, key) < 0) && (after === undefined || compareBytes(key, after) < 0)
+    );
   }
 
   volume(span: TextSpan): KeyVolume {
@@ -273,11 +310,27 @@ export class BodyReader {
     return row === undefined ? undefined : this.#verifiedSignpost(key, row[0], row[1]);
   }
 
-  /** The first key of the span that has a signpost after a revision, and the first such signpost. */
-  nextSigned(span: TextSpan, revision: number): { key: string; seq: number } | undefined {
+  /** Verifies that `signpostAfter` has not missed a signpost. */
+  verifySignpostAfter(key: Uint8Array, revision: number): void {
+    this.lookups += 2;
+    this.#edges.verifySignposts({ key, revision: revision + 1, seq: 0 });
+  }
+
+  /**
+   * The first key of the span that has a signpost after a revision, and the first such signpost.
+   * @param after the revision, and the first `seq` after it. One corrupt number cannot hide a signpost from both.
+   */
+  nextSigned(
+    span: TextSpan,
+    after: Readonly<{ revision: number; seq: number }>,
+  ): { key: string; seq: number } | undefined {
     this.lookups++;
-    const row = runSpan(this.#sql.nextSigned, span, revision) as [Uint8Array, number, number] | undefined;
-    return row === undefined ? undefined : { key: latin1FromBytes(row[0]), seq: this.#verifiedSignpost(...row) };
+    this.verifySignpostAfter(bytesFromLatin1(span.start), -1);
+    const row = runSpan(this.#sql.nextSigned, span, after.revision, after.seq);
+    if (row === undefined) return undefined;
+    const found = this.#edges.verifiedSignpost(row);
+    const key = latin1FromBytes(found.key);
+    return spanHas(span, key) ? { key, seq: found.seq } : undefined;
   }
 
   /** The key of the signpost that comes after the first `rows` of a span. */
@@ -289,19 +342,13 @@ export class BodyReader {
     throw corruption(this.#db.name, "the index of old versions is out of order");
   }
 
-  /** The signpost that follows a position, if its key is below `end`. It has not been verified. */
-  nextSignpost({ key, revision, seq }: SignpostPosition, end: Uint8Array | undefined): Signpost | undefined {
-    const { bounded, open } = this.#sql.nextSignpost;
-    const found = end === undefined ? open.get(key, revision, seq) : bounded.get(key, revision, seq, end);
-    const row = found as [Uint8Array, number, number, number] | undefined;
-    if (row === undefined) return undefined;
-    const order = row[0] instanceof Uint8Array ? Buffer.compare(row[0], key) || row[1] - revision || row[2] - seq : 0;
-    if (order > 0) return { key: row[0], revision: row[1], seq: row[2], matches: row[3] };
-    throw corruption(this.#db.name, "the index of old versions is out of order", key);
-  }
-
-  verifySignpost({ key, seq, matches }: Signpost): void {
-    this.#verifiedSignpost(key, seq, matches);
+  /** The signpost that follows a position, if its key is below `end`. */
+  nextSignpost({ key, revision, seq }: SignpostPosition, end: Uint8Array | undefined): SignpostPosition | undefined {
+    const next = this.#edges.verifySignposts({ key, revision, seq: seq + 1 });
+    if (next === undefined) return undefined;
+    const order = compareBytes(next.key, key) || next.revision - revision || next.seq - seq;
+    if (order <= 0) throw corruption(this.#db.name, "the index of old versions is out of order", key);
+    return end === undefined || compareBytes(next.key, end) < 0 ? next : undefined;
   }
 
   /** Signposts have no checksums. One after a revision that is kept names a row of its own revision. */
@@ -378,11 +425,14 @@ export class BodyReader {
   }
 
   #begin(): void {
+    this.#gap = undefined;
     this.#db.exec("BEGIN");
     // A transaction sees the state of its first read, so it reads something now.
     this.#sql.meta.get(nothing);
     if (!this.#decoder.acceptsUnchecked) return;
-    if (this.#sql.format !== formatOf(this.#db)) this.#sql = prepareReads(this.#db);
+    if (this.#sql.format !== formatOf(this.#db)) {
+      [this.#sql, this.#edges] = [prepareReads(this.#db), new IndexEdges(this.#db, this.#decoder)];
+    }
     this.#decoder.acceptsUnchecked = this.#sql.format === 1 || Boolean(this.#sql.unconverted.get());
   }
 }

@@ -1,5 +1,6 @@
 import type { Statement } from "better-sqlite3";
 import { type Connection, givenValue } from "../format/schema.js";
+import { corruption } from "../verify/corruption.js";
 import type { SortedKeys } from "./sorted-keys.js";
 
 /** Keys that are tried as one range, at most and at least. */
@@ -30,8 +31,11 @@ export class LatestRemover {
       const count = Math.min(rangeKeysMax, positions.length - first);
       const [firstKey, lastKey] = [keyAt(first), keyAt(first + count - 1)];
       const hasNoOthers = count >= rangeKeysMin && this.#isNth.get(lastKey, firstKey, count - 1) === 1;
-      if (hasNoOthers) this.#range.run(firstKey, lastKey);
-      else for (let i = first; i < first + count; i++) this.#one.run(keyAt(i));
+      let removed = 0;
+      if (hasNoOthers) removed = this.#range.run(firstKey, lastKey).changes;
+      else for (let i = first; i < first + count; i++) removed += this.#one.run(keyAt(i)).changes;
+      // A row that a corrupt entry has hidden from its deletion could be found again later.
+      if (removed !== count) throw corruption(this.#one.database.name, "the index of keys lacks a deleted key");
     }
   }
 }

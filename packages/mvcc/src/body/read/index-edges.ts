@@ -1,0 +1,120 @@
+import { equalBytes, type LeaseId } from "@quorate/common";
+import { keyOf } from "../../record/record.js";
+import { areBytes, stateNames } from "../format/body-state.js";
+import { type Query, queryOf } from "../format/query.js";
+import { type LatestNumbers, latestChecksum, leaseFromText, rowSqlOf } from "../format/row-checksums.js";
+import { type Connection, formatOf, givenValue } from "../format/schema.js";
+import { corruption } from "../verify/corruption.js";
+import type { LatestRow } from "../verify/verify.js";
+
+/** The keys on both sides of a position in the key index. Each is undefined at that end of the index. */
+export type Neighbours = Readonly<{ before: Uint8Array | undefined; after: Uint8Array | undefined }>;
+
+/** A position in the order of table `versions`. */
+export type SignpostPosition = Readonly<{ key: Uint8Array; revision: number; seq: number }>;
+
+/** `before` finds the last entry before a position, and `from` the entry at an offset from it. */
+type EdgeQueries = Readonly<{ before: Query; from: Query }>;
+
+/** A record begins with a tag and the length of its key, which take at most this many bytes. */
+const keyHeaderBytesMax = 6;
+
+/** SQL for signposts with the beginning of their records, and whether a compaction has reached them. */
+export const selectSignposts = `SELECT key, main, seq,
+  (SELECT iif(h.main = v.main, substr(h.record, 1, length(v.key) + ${keyHeaderBytesMax}), 0) FROM history h WHERE h.seq = v.seq),
+  main < (SELECT value FROM meta WHERE name = '${stateNames.compactedPlusOne}') FROM versions v`;
+
+/**
+ * Verifies that a search of an index has not missed an entry, which no checksum of a result can show.
+ *
+ * A binary search that one corrupt entry has misled ends next to that entry, because all its later
+ * comparisons lead back towards it. A scan that such an entry has cut short ends at it. A result is
+ * therefore complete if the entry before it and the entry after it are intact.
+ *
+ * All methods throw "mvcc/corrupt".
+ */
+export class IndexEdges {
+  readonly #path: string;
+  readonly #file: Readonly<{ acceptsUnchecked: boolean }>;
+  readonly #keys: EdgeQueries;
+  readonly #leases: EdgeQueries;
+  readonly #signposts: EdgeQueries;
+
+  /** Prepares statements for the format that the file has now. */
+  constructor(db: Connection, file: Readonly<{ acceptsUnchecked: boolean }>) {
+    this.#path = db.name;
+    this.#file = file;
+    const prepare = (select: string, order: readonly string[]): EdgeQueries => {
+      const [columns, position] = [order.join(), order.map(() => givenValue).join()];
+      const descending = order.map((column) => `${column} DESC`).join();
+      const query = (rest: string): Query => queryOf(db.prepare(`${select} (${columns}) ${rest}`).raw());
+      return {
+        before: query(`< (${position}) ORDER BY ${descending} LIMIT 1`),
+        from: query(`>= (${position}) ORDER BY ${columns} LIMIT 1 OFFSET ? + 0`),
+      };
+    };
+    const checksum = rowSqlOf(formatOf(db)).latestChecksum;
+    this.#keys = prepare(
+      `SELECT key, seq, mod, created, version, CAST(lease AS TEXT), ${checksum} FROM latest l WHERE`,
+      ["key"],
+    );
+    // The other two indexes have no checksums, so an entry is compared with the row that it names.
+    this.#leases = prepare(
+      `SELECT EXISTS (SELECT 1 FROM latest l WHERE l.key = e.key AND +l.lease = e.lease)
+       FROM latest e INDEXED BY leased WHERE lease IS NOT NULL AND`,
+      ["lease", "key"],
+    );
+    this.#signposts = prepare(`${selectSignposts} WHERE`, ["key", "main", "seq"]);
+  }
+
+  /** Verifies the entries before and after a scan of the key index that has passed `rows` entries from `start` on. */
+  verifyKeys(start: Uint8Array, rows: number): Neighbours {
+    return { before: this.#verifiedKey(this.#keys.before.get(start)), after: this.verifyKeyAt(start, rows) };
+  }
+
+  /** Verifies the entry of the key index that follows `offset` entries from `start` on. @returns its key. */
+  verifyKeyAt(start: Uint8Array, offset: number): Uint8Array | undefined {
+    return this.#verifiedKey(this.#keys.from.get(start, offset));
+  }
+
+  /** As `verifyKeys`, for the index of leases. */
+  verifyLeasedKeys(lease: LeaseId, start: Uint8Array, rows: number): void {
+    for (const row of [this.#leases.before.get(lease, start), this.#leases.from.get(lease, start, rows)]) {
+      if (row !== undefined && (row as [number])[0] !== 1) {
+        throw corruption(this.#path, "the index of leases differs from the keys");
+      }
+    }
+  }
+
+  /** Verifies the entries on both sides of a position in the index of old versions. @returns the first from there on. */
+  verifySignposts({ key, revision, seq }: SignpostPosition): SignpostPosition | undefined {
+    const before = this.#signposts.before.get(key, revision, seq);
+    if (before !== undefined) this.verifiedSignpost(before);
+    const next = this.#signposts.from.get(key, revision, seq, 0);
+    return next === undefined ? undefined : this.verifiedSignpost(next);
+  }
+
+  /** Verifies a row of `selectSignposts`. A compaction may have removed the record that it names. */
+  verifiedSignpost(row: unknown): SignpostPosition {
+    const [key, revision, seq, record, isCompacted] = row as [unknown, number, number, unknown, number | null];
+    if (areBytes(key) && (record === null ? isCompacted === 1 : areBytes(record) && equalBytes(keyOf(record), key))) {
+      return { key, revision, seq };
+    }
+    throw corruption(this.#path, "the index of old versions differs from the history");
+  }
+
+  /** Verifies one entry of the key index, whose key lies in `bytes` from `start` to `end`. */
+  verifyEntry(bytes: Uint8Array, start: number, end: number, row: LatestNumbers, checksum: number | null): void {
+    if (checksum === null ? this.#file.acceptsUnchecked : checksum === latestChecksum(bytes, start, end, row)) return;
+    throw corruption(this.#path, "an index entry does not match its checksum", bytes.subarray(start, end));
+  }
+
+  #verifiedKey(row: unknown): Uint8Array | undefined {
+    if (row === undefined) return undefined;
+    const [key, seq, modRevision, createRevision, version, lease, checksum] = row as LatestRow;
+    if (!areBytes(key)) throw corruption(this.#path, "an index entry has no key");
+    const numbers = { seq, modRevision, createRevision, version, lease: leaseFromText(lease) };
+    this.verifyEntry(key, 0, key.length, numbers, checksum);
+    return key;
+  }
+}

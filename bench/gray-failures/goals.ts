@@ -34,12 +34,14 @@ export const goals: Readonly<Record<string, Goal>> = {
   "leader-mtu": { balanced: 2, others: 2 },
   "leader-starved": {},
   "follower-starved": { others: 0 },
+  "survivor-starved": {},
 };
 
 /** A paused member cannot refuse requests, so these limits are the peer's downtime in the same run, plus these seconds. */
 const goalsBeyondPeer: Readonly<Record<string, Goal>> = {
   "leader-starved": { balanced: 0, others: 0, library: 0, proxied: 0 },
   "follower-starved": { balanced: 0.5, library: 0.5, proxied: 0.5 },
+  "survivor-starved": { balanced: 0.5, library: 0.5, proxied: 0.5 },
 };
 
 const bothLinks = (fault: string): string => `${fault} other-victim, ${fault} other-victim`;
@@ -47,6 +49,7 @@ const bothLinks = (fault: string): string => `${fault} other-victim, ${fault} ot
 const diagnoses: Readonly<Record<string, string>> = {
   "leader-killed": "member-away victim",
   "leader-vanishes": "member-away victim",
+  "survivor-starved": "member-away other",
   "leader-isolated": bothLinks("cut"),
   "leader-deaf": bothLinks("cut"),
   "follower-isolated": bothLinks("cut"),

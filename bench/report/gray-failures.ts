@@ -25,6 +25,7 @@ export const faultTitles: Readonly<Record<string, string>> = {
   "leader-delayed": "the leader's links are slow",
   "leader-starved": "the leader is short of CPU time",
   "follower-starved": "a follower is short of CPU time",
+  "survivor-starved": "one is down, the leader short of CPU",
 };
 
 function figuresOf({ balanced, others }: Result): (number | undefined)[] {
@@ -52,6 +53,8 @@ export function grayFailuresText(run: GrayRun): string {
     "one healthy member: downtime, s",
     "failed",
   ];
+  const plainLag = both("follower-isolated", ({ balanced }) => balanced?.plain_watch_lag_s);
+  const plain = `The watches ask for progress notifications. [A plain watch](availability.md#watches) at a follower that is cut off lags by ${plainLag} s.`;
   const count = own[0]?.runs.length;
   const source = count === 1 ? "from one run" : `medians of ${count} runs`;
   return [
@@ -63,5 +66,6 @@ export function grayFailuresText(run: GrayRun): string {
     markdownTable(["fault", ...headings], lines),
     "",
     `With one link cut, the clients of only that follower lose ${both("one-link-cut", ({ victim }) => victim?.down_s)} s. With a delayed leader, the median put takes ${both("leader-delayed", ({ balanced }) => balanced?.put_ms)} ms.`,
+    ...(own.some(({ median }) => median.balanced?.plain_watch_lag_s !== undefined) ? [plain] : []),
   ].join("\n");
 }

@@ -115,7 +115,12 @@ func main() {
 	}
 	elections := lastTerm - term
 	history.Lock()
-	kinds["victim"], kinds["others"] = c.pinned[victim:victim+1], slices.Concat(c.pinned[:victim], c.pinned[victim+1:])
+	kinds["victim"] = c.pinned[victim : victim+1]
+	for member, client := range c.pinned {
+		if isRunning := c.members[member].ProcessState == nil; isRunning && member != victim {
+			kinds["others"] = append(kinds["others"], client)
+		}
+	}
 	result["elections"], result["wrong"] = elections, history.wrong
 	for kind, clients := range kinds {
 		result[kind] = summarize(clients, began, healed)

@@ -339,7 +339,7 @@ class ServingMember implements RunningMember {
     });
   }
 
-  /** A member that finds no leader opens its client ports all the same: operators need its snapshot and status. */
+  /** A member that finds no leader opens its client ports all the same: operators need its status and diagnosis. */
   #awaitQuorum(member: Member): void {
     this.#quorumTimer = this.#ports.clock.after(quorumWaitElections * this.#context.config.raft.electionMs, () => {
       if (this.#isReady) return;

@@ -98,6 +98,11 @@ export const publicErrors = {
   // The Go client repeats a write only after exactly this text.
   "server/try-another-member": { status: Code.Unavailable, message: "there is no connection available" },
   "server/no-leader": { status: Code.Unavailable, message: "etcdserver: no leader" },
+  "server/not-caught-up": {
+    status: Code.Unavailable,
+    message:
+      'quorate: this member serves no data until it has caught up with a quorum after its start; if the quorum is lost for good, stop the member, copy its data directory, start the copy with --force-new-cluster, and run "quoratectl snapshot save" there',
+  },
   "server/not-leader": { status: Code.FailedPrecondition, message: "etcdserver: not leader" },
   "server/leader-changed": { status: Code.Unavailable, message: "etcdserver: leader changed" },
   "server/bad-leader-transferee": { status: Code.FailedPrecondition, message: "etcdserver: bad leader transferee" },

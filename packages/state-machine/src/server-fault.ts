@@ -21,6 +21,8 @@ export type ServerFault =
   | { code: "server/watch-interrupted" }
   | { code: "server/too-many-requests" }
   | { code: "server/no-leader" }
+  /** This member has not caught up with a quorum since it started, so its users and permissions may be outdated. */
+  | { code: "server/not-caught-up" }
   /** This member cannot serve, and the request has had no effect. */
   | { code: "server/try-another-member" }
   | { code: "server/not-leader" }

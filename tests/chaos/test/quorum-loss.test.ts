@@ -1,4 +1,8 @@
+import { cpSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Cluster, MemberProcess } from "@quorate/tests-harness";
 import { expect, it, vi } from "vitest";
+import { programPath, run } from "../src/backup/tools.js";
 import { ChaosCluster } from "../src/index.js";
 
 const put = (key: string, value: string) => [{ key, value, lease: "0" }];
@@ -55,4 +59,35 @@ it("refuses writes without a majority, reads what it has, and goes on when one m
   expect(await client.put(put("b", "after"))).toBeGreaterThan(revision);
   expect((await client.get("a")).state?.modRevision).toBeGreaterThanOrEqual(revision);
   client.close();
+});
+
+it("gets the data of a restarted survivor by the procedure that its error names", async () => {
+  const ctl = (member: MemberProcess, ...words: string[]) =>
+    run(programPath("quoratectl"), [`--endpoints=${member.clientUrl}`, ...words]);
+  await using cluster = await new Cluster({
+    size: 2,
+    flags: ["--heartbeat-interval=30", "--election-timeout=300"],
+  }).launch();
+  const [survivor] = cluster.members as [MemberProcess];
+  expect(await ctl(survivor, "put", "colour", "crimson")).toMatchObject({ code: 0 });
+  for (const member of cluster.members) await member.stop("SIGKILL");
+  survivor.start();
+  await survivor.waitForLog("no leader is reachable");
+  const snapshot = join(survivor.directory, "saved.db");
+  const procedure = "stop the member, copy its data directory, start the copy with --force-new-cluster";
+  for (const words of [
+    ["get", "colour", "--consistency=s", "--command-timeout=1s"],
+    ["snapshot", "save", snapshot],
+  ]) {
+    expect(await ctl(survivor, ...words)).toMatchObject({ stdout: "", stderr: expect.stringContaining(procedure) });
+  }
+
+  await survivor.stop();
+  await using copy = await MemberProcess.prepare({ flags: ["--force-new-cluster"] });
+  cpSync(join(survivor.directory, "data"), join(copy.directory, "data"), { recursive: true });
+  copy.start();
+  await copy.waitForLog("ready to serve client requests");
+  expect(await ctl(copy, "snapshot", "save", snapshot)).toMatchObject({ code: 0 });
+  // After the kill, this write may be only in the WAL, and not known to be committed.
+  expect(readFileSync(snapshot).includes("crimson")).toBe(true);
 });

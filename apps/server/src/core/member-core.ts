@@ -35,7 +35,7 @@ export class MemberCore implements CoreLink {
   readonly #logGuard: Features["logGuard"];
   readonly #changes: Features["changes"];
   readonly #ready: Promise<void>;
-  #hasCaughtUp = false;
+  readonly #caughtUp: Promise<void>;
   #isTicking = false;
   #isStopped = false;
 
@@ -51,6 +51,11 @@ export class MemberCore implements CoreLink {
     });
     this.#logParts = openLogParts(kernel, this.#served, features, this.#features);
     this.#ready = features.origins.passedAfter(kernel.publishMember.published).then(() => this.#catchUp());
+    // Whoever awaits `ready` learns of its rejection.
+    this.#caughtUp = this.#ready.then(
+      () => this.#keepCatchingUp(),
+      () => {},
+    );
     this.cluster = this.#served.leaveCluster;
   }
 
@@ -63,9 +68,13 @@ export class MemberCore implements CoreLink {
   }
 
   /** Call it after `ready`. Resolves when this member has applied all that was committed at its start, or has stopped. */
-  async caughtUp(): Promise<void> {
-    const { ports, options } = this.#kernel;
-    while (!this.#hasCaughtUp && !this.#isStopped) {
+  caughtUp(): Promise<void> {
+    return this.#caughtUp;
+  }
+
+  async #keepCatchingUp(): Promise<void> {
+    const { gate, ports, options } = this.#kernel;
+    while (!gate.hasCaughtUp && !this.#isStopped) {
       await new Promise<void>((resolve) => ports.clock.after(options.raft.heartbeatMs, resolve));
       if (!this.#isStopped) await this.#catchUp();
     }
@@ -73,7 +82,7 @@ export class MemberCore implements CoreLink {
 
   async #catchUp(): Promise<void> {
     const { gate, options } = this.#kernel;
-    this.#hasCaughtUp = await gate.caughtUp(catchUpElections * electionTimeoutMs(options.raft));
+    await gate.caughtUp(catchUpElections * electionTimeoutMs(options.raft));
   }
 
   /** For work on behalf of clients that is done in this thread, but outside the core. */

@@ -54,7 +54,7 @@ export function openRequestParts(
   const pacer = new Pacer({ memory, scheduler, mvcc: state.mvcc }, ports);
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
-  const admission = new Admission({ access, progress, gate, requests, core }, options);
+  const admission = new Admission({ access, gate, features, progress, requests, core }, options);
   const writes = new WriteQueue(
     { scheduler, waits, requests, mvcc: state.mvcc, log, progress, proposals, propose: core.propose },
     options,

@@ -8,9 +8,9 @@ import { isVerified } from "../origin/machine.js";
 type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
 
 /**
- * Whether a member that is not ready may answer clients from its own data, as it would if it had
- * lost its quorum while running. A member that is still joining or replaying its log may not: its
- * snapshot would be incomplete, and it might not know yet that authentication is enabled.
+ * Whether a member that is not ready may open its client ports, for its status and diagnosis. A
+ * member that is still joining or replaying its log may not: its status would be outdated, and it
+ * might not know yet that authentication is enabled.
  * @param recoveredIndex the end of its log when it started.
  */
 export function canServeLocally(parts: Parts, { cause }: Service, recoveredIndex: LogIndex): boolean {

@@ -64,10 +64,10 @@ export class LifeLog {
 
   /** The client sockets are open, but the member is not ready. */
   servingWithoutQuorum(member: MemberId): void {
-    this.#logger.warn("no leader is reachable; serving only requests that need no quorum", {
+    this.#logger.warn("no leader is reachable; serving status and diagnosis, but no data", {
       "local-member-id": member.toString(16),
       advice:
-        'Start the other members. If they are lost for good, save a snapshot with "quoratectl snapshot save", then restart this member once with --force-new-cluster.',
+        "Start the other members. If they are lost for good, stop this member, copy its data directory, and start it once with --force-new-cluster.",
     });
   }
 

@@ -23,11 +23,12 @@ async function snapshotOf(client: Client): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
+const notCaughtUp = "serves no data until it has caught up with a quorum";
 const messages = (member: ServingMember): string[] => member.log().map(({ msg }) => msg);
 
 describe("a member that is restarted without a quorum", () => {
   it.each([0, 2])(
-    "serves its own data with %i front threads, and is ready when the quorum is back",
+    "serves its status with %i front threads, and its data only when the quorum is back",
     async (threads) => {
       const [own, other] = [`http://127.0.0.1:${await findFreePort()}`, `http://127.0.0.1:${await findFreePort()}`];
       const at = (url: string): string[] => [`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`];
@@ -42,11 +43,11 @@ describe("a member that is restarted without a quorum", () => {
       const flags = [...fast, ...at(own), cluster, `--front-threads=${threads}`];
       const survivor = await serve(flags, { ...one, awaitsReadiness: false });
       const client = clientOf(survivor);
-      expect((await snapshotOf(client)).includes("crimson")).toBe(true);
-      expect(await client.text.get("colour", { serializable: true })).toMatchObject({ value: "crimson" });
+      const once = clientOf(survivor, { attemptsMax: 1 });
+      await expect(snapshotOf(once)).rejects.toThrow(notCaughtUp);
+      await expect(once.text.get("colour", { serializable: true })).rejects.toThrow(notCaughtUp);
       expect((await client.cluster.members({ serializable: true })).members).toHaveLength(2);
       expect((await client.maintenance.status()).errors).toEqual(["etcdserver: no leader"]);
-      expect((await client.maintenance.hashKv()).hash).toBeGreaterThan(0);
       await client.maintenance.defragment();
       expect((await client.call(rpcs.diagnose, {})).findings).not.toEqual([]);
       const statusOf = async (path: string) => (await fetch(`http://127.0.0.1:${survivor.port}${path}`)).status;
@@ -62,10 +63,12 @@ describe("a member that is restarted without a quorum", () => {
       await survivor.running?.ready;
       await expect.poll(() => client.maintenance.isServing()).toBe(true);
       await expect.poll(() => messages(survivor)).toContain("ready to serve client requests");
+      expect((await snapshotOf(client)).includes("crimson")).toBe(true);
+      expect(await client.text.get("colour", { serializable: true })).toMatchObject({ value: "crimson" });
     },
   );
 
-  it("enforces authentication, and gives a snapshot to an administrator with a client certificate", async () => {
+  it("enforces authentication, and gives an administrator with a client certificate a diagnosis, but no data", async () => {
     const flags = [
       ...fast,
       `--cert-file=${fixture("server.crt")}`,
@@ -91,9 +94,10 @@ describe("a member that is restarted without a quorum", () => {
     await first.stop();
 
     const survivor = await serve(flags, { ...place, awaitsReadiness: false });
-    expect((await snapshotOf(clientOf(survivor, { tls: tlsOf("client") }))).includes("crimson")).toBe(true);
+    const administrator = clientOf(survivor, { tls: tlsOf("client") });
+    expect((await administrator.call(rpcs.diagnose, {})).findings).not.toEqual([]);
+    await expect(snapshotOf(clientOf(survivor, { tls: tlsOf("client"), attemptsMax: 1 }))).rejects.toThrow(notCaughtUp);
     const anonymous = clientOf(survivor, { tls: tlsOf("nocn") });
-    await expect(snapshotOf(anonymous)).rejects.toThrow("user name is empty");
-    await expect(anonymous.text.get("colour", { serializable: true })).rejects.toThrow("user name is empty");
+    await expect(anonymous.call(rpcs.diagnose, {})).rejects.toThrow("user name is empty");
   });
 });

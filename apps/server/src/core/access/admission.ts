@@ -1,6 +1,7 @@
 import type { LogIndex } from "@quorate/common";
 import type { Caller, ToCore, CoreLink } from "../contract/core-link.js";
 import { type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
+import type { FeatureSet } from "../contract/feature-set.js";
 import type { Progress } from "../contract/progress.js";
 import type { Requests } from "../contract/requests.js";
 import type { Access } from "./access.js";
@@ -9,8 +10,9 @@ type WatchMessage = Extract<ToCore, { kind: `watch-${string}` }>;
 
 type AdmissionParts = Readonly<{
   access: Access;
+  features: Pick<FeatureSet, "routeOf">;
   progress: Progress;
-  gate: Readonly<{ caughtUp(timeoutMs: number): Promise<boolean> }>;
+  gate: Readonly<{ hasCaughtUp: boolean; caughtUp(timeoutMs: number): Promise<boolean> }>;
   requests: Requests;
   /** Takes a message that had to wait, as if it came only then. */
   core: CoreLink;
@@ -48,6 +50,7 @@ export class Admission {
    */
   admit(message: ToCore): ToCore | undefined {
     if (this.#parts.progress.halt !== undefined && this.#refusesWhileHalted(message)) return undefined;
+    if (!this.#parts.gate.hasCaughtUp && this.#refusesUntilCaughtUp(message)) return undefined;
     const admitted = !this.#parts.access.isEnabled && this.#held.size === 0 ? message : this.#check(message);
     switch (admitted?.kind) {
       case "propose":
@@ -117,6 +120,34 @@ export class Admission {
         return false;
     }
     requests.fail(message.serial, progress.halt.fault);
+    return true;
+  }
+
+  /**
+   * Authentication may have been enabled, or a permission revoked, while this member was down. So it reveals no data
+   * before it has caught up. Writes and linearizable reads just wait, because they are checked again after that.
+   */
+  #refusesUntilCaughtUp(message: ToCore): boolean {
+    switch (message.kind) {
+      case "range":
+      case "range-stream":
+      case "read-txn":
+        if (!message.serializable || message.caller.isMember) return false;
+        break;
+      case "store-news":
+        if (!message.serializable) return false;
+        break;
+      case "rpc":
+        if (this.#parts.features.routeOf(message.path).revealsData !== true) return false;
+        break;
+      case "lease-list":
+      case "watch-open":
+        break;
+      default:
+        return false;
+    }
+    const serial = message.kind === "watch-open" ? message.stream : message.serial;
+    this.#parts.requests.fail(serial, { code: "server/not-caught-up" });
     return true;
   }
 

@@ -13,6 +13,8 @@ export type Rpc = Readonly<{
   path: string;
   request: Pick<MessageCodec<unknown>, "decode">;
   permission: Permission;
+  /** Its response is made from keys or values, so a member refuses it until it has caught up after its start. */
+  revealsData?: true | undefined;
   /** Absent: the request timeout applies. "long": only the caller's deadline does. "stream": also, and it has many responses. */
   duration?: "long" | "stream";
   /** The core is told when the caller has gone, so that it can drop what it has not begun. */
@@ -32,7 +34,8 @@ export type RpcCall<Request> = Readonly<{
   trace?: SpanContext | undefined;
 }>;
 
-export type Route = Pick<Rpc, "path" | "permission"> & Readonly<{ handle(call: RpcCall<unknown>): void }>;
+export type Route = Pick<Rpc, "path" | "permission" | "revealsData"> &
+  Readonly<{ handle(call: RpcCall<unknown>): void }>;
 
 export type Routes<Name extends string = string> = Readonly<Record<Name, Route>>;
 
@@ -45,9 +48,9 @@ export function routesOf<Declared extends Rpcs>(
   rpcs: Declared,
   handlers: Handlers<NoInfer<Declared>>,
 ): Routes<keyof Declared & string> {
-  const routes = Object.entries(rpcs).map(([name, { path, permission }]) => [
+  const routes = Object.entries(rpcs).map(([name, { path, permission, revealsData }]) => [
     name,
-    { path, permission, handle: handlers[name] },
+    { path, permission, revealsData, handle: handlers[name] },
   ]);
   return Object.fromEntries(routes);
 }

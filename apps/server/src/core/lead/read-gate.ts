@@ -61,6 +61,7 @@ export class ReadGate {
   readonly #places = new Map<number | WaitingRead, Place>();
   #size = 0;
   #number = 0;
+  #hasCaughtUp = false;
   /** It is left running when all reads are served: to set one for each read would cost more. */
   #retry: Timer | undefined;
   #retryAtMs = 0;
@@ -99,10 +100,16 @@ export class ReadGate {
     return this.#size;
   }
 
+  /** Whether this member has applied all that its cluster had committed when it started. The first read that passes proves it. */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp;
+  }
+
   /** Serves a read as soon as it may be: at once where there is no other member to be asked. */
   wait(read: WaitingRead): void {
     const index = this.#raft.loneReadIndex;
     if (index !== undefined && index <= this.#progress.applied.index) {
+      this.#hasCaughtUp = true;
       this.#spans?.allowedAlone(index);
       return read.serve();
     }
@@ -168,6 +175,7 @@ export class ReadGate {
       const batch = this.#waiting[0] as Batch;
       if (batch.index === undefined || batch.index > index) return;
       this.#waiting.shift();
+      this.#hasCaughtUp = true;
       this.#release(batch);
       this.#asTask(() => {
         for (const read of batch.reads) read.serve();

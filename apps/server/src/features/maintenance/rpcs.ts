@@ -5,13 +5,20 @@ const service = "/etcdserverpb.Maintenance/";
 
 export const maintenanceRpcs = {
   status: { path: `${service}Status`, request: StatusRequest, permission: "user" },
-  hash: { path: `${service}Hash`, request: HashRequest, permission: "admin", duration: "long" },
-  hashKv: { path: `${service}HashKV`, request: HashKVRequest, permission: "admin", duration: "long" },
+  hash: { path: `${service}Hash`, request: HashRequest, permission: "admin", revealsData: true, duration: "long" },
+  hashKv: {
+    path: `${service}HashKV`,
+    request: HashKVRequest,
+    permission: "admin",
+    revealsData: true,
+    duration: "long",
+  },
   defragment: { path: `${service}Defragment`, request: DefragmentRequest, permission: "admin", duration: "long" },
   snapshot: {
     path: `${service}Snapshot`,
     request: SnapshotRequest,
     permission: "admin",
+    revealsData: true,
     duration: "stream",
     // Asks for another format than etcd's.
     metadataKey: "quorate-snapshot-format",

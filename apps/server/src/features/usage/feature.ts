@@ -12,7 +12,7 @@ import { usageRpcs } from "./rpcs.js";
 import { TopReports } from "./top-reports.js";
 
 type Kernel = KernelView<
-  "state" | "requests" | "headers" | "flows" | "scheduler" | "questions" | "others" | "capabilities"
+  "state" | "gate" | "requests" | "headers" | "flows" | "scheduler" | "questions" | "others" | "capabilities"
 >;
 
 type Usage = Readonly<{
@@ -32,7 +32,9 @@ export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usa
   kernel.flows.observer = meter;
   kernel.scheduler.onWork = meter.worked;
   return {
-    findings: async (members) => (await Promise.all([quota.find(members), load.find(members)])).flat(),
+    // These findings name key prefixes, which a member keeps to itself until it has caught up.
+    findings: async (members) =>
+      kernel.gate.hasCaughtUp ? (await Promise.all([quota.find(members), load.find(members)])).flat() : [],
     addLoad: (period) => history.add(period),
     routes: routesOf(usageRpcs, {
       diskUsage: ({ serial, request, trace }) => diskUsage.open(serial, request, trace),

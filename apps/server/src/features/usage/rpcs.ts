@@ -6,7 +6,8 @@ export const usageRpcs = {
     path: "/quoratepb.Insight/DiskUsage",
     request: DiskUsageRequest,
     permission: "admin",
+    revealsData: true,
     duration: "stream",
   },
-  top: { path: "/quoratepb.Insight/Top", request: TopRequest, permission: "admin" },
+  top: { path: "/quoratepb.Insight/Top", request: TopRequest, permission: "admin", revealsData: true },
 } as const satisfies Rpcs;

@@ -45,9 +45,22 @@ export type ChildEnd =
 export type ProgramOptions = {
   readonly env: Readonly<Record<string, string>>;
   readonly stdin: "inherit" | "none";
-  /** Is given a function that sends the program a signal. */
-  readonly onStart?: (kill: (signal: "SIGINT" | "SIGTERM" | "SIGKILL") => void) => void;
 };
+
+/** The signals with which users, terminals and supervisors end a program. */
+export type EndingSignal = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGQUIT";
+export type JobSignal = EndingSignal | "SIGKILL";
+
+/** A command, with every process that it starts. */
+export interface Job {
+  readonly commandEnded: Promise<ChildEnd>;
+  /** How the command has ended, once all other processes have ended too. */
+  readonly ended: Promise<ChildEnd>;
+  /** Whether the command gets the signals of a terminal's keys. */
+  isInForeground(): boolean;
+  signalCommand(signal: JobSignal): void;
+  signalAll(signal: JobSignal): void;
+}
 
 /** Everything a command may touch. The real one is made in `main.ts`, tests pass one of their own. */
 export interface World {
@@ -92,10 +105,12 @@ export interface World {
   ): Promise<string>;
   /** Runs a program with this program's output streams and, if wanted, its input; `env` is added to the environment. */
   runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd>;
+  /** As `runProgram` without input, but it also keeps track of the processes that the program starts. */
+  startJob(argv: readonly string[], env: ProgramOptions["env"]): Promise<Job>;
   /** Runs a command line of the program for files. @returns its exit code; undefined when that program is not installed. */
   runOffline?(argv: readonly string[]): Promise<number | undefined>;
-  /** Calls `run` for SIGINT and SIGTERM instead of ending, until it is taken back. Without this, signals end the program. */
-  onInterrupt(run: (signal?: "SIGINT" | "SIGTERM") => void): () => void;
+  /** Calls `run` for the signals, by default SIGINT and SIGTERM, instead of ending, until it is taken back. Without this, signals end the program. */
+  onInterrupt(run: (signal?: EndingSignal) => void, signals?: readonly EndingSignal[]): () => void;
   /** Asks on the terminal, without echo if it is a secret. Without a terminal, a line of standard input is the answer. */
   ask(question: string, options: { readonly isSecret: boolean }): Promise<string>;
 }

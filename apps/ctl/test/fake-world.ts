@@ -112,6 +112,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
     fetchCertificates: async (url) => settings.certificates?.(url) ?? [],
     runProgram: async (program, options) =>
       settings.runProgram?.(program, options.env) ?? { kind: "failed", message: "no programs here" },
+    startJob: () => Promise.reject(new Error("no jobs here")),
     onInterrupt: () => () => {},
     ask: async () => settings.passwords?.shift() ?? "",
   };

@@ -1,18 +1,30 @@
+import type { ChildProcess } from "node:child_process";
 import { systemText } from "../connection/tls-settings.js";
 import type { ChildEnd, ProgramOptions } from "../world.js";
 
 /** Runs a program with this program's output streams. */
 export async function runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd> {
+  return (await startProgram(argv, options, { detached: false })).ended;
+}
+
+/** As `runProgram`, for a caller that needs the process. */
+export async function startProgram(
+  argv: readonly string[],
+  options: ProgramOptions,
+  { detached }: Readonly<{ detached: boolean }>,
+): Promise<{ child: ChildProcess; ended: Promise<ChildEnd> }> {
   const { spawn } = await import("node:child_process");
   const [program = "", ...rest] = argv;
-  return new Promise((resolve) => {
-    const stdin = options.stdin === "none" ? "ignore" : "inherit";
-    const child = spawn(program, rest, {
-      env: { ...process.env, ...options.env },
-      stdio: [stdin, "inherit", "inherit"],
-    });
-    if (child.pid !== undefined) options.onStart?.((signal) => void child.kill(signal));
+  const stdin = options.stdin === "none" ? "ignore" : "inherit";
+  const child = spawn(program, rest, {
+    env: { ...process.env, ...options.env },
+    stdio: [stdin, "inherit", "inherit"],
+    detached,
+  });
+  const ended = new Promise<ChildEnd>((resolve) => {
     child.on("error", (error) => {
+      // A signal that may not be sent is reported here too, and the program goes on.
+      if (child.pid !== undefined) return;
       const code = "code" in error ? error.code : undefined;
       const isMissing = code === "ENOENT";
       resolve({ kind: "failed", message: isMissing ? missing(program) : `fork/exec ${program}: ${systemText(error)}` });
@@ -22,6 +34,7 @@ export async function runProgram(argv: readonly string[], options: ProgramOption
       else resolve({ kind: "exited", code: code ?? 0 });
     });
   });
+  return { child, ended };
 }
 
 /** As Go says it: a name is looked for in $PATH, a path is not. */

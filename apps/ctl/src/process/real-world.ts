@@ -8,6 +8,7 @@ import type { TransportOptions } from "../connection/transport-options.js";
 import { argumentText } from "../frame/argument-bytes.js";
 import type { World } from "../world.js";
 import { runProgram } from "./child.js";
+import { startJob } from "./job.js";
 import { continueOffline } from "./offline-entry.js";
 import { createFile, renameFile } from "./output-file.js";
 import { readSmallFile } from "./input-file.js";
@@ -32,6 +33,11 @@ function rawArguments(argv: string[]): string[] {
   } catch {
     return argv; // another system than Linux: the replacement characters stay
   }
+}
+
+/** Whether the launcher has found that hang-ups are ignored, as under `nohup`. Node has taken that back. */
+export function outlivesTerminal(): boolean {
+  return process.env.QUORATE_OUTLIVES_TERMINAL === "true";
 }
 
 /** The world as this process has it. */
@@ -60,13 +66,13 @@ export function realWorld(programName: string): World {
     fetchCertificates,
     exchangeBytes,
     runProgram,
+    startJob,
     runOffline: async (argv) => continueOffline(programName, argv),
-    onInterrupt(run) {
-      process.on("SIGINT", run);
-      process.on("SIGTERM", run);
+    onInterrupt(run, signals = ["SIGINT", "SIGTERM"]) {
+      const heard = signals.filter((signal) => signal !== "SIGHUP" || !outlivesTerminal());
+      for (const signal of heard) process.on(signal, run);
       return () => {
-        process.off("SIGINT", run);
-        process.off("SIGTERM", run);
+        for (const signal of heard) process.off(signal, run);
       };
     },
     ask: (question, options) => ask(question, options, stdin),

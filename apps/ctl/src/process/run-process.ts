@@ -2,7 +2,7 @@ import { exitDespiteLookups } from "@quorate/common/internal";
 import { ExitCode } from "../exit-codes.js";
 import type { Command } from "../frame/command.js";
 import { runCommandLine, unexpectedText } from "../frame/run.js";
-import { commandLine, realWorld } from "./real-world.js";
+import { commandLine, outlivesTerminal, realWorld } from "./real-world.js";
 import { spareBytesBesideMember } from "./spare-memory.js";
 
 /**
@@ -23,8 +23,7 @@ export function runProcess(program: (name: string, argv: readonly string[]) => C
     }
     process.exit(ExitCode.Error);
   };
-  // The launcher has found that hang-ups are ignored, as `nohup` has it. Node has taken that back.
-  if (process.env.QUORATE_OUTLIVES_TERMINAL === "true") process.on("SIGHUP", () => {});
+  if (outlivesTerminal()) process.on("SIGHUP", () => {});
   process.on("uncaughtException", end);
   process.on("unhandledRejection", end);
   void runCommandLine(program(programName, argv), argv, world).then((code) =>

@@ -26,11 +26,11 @@ export const lock = defineCommand({
   short: "Acquires a named lock",
   long: `Waits for a lock, holds it until SIGINT or SIGTERM, and prints the lock key.
 
-With a command, the lock is held while that runs, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. Put '--' before a command that has flags:
+With a command, the lock is held until the command and every process that it has started have ended. The command gets ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. Put '--' before a command that has flags:
 
 $ lock <lockname> -- <command> --flag
 
-SIGINT and SIGTERM are passed on to the command. If the lock is lost, the command gets SIGTERM, and SIGKILL 10 seconds later; the exit code is 1.`,
+SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command, and the processes that it then leaves behind get SIGTERM. If the lock is lost, all of them get SIGTERM, and SIGKILL 10 seconds later; the exit code is 1.`,
   group: "Concurrency commands",
   flags: lockFlags,
   async run(context) {
@@ -79,10 +79,7 @@ async function runHolding(
 ): Promise<number> {
   const env = { ETCD_LOCK_KEY: Buffer.from(held.key).toString(), ETCD_LOCK_REV: held.revision.toString() };
   const lost = held.signal;
-  const warn = () => context.warn(`The lock is lost, stopping the command: ${(lost.reason as Error).message}`);
-  lost.addEventListener("abort", warn, { once: true });
-  const end = await runLockedProgram(program, { env, lost }, context.world);
-  lost.removeEventListener("abort", warn);
+  const end = await runLockedProgram(program, { env, lost, warn: (text) => context.warn(text) }, context.world);
   const failure = failureOfProgram(end);
   let isLost = lost.aborted;
   try {

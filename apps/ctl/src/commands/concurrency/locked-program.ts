@@ -1,37 +1,71 @@
-import type { ChildEnd, ProgramOptions, World } from "../../world.js";
+import type { ChildEnd, EndingSignal, Job, World } from "../../world.js";
 
-/** How long a program has between SIGTERM and SIGKILL once its lock is lost. */
+/** How long a job has between SIGTERM and SIGKILL once its lock is lost. */
 const graceMs = 10_000;
+/** How long processes may outlive the command before the user is told about them. */
+const noticeMs = 1000;
+const endingSignals: readonly EndingSignal[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
+
+type Options = Readonly<{
+  env: Readonly<Record<string, string>>;
+  /** Stops the command and everything that it has started. */
+  lost: AbortSignal;
+  warn(text: string): void;
+}>;
 
 /**
- * Runs a program that must not outlive a lock, and that the lock must not end before: SIGINT and
- * SIGTERM are passed on to it, and this process goes on holding the lock until it has ended.
- * @param lost stops the program.
+ * Runs a command that must not outlive a lock, and that the lock must not end before.
+ * @returns how the command has ended, once everything that it has started has ended too.
  */
 export async function runLockedProgram(
   argv: readonly string[],
-  { env, lost }: { readonly env: ProgramOptions["env"]; readonly lost: AbortSignal },
+  { env, lost, warn }: Options,
   world: World,
 ): Promise<ChildEnd> {
-  const undo: (() => void)[] = [];
-  const onStart: ProgramOptions["onStart"] = (kill) => {
+  const starting = world.startJob(argv, env);
+  let hasCommandEnded = false;
+  let isInterrupted = false;
+  // A command may stop its own processes in good order, so they get a signal from here only after its end.
+  const passOn = (job: Job, signal: EndingSignal): void => {
+    isInterrupted = true;
+    if (hasCommandEnded) return job.signalAll("SIGTERM");
+    // A terminal sends the signals of its keys to the command as well, and a second one often means "abort".
+    const isFromKey = (signal === "SIGINT" || signal === "SIGQUIT") && job.isInForeground();
+    if (!isFromKey) job.signalCommand(signal);
+  };
+  const undo = [
+    world.onInterrupt((signal = "SIGTERM") => void starting.then((job) => passOn(job, signal)), endingSignals),
+  ];
+  const after = (delayMs: number, run: () => void): void => {
+    const timer = world.clock.after(delayMs, run);
+    undo.push(() => timer.cancel());
+  };
+  const tell = (text: string): void => {
+    try {
+      warn(text);
+    } catch {
+      // The terminal or pipe is closed, but the job still needs this process.
+    }
+  };
+  try {
+    const job = await starting;
     const stop = (): void => {
-      kill("SIGTERM");
-      const timer = world.clock.after(graceMs, () => kill("SIGKILL"));
-      undo.push(() => timer.cancel());
+      job.signalAll("SIGTERM");
+      after(graceMs, () => job.signalAll("SIGKILL"));
+      tell(`The lock is lost, stopping the command: ${(lost.reason as Error).message}`);
     };
     if (lost.aborted) stop();
     lost.addEventListener("abort", stop, { once: true });
     undo.push(() => lost.removeEventListener("abort", stop));
-    undo.push(
-      world.onInterrupt((signal = "SIGTERM") => {
-        // A terminal sends its interrupt key to the program as well, and a second one often means "abort".
-        if (signal !== "SIGINT" || !world.stdin.isTerminal) kill(signal);
-      }),
-    );
-  };
-  try {
-    return await world.runProgram(argv, { env, stdin: "none", onStart });
+
+    await job.commandEnded;
+    hasCommandEnded = true;
+    if (isInterrupted && !lost.aborted) job.signalAll("SIGTERM");
+    after(noticeMs, () => {
+      if (!lost.aborted)
+        tell("The command has ended. The lock is held until the processes that it started have ended too.");
+    });
+    return await job.ended;
   } finally {
     for (const one of undo) one();
   }

@@ -1,0 +1,102 @@
+import { readdirSync } from "node:fs";
+import { readText } from "@quorate/common/internal";
+import type { JobSignal } from "../world.js";
+
+/** The processes of a job: its command, and everything that the command has started. */
+export interface JobProcesses {
+  /** Whether the command must be started in a session of its own. */
+  readonly isDetached: boolean;
+  /** Whether any of them exists. It also reaps those that have ended. */
+  remain(command: Command): boolean;
+  signalAll(command: Command, signal: JobSignal): void;
+  isInForeground(command: Command): boolean;
+}
+
+/** The first process of a job. After its end, its ID may be given to another process. */
+export type Command = Readonly<{ pid: number; hasEnded: boolean }>;
+
+type Listed = Readonly<{ pid: number; parent: number; isZombie: boolean; isInForeground: boolean }>;
+
+/** Bounds the search for new processes, which those of another user can keep starting. */
+const freezeRoundsMax = 20;
+
+/**
+ * A job as all descendants of this process, which is a subreaper. No process can leave it, and it keeps the terminal
+ * and the process group of this process. Call it before the command starts.
+ */
+export function descendants(reap: (pid: number) => void): JobProcesses {
+  // A shell can leave children to the program that it executes, such as the `tee` of `> >(tee log)`.
+  const inherited = new Set(listProcesses().flatMap(({ pid, parent }) => (parent === process.pid ? [pid] : [])));
+  /** Parents come before their children. */
+  const list = (): Listed[] => {
+    const children = Map.groupBy(listProcesses(), ({ parent }) => parent);
+    const found = new Set(children.get(process.pid)?.filter(({ pid }) => !inherited.has(pid)));
+    for (const { pid } of found) for (const child of children.get(pid) ?? []) found.add(child);
+    return [...found];
+  };
+  return {
+    isDetached: false,
+    remain(command) {
+      // A listing can miss a new process, but not the child of this process above it, which stays until it is reaped.
+      const found = list();
+      const adopted = found.filter(
+        ({ pid, parent }) => parent === process.pid && (command.hasEnded || pid !== command.pid),
+      );
+      const ended = adopted.filter(({ isZombie }) => isZombie);
+      for (const { pid } of ended) reap(pid);
+      return (ended.length === 0 ? found : list()).length > 0;
+    },
+    signalAll(_command, signal) {
+      // A stopped process cannot start another that would miss the signal.
+      const frozen = new Set<number>();
+      for (let round = 0; round < freezeRoundsMax; round++) {
+        const running = list().filter(({ pid }) => !frozen.has(pid));
+        if (running.length === 0) break;
+        for (const { pid } of running) {
+          frozen.add(pid);
+          send(pid, "SIGSTOP");
+        }
+      }
+      for (const pid of frozen) send(pid, signal);
+      // Children first, so that no parent finds them stopped.
+      for (const pid of [...frozen].reverse()) send(pid, "SIGCONT");
+    },
+    isInForeground: ({ pid }) => describe(`${pid}`)?.isInForeground === true,
+  };
+}
+
+/** A job as a process group, where there is no subreaper. It has no terminal, and a process can leave it. */
+export const processGroup: JobProcesses = {
+  isDetached: true,
+  remain: ({ pid }) => send(-pid, 0),
+  signalAll({ pid }, signal) {
+    send(-pid, signal);
+    send(-pid, "SIGCONT");
+  },
+  isInForeground: () => false,
+};
+
+/** @returns whether the process or group exists, even if it belongs to another user and so gets no signal. */
+function send(target: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(target, signal);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EPERM";
+  }
+}
+
+function listProcesses(): Listed[] {
+  return readdirSync("/proc").flatMap((name) => (/^\d+$/.test(name) && describe(name)) || []);
+}
+
+/** @returns undefined if the process has gone. */
+function describe(pid: string): Listed | undefined {
+  const stat = readText(`/proc/${pid}/stat`);
+  if (stat === undefined) return undefined;
+  // The name before these fields is in parentheses, and can contain any character.
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const [state, parent, group, , , foregroundGroup] = fields;
+  // A process whose first thread has ended looks like a zombie while its other threads run.
+  const isZombie = state === "Z" && Number(fields[17]) <= 1;
+  return { pid: Number(pid), parent: Number(parent), isZombie, isInForeground: group === foregroundGroup };
+}

@@ -1,0 +1,48 @@
+import type { Job } from "../world.js";
+import { startProgram } from "./child.js";
+import { descendants, type JobProcesses, processGroup } from "./job-processes.js";
+import { becomeSubreaper } from "./subreaper.js";
+
+/** How often the processes that outlive the command are checked, because those of a process group end without a signal. */
+const pollMs = 1000;
+
+/** Starts a command as a job. A process runs one job at a time, and no other child beside it. */
+export async function startJob(
+  argv: readonly string[],
+  env: Readonly<Record<string, string>>,
+  processes = chooseProcesses(),
+): Promise<Job> {
+  const { child, ended } = await startProgram(argv, { env, stdin: "none" }, { detached: processes.isDetached });
+  if (child.pid === undefined) {
+    const ignore = (): void => {};
+    return { commandEnded: ended, ended, isInForeground: () => false, signalCommand: ignore, signalAll: ignore };
+  }
+  const command = { pid: child.pid, hasEnded: false };
+  const emptied = Promise.withResolvers<void>();
+  const check = (): void => {
+    if (!processes.remain(command) && command.hasEnded) emptied.resolve();
+  };
+  // If this process fails, nothing renews the lock or stops the job any more.
+  const kill = (): void => processes.signalAll(command, "SIGKILL");
+  process.on("SIGCHLD", check).on("exit", kill);
+  return {
+    commandEnded: ended,
+    ended: ended.then(async (end) => {
+      command.hasEnded = true;
+      const timer = setInterval(check, pollMs);
+      check();
+      await emptied.promise;
+      clearInterval(timer);
+      process.off("SIGCHLD", check).off("exit", kill);
+      return end;
+    }),
+    isInForeground: () => processes.isInForeground(command),
+    signalCommand: (signal) => void child.kill(signal),
+    signalAll: (signal) => processes.signalAll(command, signal),
+  };
+}
+
+function chooseProcesses(): JobProcesses {
+  const reap = becomeSubreaper();
+  return reap === undefined ? processGroup : descendants(reap);
+}

@@ -1,0 +1,34 @@
+import { readlinkSync } from "node:fs";
+import { createRequire } from "node:module";
+import { loadSystemCalls, type SystemCall } from "@quorate/common/internal";
+
+const PR_SET_CHILD_SUBREAPER = 36;
+const WNOHANG = 1;
+
+/**
+ * Makes this process the parent of each of its descendants whose own parent ends, in place of init.
+ * @returns a function that reaps such a child after its end; undefined if this system cannot adopt and list them.
+ */
+export function becomeSubreaper(): ((pid: number) => void) | undefined {
+  try {
+    // The /proc of another PID namespace would name the wrong processes.
+    if (readlinkSync("/proc/self") !== `${process.pid}`) return undefined;
+    const { prctl, waitpid } = loadCalls();
+    if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0) return undefined;
+    return (pid) => void waitpid(pid, null, WNOHANG);
+  } catch {
+    return undefined; // This is not Linux, koffi is missing, or a sandbox refuses the call.
+  }
+}
+
+function loadCalls(): Readonly<Record<"prctl" | "waitpid", SystemCall>> {
+  // The single-file build has no koffi, but its runtime has an FFI.
+  if (process.versions.bun !== undefined) {
+    return createRequire(import.meta.url)("bun:ffi").dlopen("libc.so.6", {
+      prctl: { args: ["int", "u64", "u64", "u64", "u64"], returns: "int" },
+      waitpid: { args: ["int", "ptr", "int"], returns: "int" },
+    }).symbols;
+  }
+  const { call } = loadSystemCalls(import.meta.url);
+  return { prctl: call("int prctl(int, long, long, long, long)"), waitpid: call("int waitpid(int, void *, int)") };
+}

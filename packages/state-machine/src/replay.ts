@@ -1,4 +1,4 @@
-// The entry point of `quorateutl backup`: the state machine alone, without Raft, network or threads.
+// The entry point of `quorateutl`: the state machine alone, without Raft, network or threads.
 import { createHash } from "node:crypto";
 import { AuthStore, SimpleTokens } from "@quorate/auth";
 import type { OpenReplica } from "@quorate/backup";
@@ -11,6 +11,8 @@ import { applyRequest } from "./apply/apply-request.js";
 import { type KvOutcome, loadState } from "./state/replicated-state.js";
 import { signerOf, viewEntry } from "./wire/entry-codec.js";
 import { normalizeMessage } from "./wire/normalize-message.js";
+
+export { decodeLeniently } from "./wire/normalize-message.js";
 
 const mebibyte = 1 << 20;
 /** The side tables that a restore keeps. */

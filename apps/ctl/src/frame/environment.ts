@@ -7,6 +7,7 @@ import type { World } from "../world.js";
 import { defaultOf, type FlagTable, type FlagValue } from "./flag-table.js";
 import { ValueError } from "./go-values.js";
 import { readFlag } from "./parse-flags.js";
+import { withoutSecret } from "./secrets.js";
 
 const prefix = "ETCDCTL_";
 
@@ -67,18 +68,6 @@ export function debugLines(table: FlagTable, values: ReadonlyMap<string, FlagVal
       return `${variable}=${withoutSecret(variable, debugValue(table, name, values.get(name)))}\n`;
     })
     .join("");
-}
-
-/** In the place of what must not be read by those who see the output, or a log of it. */
-const masked = "***";
-const secretNames = /PASS|TOKEN|SECRET|USER/;
-
-/** A value for people to see: passwords and tokens are left out, the name in front of a password is not. */
-function withoutSecret(variable: string, value: string): string {
-  if (!secretNames.test(variable) || value === "") return value;
-  if (!variable.endsWith("USER")) return masked;
-  const colon = value.indexOf(":");
-  return colon < 0 ? value : `${value.slice(0, colon)}:${masked}`;
 }
 
 function debugValue(table: FlagTable, name: string, value: FlagValue | undefined): string {

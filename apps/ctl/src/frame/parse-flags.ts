@@ -2,6 +2,7 @@ import { splitEndpoints } from "@quorate/client";
 import { type GoFlagItem, scanGoFlags } from "@quorate/common";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
+import { withoutSecretValue } from "./secrets.js";
 import { defaultOf, type FlagSpec, type FlagTable, type FlagValue } from "./flag-table.js";
 import { parseBool, parseDuration, parseInt64, parseUint64, quoteText, ValueError } from "./go-values.js";
 
@@ -44,10 +45,11 @@ export function longName(table: FlagTable, short: string): string | undefined {
 }
 
 function describeMistake({ kind, word, name, short }: Extract<GoFlagItem, { short: unknown }>): string {
-  const flag = short === undefined ? `--${name}` : `'${short[0]}' in -${short}`;
+  // With one dash too few, as in -password=secret, the value would be shown as part of the name.
+  const flag = short === undefined ? `--${name}` : `'${short[0]}' in -${withoutSecretValue(short)}`;
   if (kind === "no-value") return `flag needs an argument: ${flag}`;
   if (short !== undefined) return `unknown shorthand flag: ${flag}`;
-  return name === "" || name.startsWith("-") ? `bad flag syntax: ${word}` : `unknown flag: ${flag}`;
+  return name === "" || name.startsWith("-") ? `bad flag syntax: ${withoutSecretValue(word)}` : `unknown flag: ${flag}`;
 }
 
 function readGiven(name: string, spec: FlagSpec, text: string, before: FlagValue | undefined): FlagValue {

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { type MemberLog, memberPaths, readFormerRequest, readMemberLog, writeEtcdLog } from "@quorate/datadir";
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntryType } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
@@ -7,6 +8,7 @@ import { type JsonValue, jsonText, messageJson } from "../output/json.js";
 import { formNamed } from "../output/forms.js";
 import type { Page } from "../output/page.js";
 import { withFileFailures } from "./file-failure.js";
+import { replaceCredentials } from "./log-credentials.js";
 import { offlineValues, requireFlags, waitMs } from "./offline-flags.js";
 import { whenFree } from "./wait-for-file.js";
 
@@ -18,9 +20,9 @@ const textMax = 200;
 export const log = defineCommand({
   name: "log",
   short: "Lists the entries in the log of a stopped member",
-  long: `Lists the WAL entries of a stopped Quorate or etcd member, one per line, as text or with -w json.
+  long: `Lists the WAL entries of a stopped Quorate or etcd member, one per line, as text or with -w json. Tokens, passwords and password hashes are shown as ***.
 
-With --as-etcd the entries are written as WAL files in etcd's format, for tools that read those.`,
+With --as-etcd the entries are written as WAL files in etcd's format, for tools that read those. Tokens and passwords are random text there.`,
   flags: {
     "as-etcd": { kind: "string", help: "directory to create for WAL files in etcd's format" },
     "data-dir": { kind: "string", help: "data directory of the member (required)" },
@@ -38,9 +40,12 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
     const waiting = { world, timeoutMs: waitMs(context) };
     const found = await withFileFailures(() => whenFree(paths.database, waiting, () => readMemberLog(paths.log)));
+    const { decodeLeniently } = await import("@quorate/state-machine/replay");
+    const decode: Decode = (data) => decodeLeniently(InternalRaftRequest, data);
     const target = flags["as-etcd"];
     if (target !== "") {
-      const files = await withFileFailures(() => writeEtcdLog(target, found));
+      const entries = found.entries.map((entry) => withRandomSecrets(entry, decode));
+      const files = await withFileFailures(() => writeEtcdLog(target, { ...found, entries }));
       return { simple: (page: Page) => page.line(`${found.entries.length} entries in ${files} files in ${target}`) };
     }
     const { from, to } = flags;
@@ -48,7 +53,7 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
     const isJson = form === "json";
     for (let at = 0; at < wanted.length; at += linesAtOnce) {
       context.printText((page) => {
-        for (const entry of wanted.slice(at, at + linesAtOnce).map(describe)) {
+        for (const entry of wanted.slice(at, at + linesAtOnce).map((one) => describe(one, decode))) {
           page.line(isJson ? jsonText(jsonOf(entry)) : textOf(entry));
         }
       });
@@ -57,9 +62,11 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
   },
 });
 
+type Entry = MemberLog["entries"][number];
+type Decode = (data: Uint8Array) => InternalRaftRequest;
 type Described = Readonly<{ index: bigint; term: bigint; kind: string; content: JsonValue | undefined }>;
 
-function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: MemberLog["entries"][number]): Described {
+function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Entry, decode: Decode): Described {
   const place = { index: Index, term: Term };
   if (Type === RaftpbEntryType.EntryConfChange) {
     const change = RaftpbConfChange.decode(Data);
@@ -71,18 +78,33 @@ function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Mem
   if (Data.length === 0) return { ...place, kind: "empty", content: undefined };
   const former = readFormerRequest(Data);
   if (former === "nothing") return { ...place, kind: "former-api", content: undefined };
-  const request = messageJson("etcdserverpb.InternalRaftRequest", former ?? decodeRequest(Data));
+  const shown = replaceCredentials(former ?? decodeRequest(Data, decode), { secret: () => "***", hash: () => "***" });
+  const request = messageJson("etcdserverpb.InternalRaftRequest", shown);
   const [kind = "unknown", content] = Object.entries(request).find(([name]) => name !== "header") ?? [];
   return { ...place, kind, content };
 }
 
-function decodeRequest(data: Uint8Array): InternalRaftRequest {
+/** A constant would be a known token or password in an etcd that replays the files. */
+function withRandomSecrets(entry: Entry, decode: Decode): Entry {
+  const { Type = RaftpbEntryType.EntryNormal, Data } = entry;
+  if (Type !== RaftpbEntryType.EntryNormal || Data === undefined || readFormerRequest(Data) !== undefined) return entry;
+  let request: InternalRaftRequest;
   try {
-    return InternalRaftRequest.decode(data);
+    request = decodeRequest(Data, decode);
+  } catch {
+    return entry; // Requests with credentials are flat, so they can be decoded if etcd can decode them.
+  }
+  const replaced = replaceCredentials(request, { secret: () => randomBytes(16).toString("hex"), hash: (hash) => hash });
+  return replaced === request ? entry : { ...entry, Data: InternalRaftRequest.encode(replaced) };
+}
+
+function decodeRequest(data: Uint8Array, decode: Decode): InternalRaftRequest {
+  try {
+    return decode(data);
   } catch (error) {
     // Up to 0.3.0, a token with a negative revision left the last number of the header incomplete.
     if (data.at(-2) !== 0x18) throw error;
-    return InternalRaftRequest.decode(data.with(-1, 0));
+    return decode(data.with(-1, 0));
   }
 }
 

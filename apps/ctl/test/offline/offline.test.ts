@@ -201,6 +201,41 @@ describe("etcdutl", () => {
     expect(readEtcdLog(`${directory}/again`, 0).entries).toHaveLength(2);
   });
 
+  it("shows no token, password or hash of a log, and writes no token or password for etcd's tools", async () => {
+    const secret = "hunter2";
+    const hashedPassword = "JDJhJDA0JGhhc2g=";
+    const requests = [
+      { authenticate: { name: "r~ot", password: secret, simpleToken: secret } },
+      { authUserAdd: { name: "ann", password: secret, hashedPassword } },
+      { authUserChangePassword: { name: "ann", password: secret, hashedPassword: "" } },
+    ];
+    const entries = requests.map((request, at) => {
+      // etcd before 3.7 also logs names that are not UTF-8.
+      const Data = InternalRaftRequest.encode({ ...request, header: { ID: 1n } } as never).map((byte) =>
+        byte === 0x7e ? 0xf6 : byte,
+      );
+      return { Index: BigInt(at + 1), Term: 1n, Data };
+    });
+    mkdirSync(`${directory}/member`);
+    const log = { kind: "etcd", member: 1n, cluster: 2n, entries };
+    writeEtcdLog(`${directory}/member/wal`, log as never);
+    const list = async (...flags: string[]) => (await runOffline("log", "--data-dir", directory, ...flags)).stdout;
+    expect((await list()).split("\n")).toEqual([
+      '1 term=1 authenticate {"name":"r\ufffdot","password":"***","simple_token":"***"}',
+      '2 term=1 auth_user_add {"name":"ann","password":"***","hashedPassword":"***"}',
+      '3 term=1 auth_user_change_password {"name":"ann","password":"***"}',
+      "",
+    ]);
+    expect((await list("-w", "json")).match(/hunter2|JDJh|\*{3}/g)).toEqual(Array(5).fill("***"));
+    await list("--as-etcd", `${directory}/again`);
+    const written = readEtcdLog(`${directory}/again`, 0).entries.map(({ Data }) => Buffer.from(Data ?? []));
+    expect(written.map((data) => [data.includes(secret), data.includes(hashedPassword)])).toEqual([
+      [false, false],
+      [false, true],
+      [false, false],
+    ]);
+  });
+
   it("waits for a member that has the database open, and gives up", async () => {
     const dataDir = await restore();
     const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => {} }) };

@@ -3,6 +3,7 @@ import { DatabaseBuilder, type DataFormat, type EntryId } from "@quorate/mvcc";
 import { confStateOf, confStateToJson } from "./conf-state-json.js";
 import { compactionOf, type EtcdDatabase, metaNames, parseRecordKey, readMeta } from "./etcd-database.js";
 import { DatadirError } from "./datadir-error.js";
+import { checkDistinctNames } from "./distinct-names.js";
 import type { Membership } from "./etcd-log/membership.js";
 import { clusterVersionKey } from "./etcd-version.js";
 import { memberFromEtcdJson, type MemberRecord, memberToJson } from "./member-json.js";
@@ -41,7 +42,7 @@ const sameBuckets = sideTablesWhere(({ conversion }) => conversion === "copied")
  * @param from its path, for messages.
  * @param to must not exist.
  * @returns the members, and the revision.
- * @throws DatadirError "datadir/corrupt" or "datadir/bump-too-large"; MvccError; the system's
+ * @throws DatadirError "datadir/corrupt", "datadir/untranslatable" or "datadir/bump-too-large"; MvccError; the system's
  * error. The file is not whole then.
  */
 export function buildOwnDatabase(
@@ -49,6 +50,7 @@ export function buildOwnDatabase(
   { from, to }: { from: string; to: string },
   options: OwnDatabaseOptions,
 ): { members: readonly MemberRecord[]; revision: Revision; compactedRevision: Revision | undefined } {
+  checkDistinctNames(source, from);
   const builder = new DatabaseBuilder(to, options);
   try {
     const meta = readMeta(source);

@@ -67,7 +67,7 @@ export function applyAuth(state: MemberState, data: Uint8Array, view: EntryView,
   }
   if ("kind" in given) return given;
   const txn = beginTransaction(state, context);
-  saveAuth(txn, given.records ?? []);
+  saveAuth(state.mvcc, txn, given.records ?? []);
   const committed = txn.commit();
   const message = new MessageBuilder().raw(headerAt(state, committed.revision, context.term));
   return { kind: "done", reply: message.raw(given.body ?? nothing).take(), committed };

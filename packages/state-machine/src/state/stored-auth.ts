@@ -18,12 +18,14 @@ interface AuthWriter {
   setBucket(bucket: SideTable, key: string, value: Uint8Array | undefined): void;
 }
 
+type Store = Readonly<{ bucket(name: string): ReadonlyMap<string, Uint8Array> }>;
+
 /** Users, roles and rights that a store holds. */
-export function loadAuth(store: { bucket(name: string): ReadonlyMap<string, Uint8Array> }): readonly AuthRecord[] {
-  const users = [...store.bucket(userBucket).values()].map((value) =>
+export function loadAuth(store: Store): readonly AuthRecord[] {
+  const users = currentRows(store.bucket(userBucket)).map((value) =>
     userFromStored(decodeLeniently(StoredUser, value)),
   );
-  const roles = [...store.bucket(roleBucket).values()].map((value) => roleFromStored(StoredRole.decode(value)));
+  const roles = currentRows(store.bucket(roleBucket)).map((value) => roleFromStored(StoredRole.decode(value)));
   const status = store.bucket(statusBucket);
   const revision = status.get(revisionKey);
   return [
@@ -36,19 +38,23 @@ export function loadAuth(store: { bucket(name: string): ReadonlyMap<string, Uint
 }
 
 /** A store has no status record before the first change of its users or roles. */
-export function restoreAuth(auth: AuthStore, store: Parameters<typeof loadAuth>[0]): void {
+export function restoreAuth(auth: AuthStore, store: Store): void {
   auth.restore([{ kind: "status", isEnabled: false, revision: 1 as AuthRevision }, ...loadAuth(store)]);
 }
 
 /** Writes what an entry has changed. */
-export function saveAuth(txn: AuthWriter, records: readonly AuthRecord[]): void {
+export function saveAuth(store: Store, txn: AuthWriter, records: readonly AuthRecord[]): void {
+  const save = (bucket: SideTable, name: string, value: Uint8Array | undefined): void => {
+    for (const key of strayKeysOf(store.bucket(bucket), name)) txn.setBucket(bucket, key, undefined);
+    txn.setBucket(bucket, nameKey(name), value);
+  };
   for (const record of records) {
     switch (record.kind) {
       case "user":
-        txn.setBucket(userBucket, nameKey(record.name), record.user && StoredUser.encode(userToStored(record.user)));
+        save(userBucket, record.name, record.user && StoredUser.encode(userToStored(record.user)));
         break;
       case "role":
-        txn.setBucket(roleBucket, nameKey(record.name), record.role && StoredRole.encode(roleToStored(record.role)));
+        save(roleBucket, record.name, record.role && StoredRole.encode(roleToStored(record.role)));
         break;
       case "status":
         txn.setBucket(statusBucket, enabledKey, Uint8Array.of(record.isEnabled ? 1 : 0));
@@ -96,6 +102,23 @@ function roleFromStored({ name, keyPermission }: StoredRole): Role {
 /** The UTF-8 bytes of a name as latin1 text, which is how side tables are keyed. */
 function nameKey(name: string): string {
   return Buffer.from(name).toString("latin1");
+}
+
+/** The name of a row. etcd before 3.7 accepts bytes that are not UTF-8, which are read as U+FFFD. */
+function nameOf(key: string): string {
+  return Buffer.from(key, "latin1").toString();
+}
+
+/** The keys that are not UTF-8 and are read as this name. */
+function strayKeysOf(rows: ReadonlyMap<string, Uint8Array>, name: string): string[] {
+  if (!name.includes("\ufffd")) return [];
+  return [...rows.keys()].filter((key) => key !== nameKey(name) && nameOf(key) === name).sort();
+}
+
+/** Up to 0.6.0, a change of a name that is not UTF-8 added a row and left the outdated one. */
+function currentRows(rows: ReadonlyMap<string, Uint8Array>): Uint8Array[] {
+  const isCurrent = (key: string): boolean => nameKey(nameOf(key)) === key || !rows.has(nameKey(nameOf(key)));
+  return [...rows].flatMap(([key, value]) => (isCurrent(key) ? [value] : []));
 }
 
 /** 8 bytes, big endian. */

@@ -55,6 +55,7 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     checkType(password, "password", "string");
     if (password === "" || password.includes("\0"))
       invalidArgument("password", "a non-empty string without NUL", password);
+    if (/\p{Surrogate}/u.test(password)) invalidArgument("password", "well-formed text", password);
     return spans.run("auth.password", () => passwords.hash(password), { attributes: { "auth.operation": "hash" } });
   }
 

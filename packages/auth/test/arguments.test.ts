@@ -109,6 +109,7 @@ it.each<[string, (auth: Auth) => unknown]>([
   ["password must be a string", (auth) => auth.addUser("a", bad)],
   ["password must be a non-empty string without NUL", (auth) => auth.addUser("a", "")],
   ["password must be a non-empty string without NUL", (auth) => auth.addUser("a", "b\0c")],
+  ["password must be well-formed text", (auth) => auth.addUser("a", "b\ud83d")],
   ['the option "role"', (auth) => auth.addUser("a", "b", { role: "c" } as never)],
   ["options.roles must", (auth) => auth.addUser("a", "b", { roles: "c" as never })],
   ["user must", (auth) => auth.login(bad, "b")],

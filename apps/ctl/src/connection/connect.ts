@@ -5,6 +5,7 @@ import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../frame/global-flags.js";
 import type { World } from "../world.js";
 import type { TransportOptions } from "./transport-options.js";
+import { checkAuthText } from "./auth-text.js";
 import { findEndpoints } from "./endpoints.js";
 import { responseGuard } from "./response-guard.js";
 import { Session } from "./session.js";
@@ -48,6 +49,7 @@ export async function openSession(
     guard,
   };
   const credentials = await readCredentials(globals, world);
+  checkAuthText(credentials ?? {});
   const patienceMs = Math.max(patienceMsMin, globals["command-timeout"]);
   try {
     const client = createClient(

@@ -1,3 +1,4 @@
+import { checkAuthText } from "./auth-text.js";
 import { randomBytes } from "node:crypto";
 import { type CallOptions, type Client, ClientError, type Credentials, type Rpc, StatusCode } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common";
@@ -64,6 +65,7 @@ export class Session {
     { isQuiet = false, ...options }: CallOptions & { readonly isQuiet?: boolean } = {},
   ): Promise<Answer> {
     const { timeoutMs = this.patienceMs } = options;
+    if (rpc.path.startsWith("/etcdserverpb.Auth/")) checkAuthText(request);
     try {
       if (timeoutMs <= 0) {
         throw new ClientError({

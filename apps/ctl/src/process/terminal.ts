@@ -1,4 +1,6 @@
 import { ReadStream } from "node:tty";
+import { argumentBytes, argumentText } from "../frame/argument-bytes.js";
+import { readLine } from "../frame/read-line.js";
 import type { InputStream } from "../world.js";
 import { singleBytes } from "./standard-input.js";
 
@@ -19,12 +21,8 @@ export async function ask(
   return answer;
 }
 
-async function readLine(stdin: InputStream): Promise<string> {
-  for await (const line of stdin.lines({ isUnbuffered: true })) return line.replace(/\r?\n?$/, "");
-  return "";
-}
-
-const end = new Set(["\r", "\n", "\u0004"]);
+const end = new Set(["\r", "\n"]);
+const endOfInput = "\u0004";
 const interrupt = "\u0003";
 const eraseLetter = new Set(["\u007f", "\b"]);
 const eraseLine = "\u0015";
@@ -42,18 +40,16 @@ async function readHidden(question: string, terminal: ReadStream): Promise<strin
   return answer;
 }
 
-/** A line of a terminal in raw mode. @returns undefined for the interrupt key. */
+/** A line of a terminal in raw mode. Bytes that are not UTF-8 are kept as in arguments. @returns undefined for the interrupt key. */
 async function readTyped(): Promise<string | undefined> {
-  const letters: string[] = [];
-  const decoder = new TextDecoder();
+  let typed: Uint8Array = Buffer.alloc(0);
   for await (const byte of singleBytes()) {
-    for (const letter of decoder.decode(byte, { stream: true })) {
-      if (end.has(letter)) return letters.join("");
-      if (letter === interrupt) return undefined;
-      if (eraseLetter.has(letter)) letters.pop();
-      else if (letter === eraseLine) letters.length = 0;
-      else letters.push(letter);
-    }
+    const key = byte.toString("latin1");
+    if (end.has(key) || (key === endOfInput && typed.length === 0)) break;
+    if (key === interrupt) return undefined;
+    if (eraseLetter.has(key)) typed = argumentBytes([...argumentText(typed)].slice(0, -1).join(""));
+    else if (key === eraseLine) typed = Buffer.alloc(0);
+    else if (key !== endOfInput) typed = Buffer.concat([typed, byte]);
   }
-  return letters.join("");
+  return argumentText(typed);
 }

@@ -272,7 +272,7 @@ describe("standard input", () => {
       "$CTL" user add a --interactive=false <&3 && "$CTL" user add b <&3 && "$CTL" user add c --interactive=false <&3`;
     expect((await shell(script, { ETCDCTL_ENDPOINTS: server.address })).code).toBe(0);
     const passwords = sent(server, "/UserAdd").map((message) => AuthUserAddRequest.decode(message).password);
-    expect(passwords).toEqual(["one", "two", "three"]);
+    expect(passwords).toEqual(["one more", "two", "three"]);
   });
 
   it("has a transaction behind a password, with all of its bytes", async () => {

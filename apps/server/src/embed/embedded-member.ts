@@ -127,8 +127,14 @@ export class EmbeddedMember implements ClusterMember {
 }
 
 function checkOptions({ rootPassword, startTimeoutMs }: OwnOptions): void {
-  if (rootPassword !== undefined && (typeof rootPassword !== "string" || rootPassword === "")) {
-    throw withCode("argument/invalid", new TypeError("rootPassword must be a string that is not empty"));
+  if (
+    rootPassword !== undefined &&
+    (typeof rootPassword !== "string" || rootPassword === "" || !rootPassword.isWellFormed())
+  ) {
+    throw withCode(
+      "argument/invalid",
+      new TypeError("rootPassword must be a string that is not empty, and well-formed"),
+    );
   }
   if (startTimeoutMs !== undefined && !(startTimeoutMs > 0)) {
     throw withCode(

@@ -1,6 +1,8 @@
+import { invalidArgument } from "@quorate/common";
 import { Permission_Type } from "@quorate/proto";
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
+import { checked } from "../checks.js";
 import { bytes, toBytes, type Bytes } from "../codec.js";
 import { rpcs } from "../rpc.js";
 import { Span, wireRange } from "../span.js";
@@ -42,8 +44,9 @@ export class Auth {
     return { isEnabled: answer.enabled, revision: answer.authRevision };
   }
 
-  /** @param password `undefined`: the user comes by certificate only. @throws ClientError "etcd/user-exists" */
+  /** @param password `undefined`: the user comes by certificate only. @throws ClientError "etcd/user-exists", "client/bad-option" */
   async addUser(name: string, password: string | undefined, options: CallOptions = {}): Promise<void> {
+    if (password !== undefined) checkPassword(password);
     const request = { name, password: password ?? "", options: { noPassword: password === undefined } };
     await this.#caller.call(rpcs.userAdd, request, options);
   }
@@ -63,8 +66,9 @@ export class Auth {
     await this.#caller.call(rpcs.userDelete, { name }, options);
   }
 
-  /** @throws ClientError "etcd/user-not-found" */
+  /** @throws ClientError "etcd/user-not-found", "client/bad-option" */
   async changePassword(name: string, password: string, options: CallOptions = {}): Promise<void> {
+    checkPassword(password);
     await this.#caller.call(rpcs.userChangePassword, { name, password }, options);
   }
 
@@ -122,4 +126,10 @@ export class Auth {
 
 function permissionRange(target: Bytes | Span<Bytes>) {
   return wireRange(target instanceof Span ? target : toBytes(target), { encode: toBytes, decode: bytes.decode });
+}
+
+/** A member would let anybody log in with an empty password, and encoding would replace half of a surrogate pair. */
+function checkPassword(password: string): void {
+  if (typeof password === "string" && password !== "" && !/\p{Surrogate}/u.test(password)) return;
+  checked("client/bad-option", () => invalidArgument("password", "well-formed text that is not empty", password));
 }

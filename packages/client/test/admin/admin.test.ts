@@ -172,5 +172,15 @@ describe("Auth", () => {
       throw new Refusal(9, "etcdserver: user name already exists");
     });
     expect(await errorOf(client.auth.addUser("ann", "x"))).toMatchObject({ code: "etcd/user-exists", status: 9 });
+    for (const password of ["", "half a pair \ud83d"]) {
+      for (const call of [
+        () => client.auth.addUser("ann", password),
+        () => client.auth.changePassword("ann", password),
+      ])
+        expect(await errorOf(call())).toMatchObject({
+          code: "client/bad-option",
+          message: expect.stringContaining("password"),
+        });
+    }
   });
 });

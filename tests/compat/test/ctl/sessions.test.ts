@@ -111,3 +111,22 @@ b
     },
   );
 }
+
+describe.skipIf(!hasTerminals)("a password that is typed", () => {
+  it("is whole after Ctrl-D and an erased letter", async () => {
+    const typed = "two \u0004wörü\u007fds\n";
+    const steps: Steps = [
+      ["Password of cat: ", typed],
+      ["confirmation: ", "two wörds\n"],
+    ];
+    expect(await session(own, ["user", "add", "cat"], steps)).toEqual([expect.stringContaining("User cat created"), 0]);
+  });
+
+  it("is refused from a Latin-1 terminal", async () => {
+    using terminal = new Terminal([own, `--endpoints=${member.clientUrl}`, "user", "add", "dan"]);
+    await terminal.until("Password of dan: ");
+    terminal.type(Buffer.from("grün\n", "latin1"));
+    await terminal.until("the password is not UTF-8 text");
+    expect(await terminal.ended()).toBe(128);
+  });
+});

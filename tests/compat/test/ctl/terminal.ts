@@ -52,7 +52,7 @@ export class Terminal implements Disposable {
     return this.#screen.replace(controls, "");
   }
 
-  type(text: string): void {
+  type(text: string | Uint8Array): void {
     this.#relay.stdin?.write(text);
   }
 

@@ -1,13 +1,16 @@
 import { rpcs } from "@quorate/client";
 import { type AuthUserAddRequest, AuthUserAddResponse, AuthUserChangePasswordResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
-import type { FlagTable, FlagValues } from "../../frame/flag-table.js";
-import type { World } from "../../world.js";
+import { type CommandContext, defineCommand } from "../../frame/command.js";
+import type { FlagTable } from "../../frame/flag-table.js";
 import { badArguments, doneForms } from "../message-forms.js";
-import { readPassword } from "./password.js";
+import { checkedPassword, readPassword } from "./password.js";
 
 const interactiveFlag = {
-  interactive: { kind: "bool", default: true, help: "ask for the password; false: read it from standard input" },
+  interactive: {
+    kind: "bool",
+    default: true,
+    help: "ask for the password; false: read it as one line of standard input",
+  },
 } as const satisfies FlagTable;
 
 const addFlags = {
@@ -27,7 +30,7 @@ export const userAdd = defineCommand({
   async run(context) {
     const [text = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("user add command requires user name as its argument");
-    const request = await readUser(text, context.flags, context.world);
+    const request = await readUser(text, context);
     const session = await context.connect();
     const answer = await session.call(rpcs.userAdd, request);
     return doneForms(AuthUserAddResponse, answer, `User ${request.name} created`);
@@ -36,18 +39,21 @@ export const userAdd = defineCommand({
 
 async function readUser(
   text: string,
-  flags: FlagValues<typeof addFlags>,
-  world: World,
+  context: CommandContext<typeof addFlags>,
 ): Promise<Pick<AuthUserAddRequest, "name" | "password" | "options">> {
+  const { flags, world } = context;
   const options = { noPassword: flags["no-password"] };
+  const given = flags["new-user-password"];
+  if (options.noPassword && given !== "")
+    throw badArguments("--no-password and --new-user-password exclude each other");
   if (options.noPassword) return { name: text, password: "", options };
-  if (flags["new-user-password"] !== "") return { name: text, password: flags["new-user-password"], options };
+  if (context.isGiven("new-user-password")) return { name: text, password: checkedPassword(given), options };
   const colon = text.indexOf(":");
   if (colon < 0) {
     return { name: text, password: await readPassword(text, { isInteractive: flags.interactive }, world), options };
   }
   if (colon === 0) throw badArguments("empty user name is not allowed");
-  return { name: text.slice(0, colon), password: text.slice(colon + 1), options };
+  return { name: text.slice(0, colon), password: checkedPassword(text.slice(colon + 1)), options };
 }
 
 export const userPasswd = defineCommand({

@@ -1,22 +1,27 @@
+import { readLine } from "../../frame/read-line.js";
 import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
 
 /**
- * The password that a user is to have: asked twice on the terminal, or the first word of a line of standard input.
- * @throws CommandFailure, exit code 128, when it is empty or the answers differ
+ * The password that a user is to have: asked twice on the terminal, or a line of standard input.
+ * @throws CommandFailure, exit code 128, as `checkedPassword` or when the answers differ.
  */
 export async function readPassword(
   user: string,
   options: { readonly isInteractive: boolean },
   world: World,
 ): Promise<string> {
-  if (!options.isInteractive) {
-    for await (const line of world.stdin.lines({ isUnbuffered: true })) return /\S+/.exec(line)?.[0] ?? "";
-    return "";
-  }
-  const first = await world.ask(`Password of ${user}: `, { isSecret: true });
-  if (first === "") throw badArguments("empty password");
+  if (!options.isInteractive) return checkedPassword(await readLine(world.stdin));
+  const first = checkedPassword(await world.ask(`Password of ${user}: `, { isSecret: true }));
   const second = await world.ask(`Type password of ${user} again for confirmation: `, { isSecret: true });
   if (first !== second) throw badArguments("given passwords are different");
   return first;
+}
+
+/** @throws CommandFailure, exit code 128, for a new password that is missing or cannot be stored as it was given. */
+export function checkedPassword(password: string): string {
+  if (password.trim() === "") throw badArguments("empty password");
+  // Where the bytes of an argument cannot be read, Node has replaced those that are not UTF-8. NUL suggests UTF-16.
+  if (!password.isWellFormed() || /[\ufffd\0]/.test(password)) throw badArguments("the password is not UTF-8 text");
+  return password;
 }

@@ -27,12 +27,48 @@ describe("auth enable", () => {
   });
 });
 
+describe("a password or name that cannot be stored as it was given", () => {
+  const [empty, notText] = ["empty password", "the password is not UTF-8 text"];
+  const fromInput = (verb: string) => ["user", verb, "a", "--interactive=false"];
+  it.each<[argv: string[], settings: { stdin?: string; passwords?: string[] }, message: string]>([
+    [fromInput("add"), { stdin: "" }, empty],
+    [fromInput("add"), { stdin: "\n" }, empty],
+    [fromInput("passwd"), { stdin: " \r\n" }, empty],
+    [["user", "add", "a:"], {}, empty],
+    [["user", "add", "a", "--new-user-password="], { passwords: ["b", "b"] }, empty],
+    [["user", "add", "a:b\udcfc"], {}, notText],
+    [["user", "add", "a", "--new-user-password=b\ufffd"], {}, notText],
+    [fromInput("passwd"), { stdin: "b\0c\0\n" }, notText],
+    [["user", "passwd", "a"], { passwords: ["b\udcfc", "b\udcfc"] }, notText],
+    [
+      ["user", "add", "a", "--no-password", "--new-user-password=b"],
+      {},
+      "--no-password and --new-user-password exclude each other",
+    ],
+    [["get", "k", "--user=a:b\udcfc"], {}, notText],
+    [["user", "delete", "m\udcfcller"], {}, "the name is not UTF-8 text"],
+    [["user", "grant-role", "a", "b\udcfcro"], {}, "the role is not UTF-8 text"],
+  ])("is refused: %j with %j", async (argv, settings, message) => {
+    expect(await runFake(argv, settings)).toMatchObject({ exitCode: 128, stderr: `Error: ${message}\n`, requests: [] });
+  });
+});
+
+it.each(["-password=hunter2", "-user=root:hunter2", "---auth-jwt-token=hunter2"])(
+  "hides the value of %s",
+  async (word) => {
+    expect((await runFake(["get", "k", word])).stderr).toContain(word.replace("hunter2", "***"));
+  },
+);
+
 describe("user add", () => {
   const cases: [argv: string[], stdin: string, wanted: { name: string; password: string; noPassword: boolean }][] = [
     [["a:b:c"], "", { name: "a", password: "b:c", noPassword: false }],
-    [["a:"], "", { name: "a", password: "", noPassword: false }],
-    [["a", "--interactive=false"], "secret word\n", { name: "a", password: "secret", noPassword: false }],
-    [["a", "--interactive=false"], "", { name: "a", password: "", noPassword: false }],
+    [["a", "--interactive=false"], "secret word\n", { name: "a", password: "secret word", noPassword: false }],
+    [
+      ["a", "--interactive=false"],
+      "\ufeff pä\u00a0ss\t\r\n",
+      { name: "a", password: " pä\u00a0ss\t", noPassword: false },
+    ],
     [["a:b", "--no-password"], "", { name: "a:b", password: "", noPassword: true }],
     [["a:b", "--new-user-password=c"], "", { name: "a:b", password: "c", noPassword: false }],
   ];

@@ -133,6 +133,7 @@ describe("the processes that a command starts", () => {
     expect(execFileSync("bash", ["-c", script, program], { encoding: "utf8", ...patiently })).toBe("locked\n");
   });
 
+  // The full check installs Python, which makes the terminal.
   it.skipIf(!hasTerminals)("can read the terminal, get Ctrl-C once, and end after it", async () => {
     const script = `trap 'echo interrupted' INT; printf 'name? '; read name </dev/tty; echo "hello $name"
       (trap '' INT; exec ${step("terminal")}) & wait; sleep 0.5; echo finished`;

@@ -112,6 +112,7 @@ b
   );
 }
 
+// The full check installs Python, which makes the terminal.
 describe.skipIf(!hasTerminals)("a password that is typed", () => {
   it("is whole after Ctrl-D and an erased letter", async () => {
     const typed = "two \u0004wörü\u007fds\n";

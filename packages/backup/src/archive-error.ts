@@ -7,6 +7,7 @@ export type ArchiveFault =
   | { code: "archive/not-encrypted"; object: string }
   | { code: "archive/newer-format"; object: string; version: number }
   | { code: "archive/missing"; object: string }
+  | { code: "archive/missing-entry"; timeline: string; index: number }
   | { code: "archive/corrupt"; object: string; reason: string }
   | { code: "archive/other-cluster"; cluster: string; found: string }
   | { code: "archive/no-such-point"; reason: string };
@@ -36,6 +37,8 @@ function describe(fault: ArchiveFault): string {
       return `object ${fault.object} has archive format version ${fault.version}, which needs a newer release of Quorate`;
     case "archive/missing":
       return `object ${fault.object} is missing`;
+    case "archive/missing-entry":
+      return `the segment with entry ${fault.index} of timeline ${fault.timeline} has disappeared`;
     case "archive/corrupt":
       return `object ${fault.object} is corrupt: ${fault.reason}`;
     case "archive/other-cluster":

@@ -77,16 +77,22 @@ export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Pr
 /**
  * As `restoreSnapshot`, from a database that is built first. `snapshot` only names it in messages.
  * @param work `build` gets a directory that is removed with the rest of an unfinished restore, and
- * returns the database's path. `confirm` runs last and may still abandon the restore by throwing.
+ * returns the database's path. `bumpRevision` is asked after that, and overrides the option. `confirm`
+ * runs last and may still abandon the restore by throwing.
  */
 export function restoreBuiltDatabase(
   options: Omit<RestoreOptions, "skipsDigest">,
-  work: Readonly<{ build(scratch: string): Promise<string>; confirm(): Promise<void> }>,
+  work: Readonly<{
+    build(scratch: string): Promise<string>;
+    bumpRevision?(): number | undefined;
+    confirm(): Promise<void>;
+  }>,
   ports: Ports,
 ): Promise<Restored> {
   return makeMember(options, ports, async (paths) => {
     const source = openDatabaseFile(await work.build(paths.scratch));
-    const made = await writeMember(source, paths, options, ports).finally(() => source.close());
+    const bumpRevision = work.bumpRevision?.() ?? options.bumpRevision;
+    const made = await writeMember(source, paths, { ...options, bumpRevision }, ports).finally(() => source.close());
     await work.confirm();
     return made;
   });

@@ -90,7 +90,8 @@ export class SimArchive {
         yield found;
       },
       async *list(prefix) {
-        for (const [name, { length }] of [...objects]) if (name.startsWith(prefix)) yield { name, bytes: length };
+        for (const [name, { length }] of [...objects].sort(([a], [b]) => (a < b ? -1 : 1)))
+          if (name.startsWith(prefix)) yield { name, bytes: length };
       },
       delete: async (name) => void objects.delete(name),
     };

@@ -14,7 +14,7 @@ const pollMs = 200;
 const status = defineCommand({
   name: "status",
   short: "Shows the state of continuous backup",
-  long: `Shows the uploading member, the last archived revision, the lag, the newest base snapshot and any error.
+  long: `Shows the uploading member, the last archived revision, the lag, the newest base snapshot, the last verification and any error.
 It fails if no member uploads, if a member reports an error, if the archive has no base snapshot yet, or if the lag exceeds --backup-max-lag.`,
   async run(context) {
     refuseArguments(context.args);
@@ -108,6 +108,8 @@ function factsOf(name: string, backup: BackupCondition): [string, string][] {
   }
   const end = gapBeforeRevision === 0n ? "the next base" : `revision ${gapBeforeRevision}`;
   if (gapAfterRevision !== 0n) facts.push(["Gap", `between revision ${gapAfterRevision} and ${end}`]);
+  const result = backup.verificationFailure === "" ? "passed" : `failed: ${backup.verificationFailure}`;
+  facts.push(["Verified", backup.verifiedTimeUs === 0n ? "never" : `${timeOf(backup.verifiedTimeUs)}, ${result}`]);
   return facts;
 }
 

@@ -1,7 +1,18 @@
 // The archives were written by the first release with continuous backup. They must never be written again.
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ArchiveWriter, type Batch, openObjectStore, readVerification } from "@quorate/backup";
 import { openDatabaseFile } from "@quorate/datadir";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 import { parseTime } from "../../src/offline/backup/target.js";
@@ -23,10 +34,16 @@ afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 const hashOf = async (path: string) => JSON.parse((await runOffline("hashkv", path, "-w", "json")).stdout) as object;
 
-/** @returns the path of the restored database. */
+/** @returns the path of the restored database, which keeps its revision unless `words` say otherwise. */
 async function restore(...words: string[]): Promise<string> {
   const directory = fresh();
-  const { exitCode, stderr } = await runOffline("backup", "restore", ...words, `--data-dir=${directory}`);
+  const { exitCode, stderr } = await runOffline(
+    "backup",
+    "restore",
+    "--bump-revision=0",
+    ...words,
+    `--data-dir=${directory}`,
+  );
   expect(exitCode, stderr).toBe(0);
   return join(directory, "member/snap/db");
 }
@@ -60,6 +77,23 @@ describe("backup restore", { timeout: 60_000 }, () => {
   it("bumps the revision and marks it compacted", async () => {
     const database = await restore(plain, "--bump-revision=1000", "--mark-compacted");
     expect(await hashOf(database)).toMatchObject({ hashRevision: 1014, compactRevision: 1014 });
+  });
+
+  it("starts above the archive's revisions by default, and tells the other members how to get the same data", async () => {
+    const member = (name: string, port: number) => [
+      `--name=${name}`,
+      `--data-dir=${join(scratch, name)}`,
+      `--initial-advertise-peer-urls=http://127.0.0.1:${port}`,
+      "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2",
+    ];
+    const first = await runOffline("backup", "restore", plain, "--to-revision=5", ...member("a", 1), "-w", "json");
+    const { point, revision, startRevision } = JSON.parse(first.stdout);
+    expect([revision, startRevision]).toEqual([5, 2_000_000_000]);
+    expect(point).toMatch(/ --to-revision=5 --bump-revision=1999999995 --mark-compacted$/);
+    await runOffline("backup", "restore", plain, ...point.split(" "), ...member("b", 2));
+    const [a, b] = [await hashOf(join(scratch, "a/member/snap/db")), await hashOf(join(scratch, "b/member/snap/db"))];
+    expect(a).toMatchObject({ hashRevision: 2_000_000_000, compactRevision: 2_000_000_000 });
+    expect(b).toEqual(a);
   });
 
   it("writes a private snapshot file and does not replace one", async () => {
@@ -103,7 +137,9 @@ describe("backup list and verify", { timeout: 60_000 }, () => {
     expect((await runOffline("backup", "list", words[0] as string)).stdout).toMatch(
       /revision 1 \(.*\) to revision 14 \(/,
     );
-    const [verified] = JSON.parse((await runOffline("backup", "verify", ...words, "-w", "json")).stdout).timelines;
+    const [verified] = JSON.parse(
+      (await runOffline("backup", "verify", ...words, "--no-record", "-w", "json")).stdout,
+    ).timelines;
     expect(verified.latest).toMatchObject({
       revision: 14,
       hash: states[words.length === 1 ? "plain" : "encrypted"].at(-1)?.hash,
@@ -126,6 +162,20 @@ describe("backup list and verify", { timeout: 60_000 }, () => {
       1,
       expect.stringMatching(`${name} is corrupt.*last good point before it is revision 1[0-3] `),
     ]);
+  });
+
+  it("show a bar and record the result, if the target allows that", async () => {
+    const copy = fresh();
+    cpSync(join(fixture, "plain"), copy, { recursive: true });
+    const archive = { store: openObjectStore(`file://${copy}`), key: undefined };
+    const verify = (...words: string[]) => runOffline("backup", "verify", `file://${copy}`, ...words);
+    expect((await verify("--no-record")).stderr).toMatch(/^\[[#.]{20}\] +\d+% /m);
+    expect(await readVerification(archive)).toBeUndefined();
+    await verify();
+    expect(await readVerification(archive)).toEqual({ timeMs: expect.any(Number), basesToReplace: [] });
+    rmSync(join(copy, "v1/verification"));
+    mkdirSync(join(copy, "v1/verification"));
+    expect(await verify()).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("is not recorded") });
   });
 
   it("name a wrong key", async () => {
@@ -151,6 +201,31 @@ describe("backup delete", { timeout: 60_000 }, () => {
     expect((await backup("verify")).exitCode).toBe(0);
     expect((await backup("delete", timeline, "--force")).stdout).toContain("Deleted timeline");
     expect((await backup("list")).stderr).toContain("there is no backup at this URL");
+  });
+});
+
+describe("backup set-default", { timeout: 60_000 }, () => {
+  it("ends the doubt between two histories, which fails a restore, a verification and a deletion", async () => {
+    const copy = fresh();
+    cpSync(join(fixture, "plain"), copy, { recursive: true });
+    const backup = (command: string, ...words: string[]) => runOffline("backup", command, `file://${copy}`, ...words);
+    const timeline = `--timeline=${JSON.parse((await backup("list", "-w", "json")).stdout).timelines[0].id}`;
+    const options = { store: openObjectStore(`file://${copy}`), key: undefined, minLeaseTtlSeconds: 2 };
+    const empty = await ArchiveWriter.open(
+      { ...options, cluster: 0x18ec545ad059d283n, entryAt: () => undefined },
+      { clock: { wallMs: Date.now } },
+    );
+    const entry = { index: 1, term: 1, kind: "normal", data: new Uint8Array() } as Batch["entries"][number];
+    await empty.append({ entries: [entry], marks: [{ index: 1, revision: 1, timeMs: 0 }] });
+    for (const failed of [await backup("restore", `--output=${fresh()}`), await backup("verify")])
+      expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(`${timeline} has revision 1 `) });
+    expect((await backup("list")).stdout).toContain("one of several that may be the intended one");
+    expect((await backup("delete", timeline)).stderr).toContain("may be the intended one");
+    expect((await backup("set-default")).stderr).toContain("--timeline is required");
+    expect((await backup("set-default", `--timeline=${empty.timeline}`)).stderr).toContain("has no complete base");
+    expect((await backup("set-default", timeline)).stdout).toContain("is now restored by default");
+    expect((await backup("restore", `--output=${fresh()}`)).stdout).toContain("Restored revision 14 ");
+    expect((await backup("verify")).exitCode).toBe(0);
   });
 });
 

@@ -16,8 +16,8 @@ export type BackupSettings = Readonly<{
   url: string;
   lagMaxMs: number;
   baseEveryMs: number;
-  /** 0 is unlimited. */
-  retention: Readonly<{ ageMs: number; count: number }>;
+  /** 0 switches a setting off. */
+  retention: Readonly<{ ageMs: number; count: number; days?: number }>;
   keyFile: string | undefined;
   s3: S3Settings;
 }>;
@@ -28,7 +28,11 @@ export function backupSettings(settings: Settings): BackupSettings | undefined {
     url: settings["backup-url"],
     lagMaxMs: settings["backup-max-lag"],
     baseEveryMs: settings["backup-base-interval"],
-    retention: { ageMs: settings["backup-retention-age"], count: settings["backup-retention-count"] },
+    retention: {
+      ageMs: settings["backup-retention-age"],
+      count: settings["backup-retention-count"],
+      days: settings["backup-retention-days"],
+    },
     keyFile: settings["backup-key-file"] || undefined,
     s3: s3Settings(settings),
   };

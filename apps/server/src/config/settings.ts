@@ -336,6 +336,11 @@ const backup = {
     "How far back the archive can be restored (0 is unlimited).",
   ),
   "backup-retention-count": integer(0, "uint", "Maximum number of base snapshots to retain (0 is unlimited)."),
+  "backup-retention-days": integer(
+    0,
+    "uint",
+    "Also keep one base snapshot a day for this many days, without the writes between them.",
+  ),
   "backup-key-file": text("", "Path to a file with a 256-bit key that encrypts the archive."),
   "backup-s3-endpoint": text(
     "",

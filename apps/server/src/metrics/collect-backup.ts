@@ -23,6 +23,14 @@ const families: Readonly<Record<string, readonly [help: string, read: Read]>> = 
     "Time of the newest base snapshot. 0 except on the uploader.",
     (now) => Number(now.baseTimeUs) / 1e6,
   ],
+  quorate_backup_verified_timestamp_seconds: [
+    "Time of the last verification of the archive, whatever its result. 0 if there has been none, and except on the uploader.",
+    (now) => Number(now.verifiedTimeUs) / 1e6,
+  ],
+  quorate_backup_verification_failed: [
+    "Whether the last verification of the archive failed (1) or not (0). 0 except on the uploader.",
+    (now) => now.verificationFailure !== "",
+  ],
   quorate_backup_uploaded_bytes_total: ["Bytes uploaded to the backup target.", (_, totals) => totals.bytes],
   quorate_backup_segments_total: ["Log segments uploaded.", (_, totals) => totals.segments],
   quorate_backup_bases_total: ["Base snapshots uploaded.", (_, totals) => totals.bases],

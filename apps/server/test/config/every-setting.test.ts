@@ -166,6 +166,7 @@ const samples: Readonly<Record<SettingName, string | readonly [string, ...string
   "backup-max-lag": ["7s", "--backup-url=s3://b/p"],
   "backup-base-interval": ["7m", "--backup-url=s3://b/p"],
   "backup-retention-age": ["7h", "--backup-url=s3://b/p"],
+  "backup-retention-days": ["30", "--backup-url=s3://b/p"],
   "backup-retention-count": ["7", "--backup-url=s3://b/p"],
   "backup-key-file": ["k", "--backup-url=s3://b/p"],
   "backup-s3-endpoint": ["http://127.0.0.1:1", "--backup-url=s3://b/p"],

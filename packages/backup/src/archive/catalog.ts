@@ -6,9 +6,12 @@ import {
   parseName,
   parseNote,
   type SegmentName,
+  type TimelineName,
+  wholeTimeline,
 } from "../format/names.js";
 import { type Lineage, lineageOf } from "./lineage.js";
-import type { Archive, Listed } from "./objects.js";
+import { LogSummarizer, type LogSummary } from "./log-summary.js";
+import { type Archive, type Listed, listNames, listObjects } from "./objects.js";
 
 /** A stretch of history without a gap: every point from `from` to `to` can be restored. */
 export type RestoreRange = Readonly<{
@@ -16,8 +19,9 @@ export type RestoreRange = Readonly<{
   to: Mark;
   /** Ascending. There is at least one. */
   bases: readonly Listed<BaseName>[];
-  /** Ascending by their first entry. They may overlap. */
-  segments: readonly Listed<SegmentName>[];
+  /** The ends of some of its segments, ascending. */
+  marks: readonly Mark[];
+  segmentCount: number;
 }>;
 
 /** One history of one cluster. */
@@ -26,83 +30,116 @@ export type Timeline = Readonly<{
   cluster: string;
   /** Ascending, with a gap between any two. */
   ranges: readonly RestoreRange[];
-  /** Segments that no base leads to, ascending: their base is still being uploaded, or an object is lost. */
-  unreachable: readonly Listed<SegmentName>[];
+  /** The bases that retention has kept below the floor, ascending. Each is a range of one point. */
+  earlierPoints: readonly RestoreRange[];
+  log: LogSummary;
   floor: FloorName | undefined;
-  /** The time of its newest object. */
-  endMs: number;
+  /** Its last point. It lies after the last range while a base is being uploaded, or if an object is lost. */
+  end: Mark;
   bytes: number;
 }> &
-  Partial<Lineage>;
+  Lineage;
+
+/** What is known of a timeline without listing its segments. The bases are ascending. */
+export type Outline = TimelineName & { bases: Listed<BaseName>[]; floor: FloorName | undefined };
+
+const listingsMax = 3;
 
 /**
- * Lists an archive, from the names of its objects alone.
+ * Lists an archive, from the names of its objects alone. It keeps one mark for each `stepMs` of history.
  * @returns the timelines, the most recently written last.
  * @throws ArchiveError "archive/newer-format"; the store's error.
  */
-export async function readCatalog({ store, signal }: Omit<Archive, "key">): Promise<Timeline[]> {
-  const objects: Listed[] = [];
-  const notes: NoteName[] = [];
-  for await (const { name, bytes } of store.list("", signal)) {
-    const [object, note] = [parseName(name), parseNote(name)];
-    if (object !== undefined) objects.push({ ...object, bytes });
-    if (note !== undefined) notes.push(note);
+export async function readCatalog(archive: Omit<Archive, "key">, stepMs = 60_000): Promise<Timeline[]> {
+  const floorsOf = (all: Outline[]): string => all.flatMap(({ floor }) => floor?.name ?? []).join();
+  let outlines = await readOutlines(archive);
+  for (let listings = 1; ; listings++) {
+    const catalog = await listTimelines(archive, outlines, stepMs);
+    const before = floorsOf(outlines);
+    outlines = await readOutlines(archive);
+    // Segments that retention has deleted during the listing would look like a gap.
+    if (floorsOf(outlines) === before || listings === listingsMax) return catalog;
   }
-  const timelines = [...Map.groupBy(objects, ({ timeline }) => timeline).values()]
-    .map(timelineOf)
-    .filter(({ ranges, unreachable }) => ranges.length + unreachable.length > 0);
-  const restorable = timelines.filter(({ ranges }) => ranges.length > 0).map(({ id }) => id);
-  return timelines
-    .map((timeline) => ({ ...timeline, ...lineageOf(timeline.id, restorable, notes) }))
-    .sort((a, b) => a.endMs - b.endMs || a.id.localeCompare(b.id));
+}
+
+/** Lists bases and floors. */
+export async function readOutlines(archive: Omit<Archive, "key">): Promise<Outline[]> {
+  const outlines = new Map<string, Outline>();
+  // A floor is written after its base, so the bases are listed second.
+  for (const prefix of ["v1/floor/", "v1/base/"]) {
+    for await (const object of listObjects(archive, prefix)) {
+      const { cluster, timeline } = object;
+      const outline = outlines.get(timeline) ?? { cluster, timeline, bases: [], floor: undefined };
+      outlines.set(timeline, outline);
+      if (object.kind === "base") outline.bases.push(object);
+      if (object.kind === "floor") outline.floor = object;
+    }
+  }
+  return [...outlines.values()];
 }
 
 /** Whether retention has given up an object. The base at the floor stays, the entries up to it go. */
 export const isBelowFloor = ({ kind, at }: BaseName | SegmentName, floor: number): boolean =>
   kind === "base" ? at.index < floor : at.index <= floor;
 
-function timelineOf(objects: readonly Listed[]): Timeline {
-  const { timeline: id, cluster } = objects[0] as Listed;
-  const { ranges, unreachable, floor } = rangesOf(objects);
-  const end = ranges.at(-1)?.to;
-  const last = unreachable.at(-1)?.at;
-  const endMs = (last !== undefined && last.index > (end?.index ?? -1) ? last : end)?.timeMs ?? 0;
-  return { id, cluster, ranges, unreachable, floor, endMs, bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0) };
+/** Every range that can be restored, ascending. */
+export const allRanges = ({ earlierPoints, ranges }: Timeline): RestoreRange[] => [...earlierPoints, ...ranges];
+
+async function listTimelines(archive: Omit<Archive, "key">, outlines: Outline[], stepMs: number): Promise<Timeline[]> {
+  const begin = (outline: Outline) => {
+    const baseIndexes = outline.bases.map(({ at }) => at.index);
+    const bytes = outline.bases.reduce((sum, base) => sum + base.bytes, 0);
+    return { outline, bytes, log: new LogSummarizer(baseIndexes, stepMs) };
+  };
+  const listed = new Map(outlines.map((outline) => [outline.timeline, begin(outline)]));
+  const notes: NoteName[] = [];
+  for await (const { name, bytes } of listNames(archive, "")) {
+    const object = parseName(name);
+    const note = object === undefined ? parseNote(name) : undefined;
+    if (note !== undefined) notes.push(note);
+    if (object?.kind !== "log") continue;
+    const { cluster, timeline } = object;
+    const entry = listed.get(timeline) ?? begin({ cluster, timeline, bases: [], floor: undefined });
+    listed.set(timeline, entry);
+    entry.bytes += bytes;
+    // The last segment identifies the timeline, also if it ends at the floor.
+    if (object.at.index >= (entry.outline.floor?.index ?? 0)) entry.log.add(object);
+  }
+  const timelines = [...listed.values()].flatMap(({ outline, log, bytes }) => timelineOf(outline, log.summary, bytes));
+  const extents = timelines.map(extentOf);
+  return timelines
+    .map((timeline) => ({ ...timeline, ...lineageOf(timeline.id, extents, notes) }))
+    .sort((a, b) => a.end.timeMs - b.end.timeMs || a.id.localeCompare(b.id));
 }
 
-/** What the objects of one timeline can restore. */
-export function rangesOf(objects: readonly Listed[]): Pick<Timeline, "ranges" | "unreachable" | "floor"> {
-  const floor = objects
-    .filter((one) => one.kind === "floor")
-    .sort((a, b) => a.index - b.index)
-    .at(-1);
-  const kept = objects.filter((one) => one.kind !== "floor").filter((one) => !isBelowFloor(one, floor?.index ?? -1));
-  const bases = kept
-    .filter((one) => one.kind === "base")
-    .sort((a, b) => a.at.index - b.at.index || a.at.timeMs - b.at.timeMs);
-  const segments = kept
-    .filter((one) => one.kind === "log")
-    .sort((a, b) => a.firstIndex - b.firstIndex || b.at.index - a.at.index);
-  const ranges: { from: Mark; to: Mark; bases: Listed<BaseName>[]; segments: Listed<SegmentName>[] }[] = [];
-  const unreachable: Listed<SegmentName>[] = [];
-  let next = 0;
-  for (const base of bases) {
-    if (base.at.index > (ranges.at(-1)?.to.index ?? -1))
-      ranges.push({ from: base.at, to: base.at, bases: [], segments: [] });
-    const range = ranges.at(-1) as (typeof ranges)[number];
-    range.bases.push(base);
-    for (
-      let segment = segments[next];
-      segment !== undefined && segment.firstIndex <= range.to.index + 1;
-      segment = segments[++next]
-    ) {
-      (segment.at.index > range.from.index ? range.segments : unreachable).push(segment);
-      if (segment.at.index > range.to.index) range.to = segment.at;
-    }
-  }
-  for (const range of ranges) {
+export const extentOf = ({ id, ranges, end }: Omit<Timeline, keyof Lineage>) => ({ id, from: ranges[0]?.from, end });
+
+/** @returns nothing for a timeline that is being deleted. */
+function timelineOf({ timeline: id, cluster, bases, floor }: Outline, log: LogSummary, bytes: number) {
+  const isEarlier = (base: BaseName): boolean => isBelowFloor(base, floor?.index ?? 0);
+  const ranges = rangesOf(
+    bases.filter((base) => !isEarlier(base)),
+    log,
+  );
+  const earlierPoints = bases
+    .filter(isEarlier)
+    .map((base) => ({ from: base.at, to: base.at, bases: [base], marks: [], segmentCount: 0 }));
+  const [restorable, logged] = [ranges.at(-1)?.to, log.runs.at(-1)?.last.at];
+  const end = (logged?.index ?? -1) > (restorable?.index ?? -1) ? logged : (restorable ?? bases.at(-1)?.at);
+  if (end === undefined || floor?.index === wholeTimeline) return [];
+  return [{ id, cluster, ranges, earlierPoints, log, floor, end, bytes }];
+}
+
+function rangesOf(bases: readonly Listed<BaseName>[], { runs, marks }: LogSummary): RestoreRange[] {
+  const endAfter = ({ at }: BaseName): Mark =>
+    runs.find(({ first, last }) => first.firstIndex <= at.index + 1 && at.index < last.at.index)?.last.at ?? at;
+  return [...Map.groupBy(bases, (base) => endAfter(base).index).values()].map((own) => {
+    const first = own[0] as BaseName;
+    const [from, end] = [first.at, endAfter(first)];
+    const inside = marks.filter(({ index }) => from.index < index && index <= end.index);
     // A base is timed when its copy is complete, which may be after the last entry.
-    range.to = { ...range.to, timeMs: Math.max(range.to.timeMs, range.bases.at(-1)?.at.timeMs ?? 0) };
-  }
-  return { ranges, unreachable: unreachable.concat(segments.slice(next)), floor };
+    const to = { ...end, timeMs: Math.max(end.timeMs, own.at(-1)?.at.timeMs ?? 0) };
+    const segmentCount = (inside.at(-1)?.ordinal ?? -1) - (inside[0]?.ordinal ?? 0) + 1;
+    return { from, to, bases: own, marks: inside, segmentCount };
+  });
 }

@@ -8,6 +8,7 @@ export const readBackBytes = 65_536;
 
 const otherContent = "returns other content";
 const truncated = "has only a part of it";
+const unlisted = "does not list it; an S3 endpoint must not contain the bucket's name";
 
 type Upload = Written &
   Readonly<{
@@ -21,10 +22,13 @@ type Upload = Written &
 export class UnconfirmedUpload extends StoreError {
   /** Looks again, for a target that is slow to show new objects. It is valid until the next upload of its kind. */
   readonly confirm: (signal?: AbortSignal) => Promise<Written>;
+  /** The target returns the object, and only its listing lacks it. Some targets list new objects late. */
+  readonly isOnlyUnlisted: boolean;
 
   constructor(name: string, problem: string, confirm: UnconfirmedUpload["confirm"]) {
     super({ code: "store/failed", operation: "write", name, reason: `the target accepted it, but ${problem}` });
     this.confirm = confirm;
+    this.isOnlyUnlisted = problem === unlisted;
   }
 }
 
@@ -71,7 +75,7 @@ async function findSizeProblem(store: ObjectStore, { name, bytes, listedUnder }:
   let stored: number | undefined;
   if (listedUnder === undefined && store.sizeOf !== undefined) stored = await store.sizeOf(name, signal);
   else for await (const found of store.list(listedUnder ?? name, signal)) if (found.name === name) stored = found.bytes;
-  if (stored === undefined) return "does not list it; an S3 endpoint must not contain the bucket's name";
+  if (stored === undefined) return unlisted;
   // A server that encrypts may state the size of what it stores.
   return stored >= bytes ? undefined : truncated;
 }

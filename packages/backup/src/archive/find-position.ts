@@ -1,13 +1,18 @@
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
 import { type Link, linkAfter, linkOf, type Segment } from "../format/content.js";
-import { type Mark, type SegmentName, type TimelineName, wholeTimeline } from "../format/names.js";
-import { type Archive, listObjects, readHead, readSegment, unlessCorrupt } from "./objects.js";
-import { readOutlines } from "./retention.js";
+import type { Mark, SegmentName, TimelineName } from "../format/names.js";
+import { readCatalog, type Timeline } from "./catalog.js";
+import { findFork } from "./forks.js";
+import { isCandidate, type Note, nameOf, rivalryNotes } from "./lineage.js";
+import { checkKey } from "./manage-timelines.js";
+import { type Archive, readHead, readSegment, unlessCorrupt } from "./objects.js";
 
 export type Written = Readonly<{ name: string; bytes: number }>;
 export type Tail = Readonly<{ name: string; at: Mark; link: Link | undefined }>;
-export type Position = TimelineName & Readonly<{ tail?: Tail; base?: (Mark & Written) | undefined; logStart?: number }>;
+/** `isUnread`: the base was found in a listing, so its right size is not known until it has been read whole. */
+export type Base = Mark & Written & Readonly<{ isUnread?: boolean | undefined }>;
+export type Position = TimelineName & Readonly<{ tail?: Tail; base?: Base | undefined; logStart?: number }>;
 
 /** What identifies the history of a member. */
 export type OwnHistory = Readonly<{
@@ -16,88 +21,113 @@ export type OwnHistory = Readonly<{
   restoredFrom?: Uint8Array | undefined;
   /** An applied entry, or undefined if the log does not have it. */
   entryAt(index: number): Promise<Entry | undefined> | Entry | undefined;
+  /** The last applied entry. Without it, the history counts as being past the end of every timeline. */
+  applied?(): Pick<Mark, "index" | "revision">;
   /** How the caller changes an entry before it appends it. An archive that has the unchanged entry is continued too. */
   archivedForm?(entry: Entry): Entry;
   /** A timeline that this member's data has been written to. It is continued even if the log has lost its end. */
   knownTimeline?: string | undefined;
   /** Begins a timeline even if one could be continued. */
   startsTimeline?: boolean | undefined;
+  /** This data has been backed up before. If it cannot continue a timeline, it may still be the original. */
+  isEstablished?: boolean | undefined;
 }>;
 
-/** The end of a timeline's log, and the spans of entries that it has. */
-type LogOutline = { last: SegmentName; spans: [first: number, last: number][] };
+export type Found = Readonly<{
+  position: Position;
+  /** To be written before the next segment. */
+  notes: Note[];
+  catalog: readonly Timeline[];
+  /** A timeline that keeps this one from being restored by default, once the notes are written. */
+  competitor: string | undefined;
+}>;
 
 /**
- * Lists the archive to find the timeline that a history continues.
- * @returns its end, or else the timelines that a new one follows.
+ * Lists the archive to find the end of the timeline that a history continues.
+ * @param fresh the name of the new timeline, if there is none.
  * @throws ArchiveError for an archive of another cluster, key or format; the store's error.
  */
-export async function findPosition(archive: Archive, own: OwnHistory): Promise<Position | { earlier: string[] }> {
-  const cluster = own.cluster.toString(16);
-  const clusters = new Set<string>();
-  const logs = new Map<string, LogOutline>();
-  for await (const object of listObjects(archive, "")) {
-    clusters.add(object.cluster);
-    if (object.kind !== "log") continue;
-    const log = logs.get(object.timeline) ?? { last: object, spans: [] };
-    logs.set(object.timeline, log);
-    if (object.at.index > log.last.at.index) log.last = object;
-    const span = log.spans.at(-1);
-    if (span !== undefined && object.firstIndex >= span[0] && object.firstIndex <= span[1] + 1)
-      span[1] = Math.max(span[1], object.at.index);
-    else log.spans.push([object.firstIndex, object.at.index]);
-  }
+export async function findPosition(archive: Archive, own: OwnHistory, fresh: TimelineName): Promise<Found> {
+  const catalog = await readCatalog(archive);
+  const clusters = new Set(catalog.map(({ cluster }) => cluster));
   const restoredFrom = Buffer.from(own.restoredFrom ?? []).toString();
-  if (clusters.size > 0 && !clusters.has(cluster) && !clusters.has(restoredFrom)) {
-    throw new ArchiveError({ code: "archive/other-cluster", cluster, found: [...clusters].join(", ") });
+  if (clusters.size > 0 && !clusters.has(fresh.cluster) && !clusters.has(restoredFrom)) {
+    throw new ArchiveError({ code: "archive/other-cluster", cluster: fresh.cluster, found: [...clusters].join(", ") });
   }
-  const outlines = await readOutlines(archive);
+  await checkKey(archive, catalog.at(-1));
   // Of two timelines of one history, the longer is the later one, whatever the clocks were.
-  const longestFirst = [...logs.values()].sort(
-    ({ last: a }, { last: b }) => b.at.index - a.at.index || b.at.timeMs - a.at.timeMs,
-  );
-  // Reading any object shows whether the archive has this key.
-  const sample = longestFirst[0]?.last ?? outlines.flatMap(({ bases }) => bases).at(-1);
-  if (sample !== undefined) await unlessCorrupt(readHead(archive, sample.name));
-  const candidates = own.startsTimeline === true ? [] : longestFirst.filter(({ last }) => last.cluster === cluster);
-  for (const { last, spans } of candidates) {
-    const outline = outlines.find(({ timeline }) => timeline === last.timeline);
-    if (outline?.floor === wholeTimeline) continue;
-    // A damaged object must not stop all further backups: its timeline is left, and a new one begins.
-    const segment = await unlessCorrupt(readSegment(archive, last));
-    if (segment === undefined) continue;
-    const link = linkAfter(segment.metadata.link, segment.entries);
-    if (!((await endsInLog(segment, link, own)) ?? last.timeline === own.knownTimeline)) continue;
-    const newest = outline?.bases.at(-1);
-    const base = newest && (await unlessCorrupt(readHead(archive, newest.name))) && newest;
-    return {
-      cluster,
-      timeline: last.timeline,
-      tail: { name: last.name, at: last.at, link },
-      base: base && { ...base.at, name: base.name, bytes: base.bytes },
-      logStart: startOfLastRun(spans),
-    };
+  const longestFirst = catalog.toReversed().sort((a, b) => b.end.index - a.end.index);
+  for (const timeline of own.startsTimeline === true ? [] : longestFirst) {
+    const position = timeline.cluster === fresh.cluster ? await continuation(archive, own, timeline) : undefined;
+    if (position === undefined) continue;
+    // A cluster that returns after it has been replaced must not turn its successor into a copy.
+    const successors =
+      timeline.copyOf === undefined && timeline.replacedBy !== undefined ? catalog.filter(isCandidate) : [];
+    const notes = successors.flatMap((successor) => rivalryNotes(nameOf(successor), position));
+    return { position, notes, catalog, competitor: timeline.copyOf ?? successors[0]?.id };
   }
-  return { earlier: [...new Set([...logs.keys(), ...outlines.map(({ timeline }) => timeline)])] };
+  const notes: Note[] = [];
+  let competitor: string | undefined;
+  for (const timeline of catalog) {
+    if (isCandidate(timeline) && !(await descendsFrom(archive, own, timeline))) {
+      competitor = timeline.id;
+      const mayBeOriginal = own.isEstablished === true && own.startsTimeline !== true;
+      notes.push(...(mayBeOriginal ? rivalryNotes(fresh, nameOf(timeline)) : [[fresh, "apart", timeline.id] as const]));
+    }
+    notes.push([fresh, "after", timeline.id]);
+  }
+  return { position: fresh, notes, catalog, competitor };
+}
+
+async function continuation(archive: Archive, own: OwnHistory, timeline: Timeline): Promise<Position | undefined> {
+  const run = timeline.log.runs.at(-1);
+  // A damaged object must not stop all further backups: its timeline is left, and a new one begins.
+  const segment = run && (await unlessCorrupt(readSegment(archive, run.last)));
+  if (run === undefined || segment === undefined) return undefined;
+  if (!((await endsInLog(segment, own)) ?? isKnown(own, timeline))) return undefined;
+  if ((await findFork(archive, timeline.log.overlaps)) !== undefined) return undefined;
+  const newest = timeline.ranges.at(-1)?.bases.at(-1);
+  const base = newest && (await unlessCorrupt(readHead(archive, newest.name))) && newest;
+  return {
+    ...nameOf(timeline),
+    tail: { name: run.last.name, at: run.last.at, link: linkAfter(segment.metadata.link, segment.entries) },
+    base: base && { ...base.at, name: base.name, bytes: base.bytes, isUnread: true },
+    logStart: run.first.firstIndex,
+  };
+}
+
+/** Whether the member has all the writes of a timeline, or an operator has restored it to a point above them. */
+async function descendsFrom(archive: Archive, own: OwnHistory, timeline: Timeline): Promise<boolean> {
+  const { log, end } = timeline;
+  if (end.revision > (own.applied?.().revision ?? end.revision)) return false;
+  // A restored cluster has a new log, which cannot show where its data came from.
+  if (own.restoredFrom !== undefined && own.isEstablished !== true) return true;
+  if ((await findFork(archive, log.overlaps)) !== undefined) return false;
+  const read = (name: SegmentName | undefined) => name && unlessCorrupt(readSegment(archive, name));
+  const segment = (await read(log.runs.at(-1)?.last)) ?? (await read(log.penultimate));
+  const hasRequest = segment && (await hasLatestRequest(segment, own));
+  return hasRequest ?? isKnown(own, timeline);
+}
+
+/** Entries beyond the member's own log were written by another cluster. */
+const isKnown = (own: OwnHistory, { id, end }: Timeline): boolean =>
+  id === own.knownTimeline && end.index <= (own.applied?.().index ?? end.index);
+
+/** @returns undefined if the log cannot tell. */
+async function hasLatestRequest({ metadata, entries }: Segment, own: OwnHistory): Promise<boolean | undefined> {
+  const link = linkAfter(metadata.link, entries);
+  const request = link && (await own.entryAt(link.index));
+  return (
+    request && [request, own.archivedForm?.(request) ?? request].some((form) => linkOf(form).digest === link.digest)
+  );
 }
 
 /** @returns undefined if the log cannot tell. */
-async function endsInLog({ entries }: Segment, link: Link | undefined, own: OwnHistory): Promise<boolean | undefined> {
-  const request = link === undefined ? undefined : await own.entryAt(link.index);
-  if (link === undefined || request === undefined) return undefined;
-  if (![request, own.archivedForm?.(request) ?? request].some((form) => linkOf(form).digest === link.digest))
-    return false;
+async function endsInLog(segment: Segment, own: OwnHistory): Promise<boolean | undefined> {
+  const hasRequest = await hasLatestRequest(segment, own);
+  const last = segment.entries.at(-1) as Entry;
+  if (hasRequest !== true || linkAfter(undefined, [last]) !== undefined) return hasRequest;
   // A copy that was started with --force-new-cluster has the same latest request, but other entries after it.
-  const last = entries.at(-1) as Entry;
-  const mine = last.index === link.index ? request : await own.entryAt(last.index);
-  return mine !== undefined && (last.index === link.index || linkOf(mine).digest === linkOf(last).digest);
-}
-
-function startOfLastRun(spans: LogOutline["spans"]): number {
-  let [start, end] = [0, -2];
-  for (const [first, last] of spans.sort((a, b) => a[0] - b[0])) {
-    if (first > end + 1) start = first;
-    end = Math.max(end, last);
-  }
-  return start;
+  const mine = await own.entryAt(last.index);
+  return mine !== undefined && linkOf(mine).digest === linkOf(last).digest;
 }

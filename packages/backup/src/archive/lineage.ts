@@ -1,74 +1,86 @@
-// How the timelines of an archive follow each other. It does not depend on clocks.
-import { encodeMetadata } from "../format/content.js";
-import { seal } from "../format/envelope.js";
-import { type NoteName, noteName, notesFolder, parseNote, type TimelineName } from "../format/names.js";
-import type { Archive } from "./objects.js";
+// Decides which timeline a restore takes by default. Uploaders record in notes how their timelines
+// relate, and a timeline is a candidate unless it is a copy or has been replaced. With several
+// candidates there is no default, because only the operator knows which cluster is the intended one.
+import { type Mark, type NoteName, noteName, notesFolder, parseNote, type TimelineName } from "../format/names.js";
+import { clockSkewMsMax } from "./mark-times.js";
+import { type Archive, listNames, writeEmpty } from "./objects.js";
 
 export type Lineage = Readonly<{
-  /** A timeline that was in use before this one began, and still afterwards. */
+  /** A timeline that takes precedence: it stayed in use after this one began, or the operator has chosen it. */
   copyOf: string | undefined;
-  /** A later timeline that is no copy. */
+  /** A later timeline that carries on where this one has ended. */
   replacedBy: string | undefined;
-  /** A timeline that was in use at the same time, if the archive does not say which of the two is the copy. */
-  rivalOf: string | undefined;
 }>;
 
-/** @param timelines those that have a base. Notes about others do not count. */
-export function lineageOf(id: string, timelines: readonly string[], notes: readonly NoteName[]): Lineage {
-  const known = new Set(notes.map(({ timeline, relation, other }) => `${timeline} ${relation} ${other}`));
-  const originalOf = (one: string, others: readonly string[]): string | undefined => {
-    const rest = others.filter((other) => other !== one);
-    return rest.find(
-      (other) =>
-        known.has(`${one} after ${other}`) &&
-        known.has(`${other} beside ${one}`) &&
-        originalOf(other, rest) === undefined,
-    );
+/** `from` is undefined without a base, and `end` if the segments have not been listed. */
+export type Extent = Readonly<{ id: string; from: Mark | undefined; end: Mark | undefined }>;
+
+/** A note that is still to be written. */
+export type Note = readonly [owner: TimelineName, relation: NoteName["relation"], other: string];
+
+type Named = Readonly<{ id: string; cluster: string }>;
+export const nameOf = ({ id, cluster }: Named): TimelineName => ({ cluster, timeline: id });
+
+/** Notes about timelines that are not among `timelines` do not count. */
+export function lineageOf(id: string, timelines: readonly Extent[], notes: readonly NoteName[]): Lineage {
+  const written = new Set(notes.map(({ timeline, relation, other }) => `${timeline} ${relation} ${other}`));
+  const has = (one: string, relation: NoteName["relation"], other: string) =>
+    written.has(`${one} ${relation} ${other}`);
+  const originalOf = (one: string, others: readonly Extent[]): string | undefined => {
+    const rest = others.filter((other) => other.id !== one);
+    const isCopyOf = (other: string) =>
+      has(one, "after", other) && has(other, "beside", one) && !has(one, "beside", other);
+    return rest.find((other) => isCopyOf(other.id) && originalOf(other.id, rest) === undefined)?.id;
   };
-  const knows = (one: string, other: string) =>
-    known.has(`${one} after ${other}`) || known.has(`${one} beside ${other}`);
-  const isLater = (one: string): boolean => known.has(`${one} after ${id}`) || (knows(one, id) && !knows(id, one));
-  const isRival = (one: string): boolean =>
-    known.has(`${one} beside ${id}`) && known.has(`${id} beside ${one}`) && originalOf(one, timelines) === undefined;
-  return {
-    rivalOf: timelines.find(isRival),
-    copyOf: originalOf(id, timelines),
-    replacedBy: timelines.find((one) => isLater(one) && originalOf(one, timelines) === undefined),
-  };
+  const knows = (one: string, other: string) => has(one, "after", other) || has(one, "beside", other);
+  const end = timelines.find((one) => one.id === id)?.end;
+  const replaces = ({ id: later, from }: Extent): boolean =>
+    knows(later, id) &&
+    !knows(id, later) &&
+    !has(later, "apart", id) &&
+    from !== undefined &&
+    (end === undefined || (end.revision <= from.revision && end.timeMs <= from.timeMs + clockSkewMsMax)) &&
+    originalOf(later, timelines) === undefined;
+  return { copyOf: originalOf(id, timelines), replacedBy: timelines.find(replaces)?.id };
 }
 
-/** Before a replaced timeline is deleted: its copies become copies of its successor. */
-export async function passOnCopies(
-  archive: Archive,
-  catalog: readonly (Partial<Lineage> & Readonly<{ id: string; cluster: string }>)[],
-  id: string,
-): Promise<void> {
-  const successor = catalog.find((one) => one.id === catalog.find((deleted) => deleted.id === id)?.replacedBy);
-  if (successor === undefined) return;
-  const original = { cluster: successor.cluster, timeline: successor.id };
-  for (const { id: timeline, cluster } of catalog.filter(({ copyOf }) => copyOf === id)) {
-    const copy = { cluster, timeline };
-    await writeNote(archive, copy, "after", successor.id);
-    await writeNote(archive, original, "beside", timeline);
-    await archive.store.delete(noteName(copy, "beside", successor.id), archive.signal);
-    await archive.store.delete(noteName(original, "after", timeline), archive.signal);
-  }
+export const isCandidate = ({ copyOf, replacedBy }: Lineage): boolean =>
+  copyOf === undefined && replacedBy === undefined;
+
+/** The timeline that a restore takes if none is named. Undefined if the archive leaves a doubt. */
+export function defaultTimeline<T extends Lineage>(catalog: readonly T[]): T | undefined {
+  const candidates = catalog.filter(isCandidate);
+  return candidates.length === 1 ? candidates[0] : undefined;
 }
 
-export async function readNotes({ store, signal }: Archive): Promise<NoteName[]> {
+/** The timeline that keeps `id` from being the default. */
+export function competitorOf(id: string, timelines: readonly Extent[], notes: readonly NoteName[]): string | undefined {
+  const { copyOf, replacedBy } = lineageOf(id, timelines, notes);
+  const isRival = (other: Extent): boolean => other.id !== id && isCandidate(lineageOf(other.id, timelines, notes));
+  return copyOf ?? replacedBy ?? timelines.find(isRival)?.id;
+}
+
+/** The notes that leave neither of two timelines the default. In this order, neither is a copy meanwhile. */
+export const rivalryNotes = (later: TimelineName, earlier: TimelineName): Note[] => [
+  [later, "beside", earlier.timeline],
+  [earlier, "beside", later.timeline],
+];
+
+/** Makes `copy` a copy of `original`, whatever their notes said before. It can be repeated after an interruption. */
+export async function subordinate(archive: Archive, copy: Named, original: Named): Promise<void> {
+  await writeNote(archive, [nameOf(copy), "after", original.id]);
+  await writeNote(archive, [nameOf(original), "beside", copy.id]);
+  await archive.store.delete(noteName(nameOf(copy), "beside", original.id), archive.signal);
+  await archive.store.delete(noteName(nameOf(original), "after", copy.id), archive.signal);
+}
+
+export async function readNotes(archive: Archive): Promise<NoteName[]> {
   const notes: NoteName[] = [];
-  for await (const { name } of store.list(notesFolder, signal)) {
+  for await (const { name } of listNames(archive, notesFolder)) {
     const note = parseNote(name);
     if (note !== undefined) notes.push(note);
   }
   return notes;
 }
 
-export function writeNote(archive: Archive, own: TimelineName, relation: NoteName["relation"], other: string) {
-  return writeEmpty(archive, noteName(own, relation, other));
-}
-
-/** Writes an object whose name says everything. */
-export async function writeEmpty({ store, key, signal }: Archive, name: string): Promise<void> {
-  await store.put(name, seal(name, [encodeMetadata({ minLeaseTtlSeconds: 0, hashes: [] })], key), signal);
-}
+export const writeNote = (archive: Archive, note: Note): Promise<void> => writeEmpty(archive, noteName(...note));

@@ -1,33 +1,118 @@
+import { posix } from "node:path";
+import { Readable } from "node:stream";
 import { ArchiveError, corrupt } from "../archive-error.js";
 import {
   decodeEntries,
+  encodeMetadata,
   type Metadata,
   readMetadata,
   type Segment,
   type SegmentMetadata,
   segmentBytesMax,
 } from "../format/content.js";
-import { ChunkReader, frameBytes, unseal } from "../format/envelope.js";
+import { ChunkReader, frameBytes, seal, unseal } from "../format/envelope.js";
 import type { ArchiveKey } from "../format/key.js";
-import { type ObjectName, parseName, probeName, type SegmentName } from "../format/names.js";
-import type { ObjectStore } from "../store/object-store.js";
+import {
+  beforeSegmentsAt,
+  folderOf,
+  type ObjectName,
+  parseName,
+  probeName,
+  type SegmentName,
+  type TimelineName,
+} from "../format/names.js";
+import type { ObjectInfo, ObjectStore } from "../store/object-store.js";
 import { StoreError } from "../store/store-error.js";
 
 /** Where an archive is, and its key if it is encrypted. */
-export type Archive = Readonly<{ store: ObjectStore; key: ArchiveKey | undefined; signal?: AbortSignal | undefined }>;
+export type Archive = Readonly<{
+  store: ObjectStore;
+  key: ArchiveKey | undefined;
+  signal?: AbortSignal | undefined;
+  /** Called whenever a listing, a deletion or a long read has advanced, for a caller that limits the time without progress. */
+  onProgress?: (() => void) | undefined;
+}>;
 
 export type Listed<Name extends ObjectName = ObjectName> = Name & Readonly<{ bytes: number }>;
 
+const progressEveryNames = 256;
+const deletionsAtOnce = 16;
+
+/** All objects under a prefix. @throws the store's error, also if a folder is not listed in ascending order. */
+export async function* listNames(
+  archive: Omit<Archive, "key">,
+  prefix: string,
+  after?: string,
+): AsyncGenerator<ObjectInfo> {
+  let [count, previous] = [0, ""];
+  for await (const object of archive.store.list(prefix, archive.signal, after)) {
+    if (++count % progressEveryNames === 0) archive.onProgress?.();
+    const { name } = object;
+    if (name.endsWith(".qb")) {
+      if (name < previous && posix.dirname(name) === posix.dirname(previous)) {
+        const reason = "the target does not list objects in ascending order; copy the archive to one that does";
+        throw new StoreError({ code: "store/failed", operation: "list", name, reason });
+      }
+      previous = name;
+    }
+    yield object;
+  }
+}
+
 /** The archive's objects under a prefix. Other files are skipped. @throws ArchiveError "archive/newer-format". */
-export async function* listObjects({ store, signal }: Omit<Archive, "key">, prefix: string): AsyncGenerator<Listed> {
-  for await (const { name, bytes } of store.list(prefix, signal)) {
+export async function* listObjects(
+  archive: Omit<Archive, "key">,
+  prefix: string,
+  after?: string,
+): AsyncGenerator<Listed> {
+  for await (const { name, bytes } of listNames(archive, prefix, after)) {
     const parsed = parseName(name);
     if (parsed !== undefined) yield { ...parsed, bytes };
   }
 }
 
-async function withContent<T>(archive: Archive, name: string, use: (content: ChunkReader) => Promise<T>): Promise<T> {
-  const content = new ChunkReader(unseal(name, archive.store.get(name, archive.signal), archive.key));
+/** The segments whose last entry has an index from `from` to `to`, ascending by that index. */
+export async function* listSegments(
+  archive: Archive,
+  timeline: TimelineName,
+  { from, to }: Readonly<{ from: number; to: number }>,
+): AsyncGenerator<Listed<SegmentName>> {
+  for await (const object of listObjects(archive, folderOf(timeline, "log"), beforeSegmentsAt(timeline, from))) {
+    if (object.kind !== "log" || object.at.index < from) continue;
+    if (object.at.index > to) return;
+    yield object;
+  }
+}
+
+/** Deletes several objects at a time. @returns their number. */
+export async function deleteObjects<T extends Readonly<{ name: string }>>(
+  { store, signal, onProgress }: Archive,
+  objects: AsyncIterable<T> | Iterable<T>,
+  isSelected: (object: T) => boolean = () => true,
+): Promise<number> {
+  let count = 0;
+  const remove = async (object: T): Promise<void> => {
+    if (!isSelected(object)) return;
+    await store.delete(object.name, signal);
+    count++;
+    onProgress?.();
+  };
+  await Readable.from(objects).forEach(remove, { concurrency: deletionsAtOnce });
+  return count;
+}
+
+/** Writes an object whose name says everything. */
+export async function writeEmpty({ store, key, signal }: Archive, name: string): Promise<void> {
+  await store.put(name, seal(name, [encodeMetadata({ minLeaseTtlSeconds: 0, hashes: [] })], key), signal);
+}
+
+async function withContent<T>(
+  archive: Archive,
+  name: string,
+  use: (content: ChunkReader) => Promise<T>,
+  stored = archive.store.get(name, archive.signal),
+): Promise<T> {
+  const content = new ChunkReader(unseal(name, stored, archive.key));
   try {
     return await use(content);
   } catch (error) {
@@ -52,6 +137,14 @@ export async function unlessCorrupt<T>(reading: Promise<T>): Promise<T | undefin
     throw error;
   }
 }
+
+/** Whether an object is corrupt or missing, as opposed to a problem with the key or the target. */
+export const isDamage = (error: unknown): error is ArchiveError =>
+  error instanceof ArchiveError && ["archive/corrupt", "archive/missing"].includes(error.fault.code);
+
+/** @returns undefined if the object is corrupt or missing. */
+export const unlessDamaged = <T>(reading: Promise<T>): Promise<T | undefined> =>
+  reading.catch((error: unknown) => (isDamage(error) ? undefined : Promise.reject(error)));
 
 /** Whether an object exists. It transfers no content. */
 export async function hasObject({ store, signal }: Omit<Archive, "key">, name: string): Promise<boolean> {
@@ -81,9 +174,17 @@ export function readBase(
   });
 }
 
-/** Reads and authenticates a whole segment. @throws ArchiveError. */
-export function readSegment(archive: Archive, { name, firstIndex, at }: SegmentName): Promise<Segment> {
-  return withContent(archive, name, async (content) => {
+/**
+ * Reads and authenticates a whole segment.
+ * @param stored its bytes, if they have been requested already.
+ * @throws ArchiveError.
+ */
+export function readSegment(
+  archive: Archive,
+  { name, firstIndex, at }: SegmentName,
+  stored?: AsyncIterable<Uint8Array>,
+): Promise<Segment> {
+  const read = async (content: ChunkReader): Promise<Segment> => {
     const metadata = await readMetadata<SegmentMetadata>(name, content);
     const entries = decodeEntries(name, await content.read(segmentBytesMax + 1));
     if (entries.length !== at.index - firstIndex + 1 || entries.some(({ index }, n) => index !== firstIndex + n)) {
@@ -91,5 +192,6 @@ export function readSegment(archive: Archive, { name, firstIndex, at }: SegmentN
     }
     const marks = metadata.marks.map(([index, revision, timeMs]) => ({ index, revision, timeMs }));
     return { name, metadata, marks, entries };
-  });
+  };
+  return withContent(archive, name, read, stored);
 }

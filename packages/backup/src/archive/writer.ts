@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { assert, type Clock } from "@quorate/common";
+import { assert } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
 import {
@@ -13,16 +13,24 @@ import {
 } from "../format/content.js";
 import { seal } from "../format/envelope.js";
 import type { ArchiveKey } from "../format/key.js";
-import { type BaseName, baseName, folderOf, type Mark, segmentName, type TimelineName } from "../format/names.js";
+import { baseName, folderOf, type Mark, segmentName, type TimelineName } from "../format/names.js";
 import type { ObjectStore } from "../store/object-store.js";
-import { StoreError } from "../store/store-error.js";
-import type { RestoreRange } from "./catalog.js";
+import { type RestoreRange, readCatalog, type Timeline } from "./catalog.js";
 import { confirmUpload, readBackBytes } from "./confirm-upload.js";
-import { findPosition, type OwnHistory, type Position, type Tail, type Written } from "./find-position.js";
-import { lineageOf, readNotes, writeNote } from "./lineage.js";
+import {
+  type Base,
+  type Found,
+  findPosition,
+  type OwnHistory,
+  type Position,
+  type Tail,
+  type Written,
+} from "./find-position.js";
 import { type BatchMark, timeMarks } from "./mark-times.js";
-import { type Archive, hasObject, listObjects, readHead } from "./objects.js";
-import { prune, type Retention } from "./retention.js";
+import { type Archive, hasObject, readHead } from "./objects.js";
+import { OtherTimelines } from "./other-timelines.js";
+import { markStepMs, prune, type Retention } from "./retention.js";
+import { TimelineAudit, type WriterClock } from "./timeline-audit.js";
 
 /** In the side table "cluster" of a restored database: the ID, in hex, of the cluster that it was restored from. */
 export const restoredFromKey = "backupRestoredFrom";
@@ -34,10 +42,9 @@ export type WriterOptions = OwnHistory &
     minLeaseTtlSeconds: number;
     /** The recent `checkpoint` of another writer of this history. If its objects exist, the archive is not listed. */
     resume?: WriterCheckpoint | undefined;
+    /** Called while `open` advances, which takes long in a large archive. */
+    onProgress?: Archive["onProgress"];
   }>;
-
-/** Without `monotonicMs`, retention goes by the times in the archive alone, and keeps more of a quiet history. */
-type WriterClock = Pick<Clock, "wallMs"> & Partial<Pick<Clock, "monotonicMs">>;
 
 /** Consecutive applied entries. The marks are ascending, and the last is that of the last entry. */
 export type Batch = Readonly<{
@@ -60,26 +67,30 @@ export class ArchiveWriter {
   readonly #clock: WriterClock;
   readonly #name: TimelineName;
   #tail: Tail | undefined;
-  #base: (Mark & Written) | undefined;
+  #base: Base | undefined;
   /** The first entry after the latest gap. */
   #logStart: number;
-  /** Timelines that a new one has still to record as its predecessors. */
-  readonly #earlier: string[];
-  /** When this writer first knew of each base, on the monotonic clock. */
-  #basesKnownMs = new Map<string, number>();
+  /** The last entry that this writer has found in the archive or has tried to upload. */
+  #sentIndex: number;
+  readonly #others: OtherTimelines;
+  readonly #audit: TimelineAudit;
   #restorable: readonly Pick<RestoreRange, "from" | "to">[] | undefined;
+  #oldest: Mark | undefined;
   #listedCount = 0;
+  #isOvertaken = false;
 
-  private constructor(options: WriterOptions, clock: WriterClock, found: Position | { earlier: string[] }) {
-    const position = "earlier" in found ? undefined : found;
+  private constructor(options: WriterOptions, clock: WriterClock, found: Found) {
+    const { cluster, timeline, tail, base, logStart = 0 } = found.position;
     this.#options = options;
     this.#clock = clock;
-    this.isNew = position === undefined;
-    this.#name = position ?? newTimeline(options.cluster);
-    this.#tail = position?.tail;
-    this.#base = position?.base;
-    this.#logStart = position?.logStart ?? 0;
-    this.#earlier = "earlier" in found ? found.earlier : [];
+    this.isNew = tail === undefined;
+    this.#name = { cluster, timeline };
+    this.#tail = tail;
+    this.#base = base;
+    this.#logStart = logStart;
+    this.#sentIndex = tail?.at.index ?? 0;
+    this.#others = new OtherTimelines(found);
+    this.#audit = new TimelineAudit(clock);
   }
 
   /**
@@ -100,8 +111,11 @@ export class ArchiveWriter {
       });
     }
     const archive = { ...options, signal };
-    const position = (await resumable(archive, options.resume)) ?? (await findPosition(archive, options));
-    return new ArchiveWriter(options, ports.clock, position);
+    const position = await resumable(archive, options.resume);
+    const found = position
+      ? { position, notes: [], catalog: [], competitor: undefined }
+      : await findPosition(archive, options, newTimeline(options.cluster));
+    return new ArchiveWriter(options, ports.clock, found);
   }
 
   /** Undefined until the timeline has a segment. */
@@ -130,9 +144,32 @@ export class ArchiveWriter {
     return this.#restorable;
   }
 
-  /** How many objects of this timeline the last `prune` has listed. */
+  /** The oldest point of this timeline that the last `prune` has left. */
+  get oldest(): Mark | undefined {
+    return this.#oldest;
+  }
+
+  /** About how many objects the last `prune` has listed. */
   get listedCount(): number {
     return this.#listedCount;
+  }
+
+  /** Another timeline because of which a restore would not take this one by default. */
+  get competitor(): string | undefined {
+    return this.#others.competitor;
+  }
+
+  /**
+   * True once `prune` has found segments in this timeline that may be another cluster's. The caller
+   * then opens a new writer without `resume`, which compares them with the log.
+   */
+  get isOvertaken(): boolean {
+    return this.#isOvertaken;
+  }
+
+  /** Whether the last listing has shown a timeline. */
+  hasSeen(timeline: string): boolean {
+    return this.#others.hasSeen(timeline);
   }
 
   /** True while no base leads to the end of the log. */
@@ -164,10 +201,8 @@ export class ArchiveWriter {
     const stored: Uint8Array[] = [];
     for await (const bytes of seal(name, content, this.#options.key)) stored.push(bytes);
     const body = Buffer.concat(stored);
-    for (let other = this.#earlier.at(-1); other !== undefined; other = this.#earlier.at(-1)) {
-      await writeNote({ ...this.#options, signal }, this.#name, "after", other);
-      this.#earlier.pop();
-    }
+    await this.#others.writePendingNotes(this.#archive(signal));
+    this.#sentIndex = Math.max(this.#sentIndex, index);
     const { store } = this.#options;
     await store.put(name, body, signal);
     // Listing a folder of many segments is slow, so later ones are left to the listing of `prune`.
@@ -210,72 +245,77 @@ export class ArchiveWriter {
     })(signal);
   }
 
+  /** Makes a new base necessary if the newest one has this name. */
+  discardBase(name: string): void {
+    if (this.#base?.name === name) this.#base = undefined;
+  }
+
   /** The name of an object that the end of the timeline depends on and that the target does not have. */
   async findMissing(signal?: AbortSignal): Promise<string | undefined> {
     const [tail, base] = [this.#tail, this.#base];
     // Retention may delete a segment that ends before the newest base.
     const needed = [base, tail !== undefined && tail.at.index >= (base?.index ?? 0) ? tail : undefined];
-    const found = await Promise.all(needed.map((one) => !one || hasObject({ ...this.#options, signal }, one.name)));
-    return base === this.#base ? needed[found.indexOf(false)]?.name : undefined;
+    const found = await Promise.all(needed.map((one) => !one || hasObject(this.#archive(signal), one.name)));
+    return base?.name === this.#base?.name ? needed[found.indexOf(false)]?.name : undefined;
   }
 
   /**
    * Records that this timeline is still in use, if others have appeared. That marks them as copies.
    * @param isCurrent confirms that no other member has taken over.
-   * @returns the timeline of which this one is a copy, or its rival.
+   * @returns the new value of `competitor`.
    * @throws StoreError also if the listing lacks this timeline's newest base, which a restore would then not find.
    */
   async meetOthers(isCurrent: () => Promise<boolean>, signal?: AbortSignal): Promise<string | undefined> {
-    const archive = { ...this.#options, signal };
-    const timelines = new Set([this.timeline]);
-    const base = this.#base;
-    let isListed = false;
-    for await (const { timeline, name } of listObjects(archive, "v1/base/")) {
-      timelines.add(timeline);
-      isListed ||= name === base?.name;
-    }
-    if (base !== undefined && base === this.#base && !isListed)
-      throw new StoreError({
-        code: "store/failed",
-        operation: "list",
-        name: base.name,
-        reason: "the listing omits it",
-      });
-    if (timelines.size === 1) return undefined;
-    const notes = await readNotes(archive);
-    for (const other of timelines) {
-      const isNoted = notes.some((note) => note.timeline === this.timeline && note.other === other);
-      if (other !== this.timeline && !isNoted && (await isCurrent()))
-        await writeNote(archive, this.#name, "beside", other);
-    }
-    const { copyOf, rivalOf } = lineageOf(this.timeline, [...timelines], notes);
-    return copyOf ?? rivalOf;
+    await this.#others.meet(this.#archive(signal), { isCurrent, newestBase: () => this.#base });
+    return this.competitor;
   }
 
-  /** Applies the retention limits to this timeline. Afterwards `needsBase` and `restorable` also reflect lost objects. */
-  async prune(retention: Retention, signal?: AbortSignal): Promise<{ removed: number }> {
+  /**
+   * Lists the archive and applies the retention limits to this timeline. Afterwards `needsBase` and
+   * `restorable` also reflect lost objects. Nothing is deleted if the writer `isOvertaken`.
+   */
+  async prune(retention: Retention, signal?: AbortSignal, onProgress?: () => void): Promise<{ removed: number }> {
+    const archive = { ...this.#archive(signal), onProgress };
     const [base, tail] = [this.#base, this.#tail];
-    const known = new Map<string, number>();
-    const knownForMs = ({ name }: BaseName): number => {
-      const nowMs = this.#clock.monotonicMs?.() ?? 0;
-      const sinceMs = this.#basesKnownMs.get(name) ?? nowMs;
-      known.set(name, sinceMs);
-      return nowMs - sinceMs;
-    };
-    const limits = { ...retention, nowMs: this.#clock.wallMs(), knownForMs };
-    const { listed, removed, ranges } = await prune({ ...this.#options, signal }, this.#name, limits);
-    this.#basesKnownMs = known;
-    this.#listedCount = listed;
-    this.#restorable = ranges.map(({ from, to }) => ({ from, to }));
-    const end = ranges.at(-1)?.to;
-    if (this.#base !== base) return { removed };
-    const isTruncated = ranges.some(({ bases }) =>
-      bases.some((one) => one.name === base?.name && one.bytes < base.bytes),
-    );
-    if (end === undefined || isTruncated) this.#base = undefined;
-    else if (tail !== undefined && end.index < tail.at.index)
-      this.#logStart = Math.max(this.#logStart, tail.at.index + 1);
+    const catalog = await readCatalog(archive, markStepMs(retention));
+    this.#others.learn(catalog);
+    this.#listedCount = catalog.reduce((sum, { log }) => sum + (log.marks.at(-1)?.ordinal ?? 0), 0);
+    const own = catalog.find(({ id }) => id === this.timeline);
+    const loggedIndex = own?.log.runs.at(-1)?.last.at.index ?? 0;
+    this.#isOvertaken =
+      own !== undefined && (loggedIndex > this.#sentIndex || (await this.#audit.isForked(archive, own)));
+    if (this.#isOvertaken) return { removed: 0 };
+    if (base !== undefined) await this.#checkEnd(archive, own, base, tail);
+    const { removed, floor } = own
+      ? await prune(archive, own, retention, this.#audit.baseFacts(archive, own))
+      : { removed: 0, floor: 0 };
+    this.#restorable = (own?.ranges ?? []).flatMap(({ bases, to }) => {
+      const from = bases.find(({ at }) => at.index >= floor)?.at;
+      return from === undefined ? [] : [{ from, to }];
+    });
+    this.#oldest = (retention.days ? own?.earlierPoints[0]?.from : undefined) ?? this.#restorable[0]?.from;
     return { removed };
+  }
+
+  /** Makes a new base necessary unless the listed objects lead from `base` to `tail`. */
+  async #checkEnd(archive: Archive, own: Timeline | undefined, base: Base, tail: Tail | undefined): Promise<void> {
+    const range = own?.ranges.find(({ bases }) => bases.some(({ name }) => name === base.name));
+    const listed = range?.bases.find(({ name }) => name === base.name);
+    const isUsable =
+      range !== undefined &&
+      listed !== undefined &&
+      listed.bytes >= base.bytes &&
+      (base.isUnread !== true || (await this.#audit.isWhole(archive, listed)));
+    const isLinked =
+      isUsable && (tail === undefined || (await this.#audit.leadsBack(archive, tail.name, range.to.index)));
+    if (this.#base !== base) return;
+    if (!isUsable) this.#base = undefined;
+    else if (base.isUnread === true) this.#base = { ...base, isUnread: undefined };
+    if (isUsable && !isLinked) this.#logStart = Math.max(this.#logStart, (tail?.at.index ?? 0) + 1);
+  }
+
+  #archive(signal: AbortSignal | undefined): Archive {
+    return { store: this.#options.store, key: this.#options.key, signal };
   }
 
   #metadata(hashes: readonly RecordedHash[]): Metadata {

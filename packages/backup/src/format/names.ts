@@ -20,8 +20,17 @@ export type SegmentName = Readonly<{
 export type FloorName = Readonly<{ kind: "floor"; name: string; timeline: string; cluster: string; index: number }>;
 export type ObjectName = BaseName | SegmentName | FloorName;
 
-/** `after`: the other timeline existed when this one began. `beside`: this one was in use when the other existed. */
-export type NoteName = Readonly<{ name: string; timeline: string; relation: "after" | "beside"; other: string }>;
+/**
+ * `after`: the other timeline existed when this one began. `apart`: this one began without all the writes of the other.
+ * `beside`: this one was in use when the other existed.
+ */
+const relations = ["after", "apart", "beside"] as const;
+export type NoteName = Readonly<{
+  name: string;
+  timeline: string;
+  relation: (typeof relations)[number];
+  other: string;
+}>;
 
 export type TimelineName = Readonly<{ cluster: string; timeline: string }>;
 
@@ -33,6 +42,10 @@ const markText = ({ index, revision, timeMs }: Mark): string => `${padded(index)
 
 export const folderOf = ({ cluster, timeline }: TimelineName, kind: ObjectName["kind"]): string =>
   `v${formatVersion}/${kind}/${cluster}-${timeline}/`;
+
+/** Sorts before the names of the segments that end at `index` or later, and after all others of the timeline. */
+export const beforeSegmentsAt = (timeline: TimelineName, index: number): string =>
+  `${folderOf(timeline, "log")}${padded(index)}`;
 
 /** `unique` is random, so that no uploader replaces the object of another. */
 export const baseName = (timeline: TimelineName, at: Mark, unique: string): string =>
@@ -52,9 +65,13 @@ export const noteName = ({ cluster, timeline }: TimelineName, relation: NoteName
 /** Members that do not upload write and delete it, to find out whether they could. */
 export const probeName = `v${formatVersion}/probe`;
 
+/** Each verification replaces it. */
+export const verificationName = `v${formatVersion}/verification`;
+
 export function parseNote(name: string): NoteName | undefined {
-  const [, timeline = "", relation, other = ""] = notePattern.exec(name) ?? [];
-  return relation === "after" || relation === "beside" ? { name, timeline, relation, other } : undefined;
+  const [, timeline = "", word, other = ""] = notePattern.exec(name) ?? [];
+  const relation = relations.find((one) => one === word);
+  return relation && { name, timeline, relation, other };
 }
 
 const notePattern = /^v1\/note\/[0-9a-f]{1,16}-([0-9a-f]{12})-([a-z]+)-([0-9a-f]{12})\.qb$/;

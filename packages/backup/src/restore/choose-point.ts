@@ -1,7 +1,9 @@
-import type { RestoreRange, Timeline } from "../archive/catalog.js";
-import { ArchiveError } from "../archive-error.js";
-import type { BaseName, Mark } from "../format/names.js";
+import { allRanges, type RestoreRange, type Timeline } from "../archive/catalog.js";
+import { defaultTimeline, isCandidate } from "../archive/lineage.js";
+import type { Overlap } from "../archive/log-summary.js";
+import type { BaseName, Mark, SegmentName } from "../format/names.js";
 import { locateTime, type TimePlace } from "./locate-time.js";
+import { describeMark, describePoint, refusal } from "./problem.js";
 
 /** The point to restore. A revision means the moment at which it was written. */
 export type Target = Readonly<{ kind: "latest" } | { kind: keyof Mark; value: number }>;
@@ -14,20 +16,32 @@ export type Plan = Readonly<{
   target: Readonly<{ kind: keyof Mark; value: number }>;
   /** For a target that is a time. */
   place?: TimePlace | undefined;
+  /** Set if two clusters have written to the timeline. */
+  fork?: Overlap | undefined;
+  /** The first segment of the chosen branch of a fork. */
+  branch?: SegmentName | undefined;
+  /** The target is the end of the branch, which the listing does not show. */
+  isOpenEnded?: boolean | undefined;
 }>;
 
-export const describeMark = ({ revision, timeMs }: Mark): string =>
-  `revision ${revision} (${new Date(timeMs).toISOString()})`;
+function describeChoice({ id }: Timeline, range: RestoreRange | undefined): string {
+  if (range === undefined) return `timeline ${id} has no complete base, so it cannot be restored`;
+  return `--timeline=${id} has ${describeMark(range.from)} to ${describeMark(range.to)}`;
+}
 
-const refuse = (reason: string) => new ArchiveError({ code: "archive/no-such-point", reason });
-
-const describeChoice = ({ id }: Timeline, { from, to }: RestoreRange): string =>
-  `--timeline=${id} has ${describeMark(from)} to ${describeMark(to)}`;
-
-/** The timeline whose end is the latest point: the last one that is no copy. Undefined if none has a base. */
-export function defaultTimeline(catalog: readonly Timeline[]): Timeline | undefined {
-  const originals = catalog.filter(({ ranges, copyOf }) => ranges.length > 0 && copyOf === undefined);
-  return originals.findLast(({ replacedBy }) => replacedBy === undefined) ?? originals.at(-1);
+/**
+ * The named timeline, or else the default one.
+ * @throws ArchiveError "archive/no-such-point", which lists the choices.
+ */
+export function intendedTimeline(catalog: readonly Timeline[], timelineId: string | undefined): Timeline {
+  const selected = selectTimelines(catalog, timelineId);
+  const timeline = timelineId === undefined ? defaultTimeline(catalog) : selected[0];
+  if (timeline !== undefined) return timeline;
+  const candidates = catalog.some(isCandidate) ? catalog.filter(isCandidate) : catalog;
+  const choices = candidates.map((one) => describeChoice(one, one.ranges.at(-1))).join("; ");
+  throw refusal(
+    `the archive has ${candidates.length} histories of which none continues the others, as after a start on an empty or cloned disk; choose one: ${choices}. "backup set-default" makes a choice permanent`,
+  );
 }
 
 /**
@@ -36,46 +50,37 @@ export function defaultTimeline(catalog: readonly Timeline[]): Timeline | undefi
  * @throws ArchiveError "archive/no-such-point", which names the nearest points.
  */
 export function choosePoint(catalog: readonly Timeline[], target: Target, timelineId?: string): Plan {
-  const timelines = selectTimelines(catalog, timelineId).filter(
-    ({ ranges, copyOf }) => ranges.length > 0 && (timelineId !== undefined || copyOf === undefined),
-  );
-  const newest = timelines.at(-1);
-  if (newest === undefined) throw refuse("there is no restore point: no base has been uploaded completely");
-  if (target.kind === "latest") {
-    const lastRange = ({ ranges }: Timeline) => ranges.at(-1) as RestoreRange;
-    const chosen = defaultTimeline(timelines) ?? newest;
-    const rival = timelines.find(({ id }) => id === chosen.rivalOf);
-    if (rival !== undefined) {
-      const choices = [chosen, rival].map((timeline) => describeChoice(timeline, lastRange(timeline))).join("; ");
-      throw refuse(`two clusters have used this archive at the same time; choose one: ${choices}`);
-    }
-    if (chosen === newest)
-      return planOf(newest, lastRange(newest), { kind: "index", value: lastRange(newest).to.index });
-    const choices = [newest, chosen].map((timeline) => describeChoice(timeline, lastRange(timeline))).join("; ");
-    throw refuse(
-      `timeline ${chosen.id} began after ${newest.id}, which has later times: a clock was wrong, or both are in use; choose one: ${choices}`,
-    );
-  }
+  const intended = intendedTimeline(catalog, timelineId);
+  if (target.kind === "latest") return planLatest(intended);
+  const timelines = timelineId === undefined ? catalog.filter(({ copyOf }) => copyOf === undefined) : [intended];
   const { kind, value } = target;
-  const plans = timelines.flatMap((timeline) => {
-    const range = timeline.ranges.find(({ from, to }) => from[kind] <= value && value <= to[kind]);
-    return range === undefined ? [] : [planOf(timeline, range, target)];
+  const matches = timelines.flatMap((timeline) => {
+    const contains = ({ from, to }: RestoreRange): boolean => from[kind] <= value && value <= to[kind];
+    const ranges = allRanges(timeline).filter(contains);
+    // Two ranges of a timeline have the same time only if the clock was set back between them.
+    return (kind === "timeMs" ? ranges : ranges.slice(0, 1)).map((range) => ({ timeline, range }));
   });
   const wanted = kind === "timeMs" ? `time ${new Date(value).toISOString()}` : `${kind} ${value}`;
-  if (plans.length > 1) {
-    const choices = plans.map(({ timeline, range }) => describeChoice(timeline, range));
-    throw refuse(
-      `${wanted} is in ${plans.length} timelines, which are different histories; choose one: ${choices.join("; ")}`,
+  if (matches.length > 1) {
+    const choices = matches.map(({ timeline, range }) => describeChoice(timeline, range)).join("; ");
+    const count = new Set(matches.map(({ timeline }) => timeline)).size;
+    throw refusal(
+      count > 1
+        ? `${wanted} is in ${count} timelines, which are different histories; choose one: ${choices}`
+        : `${wanted} occurs more than once, because the uploader's clock was set back; use --to-revision: ${choices}`,
     );
   }
-  if (plans[0] !== undefined) return plans[0];
+  if (matches[0] !== undefined) return planOf(matches[0].timeline, matches[0].range, target);
   const edges = timelines
-    .flatMap(({ id, ranges }) => ranges.flatMap(({ from, to }) => [from, to].map((mark) => ({ id, mark }))))
+    .flatMap((timeline) =>
+      allRanges(timeline).flatMap(({ from, to }) => [from, to].map((mark) => ({ timeline, mark }))),
+    )
     .sort((a, b) => a.mark[kind] - b.mark[kind]);
+  if (edges.length === 0) throw withoutBase();
   const nearest = [edges.findLast(({ mark }) => mark[kind] < value), edges.find(({ mark }) => mark[kind] > value)]
     .filter((edge) => edge !== undefined)
-    .map(({ id, mark }) => describeMark(mark) + (catalog.length > 1 ? ` of timeline ${id}` : ""));
-  throw refuse(
+    .map(({ timeline, mark }) => describePoint(timeline.id, mark));
+  throw refusal(
     nearest.length === 2
       ? `${wanted} is inside a gap of the archive; the nearest points are ${nearest.join(" and ")}`
       : `${wanted} is outside the retained range; the nearest point is ${nearest[0]}`,
@@ -84,20 +89,39 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
 
 /** @throws ArchiveError "archive/no-such-point" for an empty archive or an unknown ID. */
 export function selectTimelines(catalog: readonly Timeline[], timelineId: string | undefined): readonly Timeline[] {
-  if (catalog.length === 0) throw refuse("there is no backup at this URL");
+  if (catalog.length === 0) throw refusal("there is no backup at this URL");
   const selected = catalog.filter(({ id }) => timelineId === undefined || id === timelineId);
   if (selected.length > 0) return selected;
-  throw refuse(`the archive has no timeline ${timelineId}; it has ${catalog.map(({ id }) => id).join(", ")}`);
+  throw refusal(`the archive has no timeline ${timelineId}; it has ${catalog.map(({ id }) => id).join(", ")}`);
+}
+
+const withoutBase = () => refusal("there is no restore point: no base has been uploaded completely");
+
+function planLatest(timeline: Timeline): Plan {
+  const range = allRanges(timeline).at(-1);
+  if (range === undefined) throw withoutBase();
+  if (range.to.index < timeline.end.index) {
+    throw refusal(
+      `the log goes on to ${describeMark(timeline.end)} after a gap that no base has closed; the last point before the gap is ${describePoint(timeline.id, range.to)}`,
+    );
+  }
+  return planOf(timeline, range, { kind: "index", value: range.to.index });
 }
 
 function planOf(timeline: Timeline, range: RestoreRange, target: Plan["target"]): Plan {
   const { kind, value } = target;
   const place = kind === "timeMs" ? locateTime(range, value) : undefined;
+  if (place?.setBack !== undefined) {
+    const [before, after] = place.setBack.map(describeMark);
+    throw refusal(
+      `the state at that time is not certain, because the uploader's clock was set back between ${before} and ${after}; use --timeline=${timeline.id} with --to-revision`,
+    );
+  }
   const isUsable = (at: Mark): boolean => {
     if (place !== undefined) return at.index <= place.fromIndex || (at.index <= place.toIndex && at.timeMs <= value);
     // A base that has the revision already may also have later changes of users, leases or compaction.
     return kind === "revision" ? at.revision < value : at.index <= value;
   };
-  const usable = range.bases.filter(({ at }, n) => n === 0 || isUsable(at));
+  const usable = range.bases.filter(({ at }) => at.index === range.from.index || isUsable(at));
   return { timeline, range, bases: usable.toReversed(), target, place };
 }

@@ -13,9 +13,8 @@ export type TimePlace = Readonly<{
 }>;
 
 /** A clock that was set back passes a time more than once. The shortest step over it is the most likely. */
-export function locateTime({ from, to, segments }: RestoreRange, timeMs: number): TimePlace {
-  const ends = segments.map(({ at }) => at).sort((a, b) => a.index - b.index);
-  const steps = [from, ...ends].map((mark, n) => [mark, ends[n] ?? to] as const);
+export function locateTime({ from, to, marks }: RestoreRange, timeMs: number): TimePlace {
+  const steps = [from, ...marks].map((mark, n) => [mark, marks[n] ?? to] as const);
   const lengthOf = ([a, b]: readonly [Mark, Mark]): number => b.timeMs - a.timeMs;
   const [start, end] = steps
     .filter(([a, b]) => a.timeMs <= timeMs && (timeMs < b.timeMs || (b === to && timeMs === to.timeMs)))

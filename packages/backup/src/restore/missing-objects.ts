@@ -1,29 +1,43 @@
-import { isBelowFloor, type Timeline } from "../archive/catalog.js";
+import { allRanges, isBelowFloor, type Timeline } from "../archive/catalog.js";
 import { type Archive, readHead } from "../archive/objects.js";
-import type { Metadata } from "../format/content.js";
+import { ArchiveError } from "../archive-error.js";
 import { parseName } from "../format/names.js";
+import type { Problem } from "./problem.js";
 
-/** Tells a lost object from a recorded gap: each object names the segment and the base before it. */
-export class References {
-  readonly #archive: Archive;
-  readonly #floor: number;
-  readonly #known: Set<string>;
-
-  constructor(archive: Archive, { ranges, unreachable, floor }: Timeline) {
-    this.#archive = archive;
-    this.#floor = floor?.index ?? -1;
-    const objects = [...ranges.flatMap(({ bases, segments }) => [...bases, ...segments]), ...unreachable];
-    this.#known = new Set(objects.map(({ name }) => name));
-  }
-
-  /** @throws ArchiveError "archive/missing", once for each lost object. */
-  async check({ previous, base }: Metadata): Promise<void> {
-    for (const name of [previous, base]) {
-      const object = name === undefined || this.#known.has(name) ? undefined : parseName(name);
-      if (object === undefined || object.kind === "floor" || isBelowFloor(object, this.#floor)) continue;
-      this.#known.add(object.name);
-      // A listing is no snapshot: the object may have been completed while it ran.
-      await readHead(this.#archive, object.name);
+/**
+ * Tells lost objects from recorded gaps. Each object names the segment and the base before it, so it is
+ * enough to read those that follow an interruption of the timeline.
+ * @param after only objects after this entry are read.
+ */
+export async function findLosses(archive: Archive, timeline: Timeline, after: number): Promise<Problem[]> {
+  const { ranges, log, floor } = timeline;
+  const listed = [...allRanges(timeline).flatMap(({ bases }) => bases), ...log.runs.map(({ last }) => last)];
+  const known = new Set(listed.map(({ name }) => name));
+  const unreachable = log.runs
+    .map(({ last }) => last)
+    .filter(({ at }) => !ranges.some(({ to }) => to.index === at.index));
+  const starts = [...log.runs.map(({ first }) => first), ...ranges.flatMap(({ bases }) => bases.slice(0, 1))];
+  const edges = new Set([...starts, ...unreachable]);
+  const problems: Problem[] = [];
+  for (const edge of [...edges].sort((a, b) => a.at.index - b.at.index)) {
+    if (edge.at.index <= after || isBelowFloor(edge, floor?.index ?? -1)) continue;
+    try {
+      const { previous, base } = await readHead(archive, edge.name);
+      for (const name of [previous, base]) {
+        const object = name === undefined || known.has(name) ? undefined : parseName(name);
+        if (object === undefined || object.kind === "floor" || isBelowFloor(object, floor?.index ?? -1)) continue;
+        known.add(object.name);
+        // A listing is no snapshot: the object may have been completed while it ran.
+        await readHead(archive, object.name);
+      }
+    } catch (error) {
+      if (!(error instanceof ArchiveError)) throw error;
+      problems.push({
+        error,
+        timeline: timeline.id,
+        lastGood: ranges.findLast(({ to }) => to.index < edge.at.index)?.to,
+      });
     }
   }
+  return problems;
 }

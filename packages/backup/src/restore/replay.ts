@@ -1,20 +1,22 @@
 import { mkdir, open, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { RestoreRange } from "../archive/catalog.js";
-import { type Archive, readBase, readSegment } from "../archive/objects.js";
-import { ArchiveError, corrupt } from "../archive-error.js";
-import { type Link, linkAfter, type Metadata, type Segment } from "../format/content.js";
-import type { BaseName, Mark, SegmentName } from "../format/names.js";
+import { type Archive, readBase } from "../archive/objects.js";
+import { type ArchiveError, corrupt } from "../archive-error.js";
+import type { Metadata, Segment } from "../format/content.js";
+import type { BaseName, Mark } from "../format/names.js";
 import type { Plan } from "./choose-point.js";
+import { LogReader, type LogSource } from "./log-reader.js";
 import type { OpenReplica, Replica } from "./replica.js";
 
 export type ReplayProgress = Readonly<
-  { kind: "base"; name: string; bytes: number } | { kind: "log"; revision: number }
+  { kind: "base"; name: string; bytes: number } | { kind: "log"; revision: number; index: number }
 >;
 
 export type ReplayPorts = Readonly<{
   openReplica: OpenReplica;
   onProgress?: ((progress: ReplayProgress) => void) | undefined;
+  /** Is told of a damaged object for which another one stands in. */
+  onSkipped?: ((error: ArchiveError) => void) | undefined;
 }>;
 
 /** Is told of each object once it has been applied. */
@@ -29,18 +31,12 @@ export class Replay {
   /** After an advance to a time: the next mark, if the changes up to it may have been made before that time. */
   untimed: Mark | undefined;
   readonly #directory: string;
-  readonly #archive: Archive;
   readonly #ports: ReplayPorts;
-  readonly #segments: readonly SegmentName[];
-  /** Segments before this position have been considered; those in `#started` may still have entries. */
-  #next = 0;
-  #started: SegmentName[] = [];
-  #link: Link | undefined;
+  readonly #log: LogReader;
 
   private constructor(archive: Archive, start: Start, replica: Replica, ports: ReplayPorts) {
-    this.#archive = archive;
     this.#directory = start.directory;
-    this.#segments = start.range.segments;
+    this.#log = new LogReader(archive, start, ports.onSkipped);
     this.#ports = ports;
     this.replica = replica;
     this.path = join(start.directory, "db");
@@ -83,7 +79,7 @@ export class Replay {
     const { replica } = this;
     const isThere = (): boolean => kind !== "timeMs" && replica[kind] >= value;
     while (!isThere()) {
-      const segment = await this.#readNext();
+      const segment = await this.#log.segmentAfter(replica.index);
       if (segment === undefined) return;
       const ahead = segment.marks.filter(({ index }) => index > replica.index);
       const next = ahead.find(
@@ -116,46 +112,25 @@ export class Replay {
         };
         if (isThere()) break;
       }
-      this.#link = linkAfter(this.#link ?? segment.metadata.link, segment.entries, replica.index);
-      this.#ports.onProgress?.({ kind: "log", revision: replica.revision });
+      this.#ports.onProgress?.({ kind: "log", revision: replica.revision, index: replica.index });
       await inspect?.(replica, segment.name, segment.metadata);
       if (replica.index < firstIndex + segment.entries.length - 1) return;
     }
   }
 
+  /** Leaves a complete database at `path`. */
+  async finish(): Promise<void> {
+    await this.#log.close();
+    await this.replica.settle();
+    await this.replica.close();
+  }
+
   /** Closes the database and deletes it. */
   async discard(): Promise<void> {
+    await this.#log.close();
     await this.replica.close().catch(() => {}); // the file is not needed any more
     await rm(this.#directory, { recursive: true, force: true });
   }
-
-  /** The segment with the next entry. Where uploaders overlapped, one may stand in for another that is damaged. */
-  async #readNext(): Promise<Segment | undefined> {
-    this.#archive.signal?.throwIfAborted();
-    const { index } = this.replica;
-    for (
-      let one = this.#segments[this.#next];
-      one !== undefined && one.firstIndex <= index + 1;
-      one = this.#segments[++this.#next]
-    ) {
-      this.#started.push(one);
-    }
-    this.#started = this.#started.filter(({ at }) => at.index > index).sort((a, b) => b.at.index - a.at.index);
-    let failure: ArchiveError | undefined;
-    for (const candidate of this.#started) {
-      try {
-        const segment = await readSegment(this.#archive, candidate);
-        const link = linkAfter(segment.metadata.link, segment.entries, index);
-        if (link === undefined || this.#link === undefined || link.digest === this.#link.digest) return segment;
-        throw corrupt(segment.name, `it continues another history than the one up to entry ${index}`);
-      } catch (error) {
-        if (!(error instanceof ArchiveError)) throw error;
-        failure ??= error;
-      }
-    }
-    if (failure !== undefined) throw failure;
-    return undefined;
-  }
 }
 
-type Start = Readonly<{ base: BaseName; range: RestoreRange; directory: string }>;
+type Start = LogSource & Readonly<{ base: BaseName; directory: string }>;

@@ -1,16 +1,21 @@
 import { join } from "node:path";
-import type { RestoreRange, Timeline } from "../archive/catalog.js";
-import { type Archive, readHead, readSegment } from "../archive/objects.js";
+import { allRanges, isBelowFloor, type RestoreRange, readOutlines, type Timeline } from "../archive/catalog.js";
+import { findFork, indexBeforeFork } from "../archive/forks.js";
+import { type Archive, isDamage } from "../archive/objects.js";
 import { ArchiveError, corrupt } from "../archive-error.js";
 import type { RecordedHash } from "../format/content.js";
-import type { Mark } from "../format/names.js";
-import { References } from "./missing-objects.js";
+import { type BaseName, type Mark, parseName } from "../format/names.js";
+import { forkRefusal } from "./branches.js";
+import { findLosses } from "./missing-objects.js";
+import type { Problem } from "./problem.js";
 import { type Inspect, Replay, type ReplayPorts } from "./replay.js";
 import type { Replica } from "./replica.js";
-import type { Problem } from "./restore-point.js";
 
 export type Verified = Readonly<{
+  /** Each keeps a retained point from being restored, or makes its restore wrong. */
   problems: readonly Problem[];
+  /** Damaged objects for which others stand in. */
+  spare: readonly ArchiveError[];
   /** The newest point that was restored, with its HashKV. */
   latest: (Mark & Readonly<{ hash: number | undefined }>) | undefined;
   objects: number;
@@ -35,9 +40,10 @@ class Verification {
   readonly #timeline: Timeline;
   readonly #directory: string;
   readonly #ports: ReplayPorts;
-  readonly #references: References;
   readonly #problems = new Map<string, Problem>();
-  readonly #read = new Set<string>();
+  readonly #spare = new Map<string, ArchiveError>();
+  #objects = 0;
+  #lastSegment: string | undefined;
   /** Hashes of revisions that the replay has not reached yet. */
   #pending: (RecordedHash & { object: string })[] = [];
   #replay: Replay | undefined;
@@ -48,63 +54,78 @@ class Verification {
     this.#archive = archive;
     this.#timeline = timeline;
     this.#directory = directory;
-    this.#ports = ports;
-    this.#references = new References(archive, timeline);
+    this.#ports = { ...ports, onSkipped: (error) => void this.#spare.set(error.message, error) };
   }
 
   async run(): Promise<Verified> {
-    const { ranges, unreachable, floor } = this.#timeline;
+    const { id, log } = this.#timeline;
+    let lastIndex = Number.POSITIVE_INFINITY;
+    await this.#attempt(async () => {
+      const fork = await findFork(this.#archive, log.overlaps);
+      if (fork === undefined) return;
+      lastIndex = indexBeforeFork(fork);
+      throw forkRefusal(id, fork);
+    });
     try {
-      for (const range of ranges) {
-        await this.#verifyRange(range);
+      for (const range of allRanges(this.#timeline)) {
+        await this.#verifyRange(range, Math.min(range.to.index, lastIndex));
         // Every further object would fail for the same reason.
         if (this.#latest === undefined && [...this.#problems.values()].some(isAboutKey)) return this.#result();
       }
     } finally {
       await this.#replay?.discard();
     }
-    for (const segment of [...ranges.flatMap(({ segments }) => segments), ...unreachable]) {
-      if (this.#read.has(segment.name)) continue;
-      this.#archive.signal?.throwIfAborted();
-      this.#read.add(segment.name);
-      const before = ranges.findLast(({ to }) => to.index < segment.firstIndex)?.to;
-      await this.#attempt(
-        async () => this.#references.check((await readSegment(this.#archive, segment)).metadata),
-        before,
-      );
-    }
-    if (floor !== undefined) await this.#attempt(() => readHead(this.#archive, floor.name));
+    for (const { error, lastGood } of await findLosses(this.#archive, this.#timeline, -1))
+      this.#report(error, lastGood);
     return this.#result();
   }
 
-  #result(): Verified {
+  /** Retention runs beside a verification, so the floor is read again to tell an expired object from a lost one. */
+  async #result(): Promise<Verified> {
+    const outlines = this.#problems.size + this.#spare.size > 0 ? await readOutlines(this.#archive) : [];
+    const floor = outlines.find(({ timeline }) => timeline === this.#timeline.id)?.floor?.index ?? 0;
+    const isRetained = ({ fault }: ArchiveError): boolean => {
+      if (fault.code === "archive/missing-entry") return fault.index > floor;
+      const object = fault.code === "archive/missing" ? parseName(fault.object) : undefined;
+      return object === undefined || object.kind === "floor" || !isBelowFloor(object, floor);
+    };
     return {
-      problems: [...this.#problems.values()],
+      problems: [...this.#problems.values()].filter(({ error }) => isRetained(error)),
+      spare: [...this.#spare.values()].filter(isRetained),
       latest: this.#latest,
-      objects: this.#read.size,
+      objects: this.#objects,
       hashesCompared: this.#hashesCompared,
     };
   }
 
-  async #verifyRange(range: RestoreRange): Promise<void> {
+  async #verifyRange(range: RestoreRange, lastIndex: number): Promise<void> {
     for (const [n, base] of range.bases.entries()) {
+      if (base.at.index > lastIndex) break;
       await this.#advance(base.at.index);
-      this.#read.add(base.name);
-      await this.#attempt(async () => {
-        const start = { base, range, directory: join(this.#directory, `base-${n}`) };
-        const { replay, metadata } = await Replay.open(this.#archive, start, this.#ports);
-        const replayed = this.#replay;
-        this.#replay = replay;
-        try {
-          if (replayed !== undefined) await this.#compare(replayed.replica, replay.replica, base.name);
-        } finally {
-          await replayed?.discard();
-        }
-        await this.#inspect(replay.replica, base.name, metadata);
-      });
+      const hasStandIn = this.#replay !== undefined || range.bases[n + 1]?.at.index === base.at.index;
+      await this.#attempt(() =>
+        this.#openBase(range, base, join(this.#directory, `base-${n}`)).catch((error: unknown) => {
+          if (!hasStandIn || !isDamage(error)) throw error;
+          this.#spare.set(error.message, error);
+        }),
+      );
     }
-    await this.#advance(range.to.index);
+    await this.#advance(lastIndex);
     await this.#finish();
+  }
+
+  /** Compares a base with the state that the log has led to, and goes on from it. */
+  async #openBase(range: RestoreRange, base: BaseName, directory: string): Promise<void> {
+    const start = { base, range, timeline: this.#timeline, directory };
+    const { replay, metadata } = await Replay.open(this.#archive, start, this.#ports);
+    const replayed = this.#replay;
+    this.#replay = replay;
+    try {
+      if (replayed !== undefined) await this.#compare(replayed.replica, replay.replica, base.name);
+    } finally {
+      await replayed?.discard();
+    }
+    await this.#inspect(replay.replica, base.name, metadata);
   }
 
   async #advance(index: number): Promise<void> {
@@ -123,10 +144,12 @@ class Verification {
   }
 
   readonly #inspect: Inspect = async (replica, object, metadata) => {
-    if (!this.#read.has(object) || object.includes("/base/"))
+    // The segment in which a base lies is applied in two parts.
+    if (object !== this.#lastSegment) {
       this.#pending.push(...metadata.hashes.map((hash) => ({ ...hash, object })));
-    this.#read.add(object);
-    await this.#attempt(() => this.#references.check(metadata), this.#latest);
+      this.#objects++;
+    }
+    if (parseName(object)?.kind === "log") this.#lastSegment = object;
     const due = this.#pending.filter(({ revision }) => revision <= replica.revision);
     this.#pending = this.#pending.filter((one) => !due.includes(one));
     for (const recorded of due) {
@@ -151,13 +174,13 @@ class Verification {
   }
 
   /** @returns false after a problem with the archive, which is recorded. */
-  async #attempt(work: () => Promise<unknown>, lastGood?: Mark): Promise<boolean> {
+  async #attempt(work: () => Promise<unknown>): Promise<boolean> {
     try {
       await work();
       return true;
     } catch (error) {
       if (!(error instanceof ArchiveError)) throw error;
-      this.#report(error, lastGood ?? this.#replay?.reached ?? this.#latest);
+      this.#report(error, this.#replay?.reached ?? this.#latest);
       return false;
     }
   }
@@ -168,5 +191,5 @@ class Verification {
   }
 }
 
-const isAboutKey = ({ error }: Problem): boolean =>
+export const isAboutKey = ({ error }: Problem): boolean =>
   ["archive/wrong-key", "archive/key-needed", "archive/not-encrypted"].includes(error.fault.code);

@@ -16,6 +16,7 @@ import {
   restorePoint,
   StoreError,
   type Target,
+  verifyArchive,
   verifyTimeline,
   type WriterOptions,
 } from "../../src/index.js";
@@ -107,6 +108,13 @@ export async function restore(
   return inDirectory(async (directory) =>
     JSON.parse(readFileSync((await restorePoint(archive, { plan, directory }, { openReplica })).path, "utf8")),
   );
+}
+
+export async function verifyAll(store: ObjectStore, timelineId?: string, onProgress?: (share: number) => void) {
+  const archive = { store, key: undefined };
+  const catalog = await readCatalog(archive);
+  const ports = { openReplica, onProgress: (_: unknown, share: number) => onProgress?.(share) };
+  return inDirectory((directory) => verifyArchive(archive, { catalog, timelineId, directory }, ports));
 }
 
 /** @returns each problem with the revision of its last good point. */

@@ -1,6 +1,7 @@
+import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { deleteTimeline, parseKey, readCatalog } from "../../src/index.js";
-import { History, MemoryStore, restore, verify } from "./model.js";
+import { parseKey, readCatalog } from "../../src/index.js";
+import { History, MemoryStore, restore, verify, verifyAll } from "./model.js";
 
 const revision = (value: number) => ({ kind: "revision", value }) as const;
 
@@ -53,78 +54,56 @@ describe("an archive", () => {
     expect(await verify(store)).toEqual([]);
   });
 
-  it("gives a restored cluster with the same ID and indexes its own timeline", async () => {
-    const { store, history, writer } = await started();
-    const restored = new History(store, "b", 100);
-    const next = await restored.open({ knownTimeline: writer.timeline });
-    await restored.append(next, 1, 4);
-    await restored.base(next, 4);
-    await restored.append(next, 5, 8);
-    expect(await restore(store)).toEqual(restored.stateAt(8));
-    expect(await restore(store, revision(11))).toEqual(history.stateAt(11));
-    await expect(restore(store, revision(6))).rejects.toThrow(
-      `choose one: --timeline=${writer.timeline} has revision 2`,
-    );
-    expect(await restore(store, revision(6), writer.timeline)).toEqual(history.stateAt(6));
-    expect([(await history.open()).timeline, (await restored.open()).timeline]).toEqual([
-      writer.timeline,
-      next.timeline,
-    ]);
-    expect((await history.open({ startsTimeline: true })).isNew).toBe(true);
-  });
-
-  it("does not take a copy for the default once the original has seen it", async () => {
-    const { store, history, writer } = await started();
-    const begin = async (label: string, startSeconds: number) => {
-      const own = new History(store, label, startSeconds);
-      const uploader = await own.open();
-      await own.append(uploader, 1, 4);
-      await own.base(uploader, 4);
-      return { own, uploader };
-    };
-    const copy = await begin("b", 100);
-    await writer.meetOthers(async () => false);
-    expect(await copy.uploader.meetOthers(async () => true)).toBeUndefined();
-    expect(await writer.meetOthers(async () => true)).toBeUndefined();
-    expect(await copy.uploader.meetOthers(async () => true)).toBe(writer.timeline);
-    expect(await restore(store)).toEqual(history.stateAt(12));
-    expect(await restore(store, revision(4))).toEqual(history.stateAt(4));
-    expect(await restore(store, revision(4), copy.uploader.timeline)).toEqual(copy.own.stateAt(4));
-
-    // The original is lost and restored, while the copy runs on.
-    const successor = await begin("c", 50);
-    await copy.uploader.meetOthers(async () => true);
-    expect(await restore(store)).toEqual(successor.own.stateAt(4));
-
-    // The copy stays one when the replaced timeline is deleted.
-    await deleteTimeline({ store, key: undefined }, writer.timeline);
-    expect(await copy.uploader.meetOthers(async () => true)).toBe(successor.uploader.timeline);
-    expect(await successor.uploader.meetOthers(async () => true)).toBeUndefined();
-    expect(await restore(store)).toEqual(successor.own.stateAt(4));
-    await begin("d", 20);
-    await expect(restore(store)).rejects.toThrow("which has later times: a clock was wrong, or both are in use");
-  });
-
-  it("has no default if two timelines without notes are both in use", async () => {
-    const { store, history, writer } = await started();
-    const own = new History(store, "b", 100);
-    const other = await own.open();
-    await own.append(other, 1, 4);
-    await own.base(other, 4);
-    for (const name of [...store.objects.keys()]) if (name.includes("/note/")) store.objects.delete(name);
-    for (const one of [other, writer]) await one.meetOthers(async () => true);
-    expect(await other.meetOthers(async () => true)).toBe(writer.timeline);
-    expect(await writer.meetOthers(async () => true)).toBe(other.timeline);
-    await expect(restore(store)).rejects.toThrow("two clusters have used this archive at the same time");
-    expect(await restore(store, { kind: "latest" }, writer.timeline)).toEqual(history.stateAt(12));
-  });
-
   it("needs a new base if the newest one is truncated", async () => {
     const { store, history, writer, base } = await started();
     store.objects.set(base, Buffer.alloc(0));
     expect((await history.open()).needsBase).toBe(true);
     await writer.prune({});
     expect(writer.needsBase).toBe(true);
+  });
+
+  it("needs a new base if the one that it has found in a listing lacks its end", async () => {
+    const { store, history, writer } = await started();
+    const random = new SimulatedRandom(1);
+    const chunks = [Buffer.from(Array.from({ length: 1_100_000 }, () => random.integer(0, 255)))];
+    const { name } = await writer.writeBase({ ...history.mark(12), chunks });
+    const whole = await history.open();
+    await whole.prune({});
+    store.objects.set(name, store.objects.get(name)?.subarray(0, -1) as Buffer);
+    const next = await history.open();
+    await next.prune({ count: 1 });
+    expect([whole.needsBase, next.needsBase]).toEqual([false, true]);
+    expect(await restore(store)).toEqual(history.stateAt(12));
+  });
+
+  it("does not take the newest segments for lost while the listing lacks them", async () => {
+    const { store, writer, segments } = await started();
+    const { list } = store;
+    Object.assign(store, {
+      async *list(prefix: string) {
+        for await (const object of list(prefix)) if (!segments.slice(1).includes(object.name)) yield object;
+      },
+    });
+    await writer.prune({});
+    expect(writer.needsBase).toBe(false);
+    store.objects.delete(segments[1]);
+    await writer.prune({});
+    expect(writer.needsBase).toBe(true);
+  });
+
+  it("refuses a time that the uploader's clock has shown twice, or whose changes have no times", async () => {
+    const { store, history, writer } = await started();
+    const at = (index: number, timeMs: number, isUntimed = false) => ({
+      entries: [history.entry(index)],
+      marks: [{ index, revision: index, timeMs, isUntimed }],
+    });
+    for (const batch of [at(13, 200_000), at(14, 300_000, true), at(15, 400_000), at(16, 500_000), at(17, 450_000)])
+      await writer.append(batch);
+    for (const index of [18, 19]) await writer.append(at(index, index * 100_000));
+    const time = (value: number) => restore(store, { kind: "timeMs", value });
+    await expect(time(250_000)).rejects.toThrow(/are not known.*--to-index=13.*--to-index=14$/);
+    await expect(time(470_000)).rejects.toThrow("clock was set back between revision 16");
+    expect([await time(350_000), await time(1_850_000)]).toEqual([history.stateAt(14), history.stateAt(18)]);
   });
 
   it("is not continued in the timeline of a copy that has the same latest request", async () => {
@@ -142,18 +121,6 @@ describe("an archive", () => {
       for (const folder of ["v1", "v2", "v2/eu", "other"]) store.objects.set(`${folder}/${name}`, bytes);
     }
     expect(await restore(store)).toEqual(history.stateAt(12));
-  });
-
-  it("does not mix two histories that have both continued one timeline", async () => {
-    const { store, history, writer } = await started();
-    const clone = await history.open();
-    const forked = new History(store, "b");
-    await history.append(writer, 13, 15);
-    await history.append(writer, 16, 18);
-    await forked.append(clone, 13, 14);
-    const foreign = await forked.append(clone, 15, 20);
-    await expect(restore(store)).rejects.toThrow(`${foreign} is corrupt: it continues another history`);
-    expect(await restore(store, revision(18))).toEqual(history.stateAt(18));
   });
 
   it("refuses another cluster, key or format, but not a cluster that was restored from it", async () => {
@@ -186,7 +153,8 @@ describe("an archive", () => {
     const next = await history.open({ entryAt: () => undefined, knownTimeline: writer.timeline });
     await history.append(next, 20, 22);
     expect([next.needsBase, (await history.open()).needsBase]).toEqual([true, true]);
-    expect(await restore(store)).toEqual(history.stateAt(12));
+    await expect(restore(store)).rejects.toThrow(/after a gap that no base has closed.*--to-index=12$/);
+    expect((await verifyAll(store)).failures).toEqual([expect.stringContaining("no base has closed")]);
     await history.base(next, 21);
     expect(next.needsBase).toBe(false);
     expect(await restore(store)).toEqual(history.stateAt(22));
@@ -197,7 +165,7 @@ describe("an archive", () => {
 
 describe("a damaged archive", () => {
   it.each(["missing", "truncated", "swapped"])("names a %s segment and the last good point", async (damage) => {
-    const { store, segments } = await started();
+    const { store, segments, base } = await started();
     const [other, name] = segments;
     if (damage === "missing") store.objects.delete(name);
     else
@@ -208,6 +176,10 @@ describe("a damaged archive", () => {
     expect(await verify(store)).toEqual([[expect.stringContaining(name), 5]]);
     await expect(restore(store)).rejects.toThrow(new RegExp(`${name} is .*last good point before it is revision 5 `));
     expect(await restore(store, revision(5))).toHaveLength(5);
+    expect((await verifyAll(store)).record).toEqual({
+      failure: expect.stringContaining(name),
+      basesToReplace: damage === "missing" ? [] : [base],
+    });
   });
 
   it("names a missing base", async () => {
@@ -222,7 +194,9 @@ describe("a damaged archive", () => {
     const name = await history.base(writer, 10);
     store.objects.set(name, Buffer.alloc(0));
     expect(await restore(store)).toEqual(history.stateAt(12));
-    expect(await verify(store)).toEqual([[expect.stringContaining(name), 10]]);
+    const { failures, timelines, record } = await verifyAll(store);
+    expect([failures, record?.basesToReplace]).toEqual([[], [name]]);
+    expect(timelines[0]?.spare.map(({ message }) => message)).toEqual([expect.stringContaining(name)]);
   });
 
   it("finds a base whose content differs from the log and from the recorded hash", async () => {

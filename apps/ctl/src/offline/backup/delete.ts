@@ -1,4 +1,4 @@
-import { defaultTimeline, deleteTimeline, selectTimelines } from "@quorate/backup";
+import { defaultTimeline, deleteTimeline, isCandidate, selectTimelines } from "@quorate/backup";
 import { badArguments } from "../../commands/message-forms.js";
 import { defineCommand } from "../../frame/command.js";
 import { archiveFlags, withArchive } from "./open-archive.js";
@@ -12,13 +12,19 @@ stay until they are deleted with this command. After an interruption, run it aga
   flags: {
     ...archiveFlags,
     timeline: { kind: "string", help: "the timeline to delete; see backup list" },
-    force: { kind: "bool", help: "delete it even if it is the timeline that is restored by default" },
+    force: { kind: "bool", help: "delete it even if it is, or could be, the timeline that is restored by default" },
   },
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       if (timelineId === undefined) throw badArguments('--timeline is required; see "backup list"');
-      if (defaultTimeline(catalog)?.id === timelineId && !context.flags.force) {
+      const deleted = catalog.find(({ id }) => id === timelineId);
+      if (deleted !== undefined && deleted === defaultTimeline(catalog) && !context.flags.force) {
         throw badArguments(`timeline ${timelineId} is the one that is restored by default; --force deletes it anyway`);
+      }
+      if (deleted !== undefined && isCandidate(deleted) && !context.flags.force) {
+        throw badArguments(
+          `timeline ${timelineId} may be the intended one; choose another with "backup set-default" first, or pass --force`,
+        );
       }
       // If there was nothing to delete, this throws and names the timelines that exist.
       if (!(await deleteTimeline(archive, timelineId))) selectTimelines(catalog, timelineId);

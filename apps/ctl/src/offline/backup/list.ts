@@ -1,6 +1,8 @@
 import {
+  allRanges,
   defaultTimeline,
   describeMark,
+  isCandidate,
   readHead,
   type RestoreRange,
   selectTimelines,
@@ -21,9 +23,8 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const timelines = selectTimelines(catalog, timelineId);
-      const last = defaultTimeline(catalog);
-      const latest = last?.rivalOf === undefined ? last : undefined;
-      const sample = last?.ranges.at(-1)?.bases.at(-1);
+      const latest = defaultTimeline(catalog);
+      const sample = (latest ?? timelines.at(-1))?.ranges.at(-1)?.bases.at(-1);
       if (archive.key !== undefined && sample !== undefined) await readHead(archive, sample.name);
       const lines = timelines.flatMap((timeline) => linesOf(timeline, timeline === latest));
       return {
@@ -37,11 +38,11 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
             latest: timeline === latest,
             ...(timeline.copyOf === undefined ? {} : { copyOf: timeline.copyOf }),
             bytes: timeline.bytes,
-            ranges: timeline.ranges.map(({ from, to, bases, segments }) => ({
+            ranges: allRanges(timeline).map(({ from, to, bases, segmentCount }) => ({
               from: markJson(from),
               to: markJson(to),
               bases: bases.map(({ name, at, bytes }) => ({ name, ...markJson(at), bytes })),
-              segments: segments.length,
+              segments: segmentCount,
             })),
             gaps: timeline.ranges.slice(1).map(({ from }, n) => ({
               after: markJson((timeline.ranges[n] as RestoreRange).to),
@@ -51,17 +52,17 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
         }),
         table: () => ({
           header: ["timeline", "cluster", "from revision", "from time", "to revision", "to time", "bases", "segments"],
-          rows: timelines.flatMap(({ id, cluster, ranges }) =>
-            ranges.map(({ from, to, bases, segments }) =>
+          rows: timelines.flatMap((timeline) =>
+            allRanges(timeline).map(({ from, to, bases, segmentCount }) =>
               [
-                id,
-                cluster,
+                timeline.id,
+                timeline.cluster,
                 from.revision,
                 timeText(from),
                 to.revision,
                 timeText(to),
                 bases.length,
-                segments.length,
+                segmentCount,
               ].map(String),
             ),
           ),
@@ -70,20 +71,21 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
     }),
 });
 
-function linesOf({ id, cluster, ranges, unreachable, bytes, copyOf, rivalOf }: Timeline, isLatest: boolean): string[] {
+function linesOf(timeline: Timeline, isLatest: boolean): string[] {
+  const { id, cluster, ranges, earlierPoints, end, bytes, copyOf } = timeline;
   const lines = [
     `timeline ${id} of cluster ${cluster}, ${formatGoBytes(bytes)}${isLatest ? " (latest: restored by default)" : ""}`,
   ];
-  if (copyOf !== undefined) lines.push(`  a copy: timeline ${copyOf} was still in use after this one began`);
-  else if (rivalOf !== undefined)
-    lines.push(`  in use at the same time as timeline ${rivalOf}: a restore needs --timeline`);
-  ranges.forEach(({ from, to, bases, segments }, n) => {
+  if (copyOf !== undefined) lines.push(`  a copy, or set aside: timeline ${copyOf} takes precedence`);
+  else if (!isLatest && isCandidate(timeline))
+    lines.push('  one of several that may be the intended one: a restore needs --timeline, or "backup set-default"');
+  for (const { from } of earlierPoints) lines.push(`  daily base at ${describeMark(from)}: --to-index=${from.index}`);
+  ranges.forEach(({ from, to, bases, segmentCount }, n) => {
     if (n > 0) lines.push("  gap: nothing between these ranges can be restored");
-    lines.push(`  ${describeMark(from)} to ${describeMark(to)}, ${segments.length} segment(s)`);
+    lines.push(`  ${describeMark(from)} to ${describeMark(to)}, ${segmentCount} segment(s)`);
     for (const base of bases) lines.push(`    base at ${describeMark(base.at)}, ${formatGoBytes(base.bytes)}`);
   });
-  const end = unreachable.at(-1)?.at;
-  if (end !== undefined && end.index > (ranges.at(-1)?.to.index ?? -1)) {
+  if (end.index > (ranges.at(-1)?.to.index ?? -1)) {
     lines.push(
       `  gap: the log goes on to ${describeMark(end)}, but no base leads there; "backup verify" tells whether an object is missing`,
     );

@@ -5,6 +5,10 @@ import { isLively } from "../../output/terminal-text.js";
 import type { World } from "../../world.js";
 
 const lineEveryMs = 2000;
+const barColumns = 20;
+
+const barOf = (share: number): string =>
+  `[${"#".repeat(Math.floor(share * barColumns)).padEnd(barColumns, ".")}] ${String(Math.floor(share * 100)).padStart(3)}%`;
 
 /** Shows progress on standard error: one changing line on a terminal, otherwise a line for each step and every two seconds. */
 export class StepProgress {
@@ -18,13 +22,14 @@ export class StepProgress {
     this.#terminal = new Progress(world);
   }
 
-  readonly replayed = (progress: ReplayProgress): void =>
-    this.show(
-      progress.kind,
+  /** @param share of the whole work, from 0 to 1. It adds a bar. */
+  readonly replayed = (progress: ReplayProgress, share?: number): void => {
+    const text =
       progress.kind === "base"
         ? `reading a base: ${formatGoBytes(progress.bytes)}`
-        : `replaying the log: revision ${progress.revision}`,
-    );
+        : `replaying the log: revision ${progress.revision}`;
+    this.show(progress.kind, share === undefined ? text : `${barOf(share)} ${text}`);
+  };
 
   show(step: string, text: string): void {
     const world = this.#world;

@@ -4,8 +4,9 @@ import {
   type Plan,
   planRestore,
   restoredFromKey,
+  restartRevision,
   restorePoint,
-  type Timeline,
+  timelineNameOf,
 } from "@quorate/backup";
 import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir";
 import { changeBuckets } from "@quorate/mvcc";
@@ -23,6 +24,10 @@ import { pointOf, targetFlags } from "./target.js";
 
 const flags = {
   ...restoreSpec.flags,
+  "bump-revision": {
+    kind: "uint",
+    help: "increase the revision by this amount; 0 keeps it (default: far above every revision in the archive, and marked compacted)",
+  },
   "skip-hash-check": { kind: "bool", help: "ignored: the checksums of an archive are always checked" },
   ...archiveFlags,
   ...targetFlags,
@@ -41,6 +46,9 @@ export const restore = defineCommand({
 Restore each member with its own --name, the same --initial-cluster, and the point that the first restore prints. Members restored to different
 states refuse to form a cluster.
 
+A data directory starts at a revision above all that the archive has reached, so that running clients notice the restore. The command fails, and
+names the choices, if it is in doubt about the intended cluster or the requested state.
+
 The directory must be empty or absent. Nothing is overwritten. After an interruption, run the same command again.`,
   flags,
   async run(context) {
@@ -52,42 +60,17 @@ The directory must be empty or absent. Nothing is overwritten. After an interrup
         `--output writes a snapshot, not a member: pass --${memberFlag} to "snapshot restore" afterwards`,
       );
     }
-    bumpOf(context.flags);
+    givenBump(context);
     etcdMinorOf(context);
     return withArchive(context, async (opened) => {
       const plan = await planRestore(opened.archive, opened.catalog, target, opened.timelineId);
-      const { timeline, range } = plan;
-      if (opened.catalog.length > 1 && opened.timelineId === undefined) {
-        context.warn(
-          `The archive has ${opened.catalog.length} timelines; restoring ${timeline.id}. See "backup list" and --timeline.`,
-        );
-      }
-      if (target.kind === "latest" && opened.timelineId === undefined) {
-        for (const doubt of doubtsAbout(plan, opened.catalog)) context.warn(`Warning: ${doubt}.`);
-      }
-      if (target.kind === "latest" && timeline.unreachable.some(({ at }) => at.index > range.to.index)) {
-        context.warn(
-          `Warning: the log goes on after a gap that no base has closed; restoring ${describeMark(range.to)}.`,
-        );
-      }
       return restorePlan(context, opened, plan);
     });
   },
 });
 
-/** Reasons why the default timeline may not be the one that is wanted. */
-function doubtsAbout({ timeline, range }: Plan, catalog: readonly Timeline[]): string[] {
-  return catalog.flatMap(({ id, ranges, endMs, copyOf }) => {
-    const end = ranges.at(-1)?.to;
-    if (end === undefined)
-      return endMs > timeline.endMs ? "a later timeline has no complete base and cannot be restored" : [];
-    if (copyOf !== undefined) {
-      return endMs > timeline.endMs ? `timeline ${id} has later changes, but is a copy that ran beside ${copyOf}` : [];
-    }
-    if (end.revision <= range.to.revision) return [];
-    return `timeline ${id} reaches ${describeMark(end)}, and this one only revision ${range.to.revision}. If the cluster was started empty after a loss, restore --timeline=${id}`;
-  });
-}
+const givenBump = (context: Context): number | undefined =>
+  context.isGiven("bump-revision") ? bumpOf(context.flags) : undefined;
 
 function etcdMinorOf(context: Context): number | undefined {
   if (!context.isGiven("etcd-version")) return undefined;
@@ -95,7 +78,7 @@ function etcdMinorOf(context: Context): number | undefined {
   return parseEtcdVersion(context.flags["etcd-version"]);
 }
 
-async function restorePlan(context: Context, { archive, confirm }: OpenArchive, plan: Plan): Promise<Forms> {
+async function restorePlan(context: Context, { archive, catalog, confirm }: OpenArchive, plan: Plan): Promise<Forms> {
   const { flags, world } = context;
   const progress = new StepProgress(world);
   const clock = clockOf(world);
@@ -109,11 +92,10 @@ async function restorePlan(context: Context, { archive, confirm }: OpenArchive, 
       {
         openReplica: await loadReplica(),
         onProgress: progress.replayed,
-        onSkipped: (error) => context.warn(`Warning: ${error.message}; using an older base.`),
+        onSkipped: (error) => context.warn(`Using other objects, which give the same state, because ${error.message}.`),
       },
     );
     reached = point.reached;
-    if (point.warning !== undefined) context.warn(`Warning: ${point.warning}.`);
     // This admits the new cluster to the same archive, whatever its ID.
     if (isMember)
       changeBuckets(point.path, [
@@ -131,29 +113,44 @@ async function restorePlan(context: Context, { archive, confirm }: OpenArchive, 
     const logger = consoleLog(world);
     const { member, cluster, members } = await identify(flags, logger);
     checkTarget(directories);
+    const bumpRevision = () => (givenBump(context) ?? restartRevision(catalog) - reached.revision) || undefined;
     const options = {
       ...directories,
       snapshot: `the backup of timeline ${plan.timeline.id}`,
       member,
       cluster,
       members: members.map(recordOf),
-      bumpRevision: bumpOf(flags) || undefined,
+      bumpRevision: undefined,
       onProgress: (changes: number) => progress.show("write", `writing the data directory: ${changes} changes`),
     };
-    const { revision } = await restoreBuiltDatabase(options, { build, confirm }, { clock, logger });
-    return report(plan, reached, { path: directories.dataDir, revision, hasPeers: members.length > 1 });
+    const { revision } = await restoreBuiltDatabase(options, { build, bumpRevision, confirm }, { clock, logger });
+    const hasPeers = members.length > 1;
+    const bumped = revision - reached.revision;
+    // The default bump changes once the restored cluster has written to the archive, so the other members are given this one.
+    const memberFlags = bumped === 0 ? ["--bump-revision=0"] : [`--bump-revision=${bumped}`, "--mark-compacted"];
+    return report(plan, reached, {
+      path: directories.dataDir,
+      revision,
+      hasPeers,
+      memberFlags: hasPeers ? memberFlags : [],
+    });
   } finally {
     progress.end();
   }
 }
 
 function report(
-  { timeline, target }: Plan,
+  plan: Plan,
   reached: Mark,
-  made: { path: string; revision: number; hasPeers: boolean },
+  made: { path: string; revision: number; hasPeers: boolean; memberFlags?: readonly string[] },
 ): Forms {
-  // A revision may lie inside an entry, and only an index tells apart states of one revision.
-  const point = `--timeline=${timeline.id} ${target.kind === "revision" ? `--to-revision=${target.value}` : `--to-index=${reached.index}`}`;
+  const { timeline, target } = plan;
+  const point = [
+    `--timeline=${timelineNameOf(plan)}`,
+    // A revision may lie inside an entry, and only an index tells apart states of one revision.
+    target.kind === "revision" ? `--to-revision=${target.value}` : `--to-index=${reached.index}`,
+    ...(made.memberFlags ?? []),
+  ].join(" ");
   const json = { timeline: timeline.id, ...markJson(reached), startRevision: made.revision, path: made.path, point };
   return {
     simple: (page) => {

@@ -1,10 +1,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describeMark, describeProblem, selectTimelines, type Verified, verifyTimeline } from "@quorate/backup";
+import { defaultTimeline, describeMark, StoreError, verifyArchive, writeVerification } from "@quorate/backup";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 import { defineCommand } from "../../frame/command.js";
+import { clockOf } from "../console-log.js";
 import { archiveFlags, loadReplica, markJson, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
 
@@ -14,26 +15,45 @@ export const verify = defineCommand({
   name: "verify",
   usage: "<url>",
   short: "Restores a whole archive in a temporary directory and compares its hashes",
-  long: `Reads every object, restores every base, replays the log, and compares the result with the next base and with the hashes that the cluster recorded.
-An error names the bad object and the last good point. It needs free space of twice the database's size.`,
-  flags: { ...archiveFlags, "temp-dir": { kind: "string", help: "where to restore (default: TMPDIR or /tmp)" } },
+  long: `Restores every base, replays the log, and compares the result with the next base and with the hashes that the cluster recorded. It fails if a
+retained point cannot be restored, or if a restore would not know which timeline to take. An error names the bad object and the last good point.
+It needs free space of twice the database's size.
+
+The result is written to the archive, where the cluster reads it for "backup status" and its metrics.`,
+  flags: {
+    ...archiveFlags,
+    "no-record": { kind: "bool", help: "do not write the result to the archive" },
+    "temp-dir": { kind: "string", help: "where to restore (default: TMPDIR or /tmp)" },
+  },
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
-      const timelines = selectTimelines(catalog, timelineId);
       const progress = new StepProgress(context.world);
       const ports = { openReplica: await loadReplica(), onProgress: progress.replayed };
       const directory = mkdtempSync(join(context.flags["temp-dir"] || tmpdir(), "quorate-verify-"));
-      const results: (Verified & { id: string })[] = [];
-      try {
-        for (const timeline of timelines)
-          results.push({ id: timeline.id, ...(await verifyTimeline(archive, { timeline, directory }, ports)) });
-      } finally {
+      const verifying = verifyArchive(archive, { catalog, timelineId, directory }, ports);
+      const {
+        timelines: results,
+        failures: problems,
+        record,
+      } = await verifying.finally(() => {
         progress.end();
         rmSync(directory, { recursive: true, force: true });
+      });
+      for (const { message } of results.flatMap(({ spare }) => spare))
+        context.warn(`No restore needs it, but ${message}.`);
+      // The cluster's status must not show the result for a timeline that is not its own.
+      const isAboutCluster = timelineId === undefined || timelineId === defaultTimeline(catalog)?.id;
+      if (record !== undefined && isAboutCluster && !context.flags["no-record"]) {
+        await writeVerification(archive, { ...record, timeMs: clockOf(context.world).wallMs() }).catch(
+          (error: unknown) => {
+            // Permission to read is enough for the verification itself.
+            if (!(error instanceof StoreError)) throw error;
+            context.warn(`The result is not recorded in the archive: ${error.message}.`);
+          },
+        );
       }
-      const problems = results.flatMap((one) => one.problems.map(describeProblem));
       const newest = results.findLast(({ latest }) => latest !== undefined);
-      if (problems.length > 0 || newest === undefined) {
+      if (problems.length > 0) {
         const more =
           problems.length > problemsShownMax ? [`and ${problems.length - problemsShownMax} more problems`] : [];
         const good =

@@ -1,4 +1,4 @@
-import { ArchiveError, type ArchiveWriter, readHead } from "@quorate/backup";
+import { ArchiveError, type ArchiveWriter, readHead, readVerification, type VerificationRecord } from "@quorate/backup";
 import { type BackupContext, reporter } from "./backup-context.js";
 import { RetriedJob } from "./retried-job.js";
 
@@ -8,8 +8,9 @@ const readEveryMs = { tail: 60_000, base: 900_000 };
 /** A volume that is unmounted for less than this gets no new timeline in its mount point. */
 const missingMsMax = 10_000;
 
-/** Watches for what others do to the uploader's archive: objects that disappear or become unreadable, and other timelines. */
+/** Watches for what others do to the uploader's archive: objects that disappear or become unreadable, other timelines, and verifications. */
 export class ArchiveCheck {
+  verification: VerificationRecord | undefined;
   readonly #context: BackupContext;
   readonly #job: RetriedJob;
   #dueMs = 0;
@@ -19,8 +20,7 @@ export class ArchiveCheck {
   };
   #missingSinceMs: number | undefined;
   #isDamaged = false;
-  /** The timeline of which the uploader's is, or may be, a copy. */
-  #original: string | undefined;
+  #loggedCompetitor: string | undefined;
 
   constructor(context: BackupContext) {
     this.#context = context;
@@ -30,7 +30,7 @@ export class ArchiveCheck {
 
   /** Why the archive is not what it should be. */
   get error(): string | undefined {
-    return this.#job.error ?? (this.#original && copyMessage(this.#original));
+    return this.#job.error;
   }
 
   /** True once objects have been missing for so long that the uploader should find its position again, or are corrupt. */
@@ -43,13 +43,16 @@ export class ArchiveCheck {
   tick(writer: ArchiveWriter): void {
     if (this.#nowMs() < this.#dueMs && this.#job.error === undefined) return;
     this.#job.attempt(async (signal) => {
-      const { source, ports } = this.#context;
+      const { source, ports, options } = this.#context;
       this.#dueMs = this.#nowMs() + checkEveryMs;
       await this.requireEnd(writer, signal);
       const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && source.leadership.isLeader;
-      const original = await writer.meetOthers(isCurrent, signal);
-      if (original !== undefined && original !== this.#original) ports.logger.warn(copyMessage(original));
-      this.#original = original;
+      const competitor = await writer.meetOthers(isCurrent, signal);
+      if (competitor !== undefined && competitor !== this.#loggedCompetitor)
+        ports.logger.warn(competitorMessage(writer.timeline, competitor));
+      this.#loggedCompetitor = competitor;
+      this.verification = await readVerification({ store: ports.store, key: options.key, signal });
+      for (const name of this.verification?.basesToReplace ?? []) writer.discardBase(name);
       for (const kind of ["tail", "base"] as const) await this.#readAgain(kind, writer, signal);
     });
   }
@@ -103,6 +106,7 @@ export class ArchiveCheck {
   }
 }
 
-const copyMessage = (original: string): string =>
-  `another cluster also uses this archive, with timeline ${original}, so this cluster is not restored by default: ` +
-  "give the copy its own --backup-url, and delete the timeline that is no longer needed";
+export const competitorMessage = (own: string, other: string): string =>
+  `another cluster also uses this archive or has used it, with timeline ${other}, so this cluster is not restored by default: ` +
+  `if this cluster has the intended data, run "quorateutl backup set-default --timeline=${own}"; ` +
+  "if it has lost its data, restore the other timeline; if it is a copy, give it its own --backup-url";

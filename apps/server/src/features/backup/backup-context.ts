@@ -12,7 +12,9 @@ export type BackupOptions = Pick<BackupSettings, "url" | "lagMaxMs" | "baseEvery
     minLeaseTtlSeconds: number;
     /** After `--force-new-cluster` or on copied data: the old cluster may still exist, so its timeline is left to it. */
     startsTimeline: boolean;
-    /** Called once the cluster has the timeline that `startsTimeline` asked for. */
+    /** This data directory has been part of a timeline before this start. */
+    isEstablished?: boolean;
+    /** Called once the cluster has its first timeline, or the one that `startsTimeline` asked for. */
     onOwnTimeline?(): void;
     /** Entries that the uploader holds in memory. Beyond this it reads the WAL. */
     heldBytesMax: number;
@@ -28,6 +30,7 @@ export type Knowledge = {
   /** The last entry that can be restored; 0 if that is unknown. */
   restorable: number;
   startsTimeline: boolean;
+  isEstablished: boolean;
   gap: { afterRevision: number; beforeRevision: number } | undefined;
 };
 
@@ -46,7 +49,8 @@ export type BackupContext = Readonly<{
 export function learn({ known, journal, options }: BackupContext, checkpoint: WriterCheckpoint, atMs: number): void {
   known.checkpoint = checkpoint;
   known.checkpointMs = atMs;
-  if (known.startsTimeline) options.onOwnTimeline?.();
+  if (known.startsTimeline || !known.isEstablished) options.onOwnTimeline?.();
+  known.isEstablished = true;
   known.startsTimeline = false;
   if (checkpoint.needsBase) return;
   known.restorable = checkpoint.tail.at.index;

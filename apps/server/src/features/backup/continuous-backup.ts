@@ -45,12 +45,13 @@ export class ContinuousBackup implements MemberBackup {
   constructor(source: BackupSource, options: BackupOptions, ports: BackupPorts) {
     const journal = new Journal(source, ports);
     const log = new AppliedLog({ journal, departures: source.departures }, options.walDirectory, ports);
-    const { startsTimeline } = options;
+    const { startsTimeline, isEstablished = false } = options;
     const known = {
       checkpoint: undefined,
       checkpointMs: Number.NEGATIVE_INFINITY,
       restorable: 0,
       startsTimeline,
+      isEstablished,
       gap: undefined,
     };
     this.#context = { source, options, ports, journal, log, known, totals: this.totals };

@@ -6,7 +6,9 @@ import type { MemberFiles } from "@quorate/datadir";
 export type DataLocation = Readonly<{
   /** True if the data was copied or moved, or the member has other peer URLs, since `confirm`. */
   hasChanged: boolean;
-  /** Records the present location. */
+  /** True if `confirm` has ever been called for this data. */
+  isRecorded: boolean;
+  /** Records the present location, once the data belongs to a timeline. */
   confirm(): void;
 }>;
 
@@ -20,11 +22,10 @@ export function readDataLocation(files: MemberFiles, peerUrls: readonly string[]
     });
   };
   const recorded = files.read("location") ?? "";
-  if (recorded === "") confirm();
   const hasChanged = recorded !== "" && recorded !== present;
   if (hasChanged)
     logger.warn("the data directory was copied or moved, or the peer URLs have changed", {
       effect: "unless another member uploads first, the backup starts a new timeline",
     });
-  return { hasChanged, confirm };
+  return { hasChanged, isRecorded: recorded !== "", confirm };
 }

@@ -30,7 +30,15 @@ export function openBackup(
       const startsTimeline = member.startsTimeline || location.hasChanged;
       return new ContinuousBackup(
         source,
-        { ...settings, ...member, key, heldBytesMax, startsTimeline, onOwnTimeline: location.confirm },
+        {
+          ...settings,
+          ...member,
+          key,
+          heldBytesMax,
+          startsTimeline,
+          isEstablished: location.isRecorded,
+          onOwnTimeline: location.confirm,
+        },
         { clock, logger, store, disk: new RealDisk() },
       );
     };

@@ -3,18 +3,21 @@ import type { Clock } from "@quorate/common";
 
 /** The pause starts anew after this long without a failed upload. */
 const forgetAfterMs = 3_600_000;
+/** Some targets list a new object only after a few seconds. That is no failure, so the listing is repeated this often. */
+const listingsMax = 15;
+const listEveryMs = 1000;
 
 /** Spaces out the repetitions of an upload that the target takes but does not keep. The first is made at once. */
 export class UploadPace {
   readonly #pauseMs: readonly [first: number, max: number];
-  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #clock: Pick<Clock, "monotonicMs" | "after">;
   #count = 0;
   #failedMs = Number.NEGATIVE_INFINITY;
   #dueMs = 0;
   #pending: Readonly<{ upload: UnconfirmedUpload; done(written: Written): void }> | undefined;
 
   /** @param pauseMs doubles from the first value to the second. */
-  constructor(pauseMs: readonly [first: number, max: number], clock: Pick<Clock, "monotonicMs">) {
+  constructor(pauseMs: readonly [first: number, max: number], clock: Pick<Clock, "monotonicMs" | "after">) {
     this.#pauseMs = pauseMs;
     this.#clock = clock;
   }
@@ -38,14 +41,25 @@ export class UploadPace {
   }
 
   /** Calls `done` when the target has confirmed the upload, which may be in a later `resume`. */
-  async track(uploading: Promise<Written>, done: (written: Written) => void): Promise<void> {
+  async track(uploading: Promise<Written>, signal: AbortSignal, done: (written: Written) => void): Promise<void> {
     try {
-      done(await uploading);
+      done(await this.#untilListed(uploading, signal));
     } catch (error) {
       if (!(error instanceof UnconfirmedUpload)) throw error;
       this.#pending = { upload: error, done };
       this.failed();
       throw explained(error);
+    }
+  }
+
+  async #untilListed(uploading: Promise<Written>, signal: AbortSignal, listings = 1): Promise<Written> {
+    try {
+      return await uploading;
+    } catch (error) {
+      if (!(error instanceof UnconfirmedUpload && error.isOnlyUnlisted) || listings === listingsMax) throw error;
+      await new Promise<void>((resolve) => this.#clock.after(listEveryMs, resolve));
+      signal.throwIfAborted();
+      return this.#untilListed(error.confirm(signal), signal, listings + 1);
     }
   }
 

@@ -1,18 +1,18 @@
 import type { Span } from "@opentelemetry/api";
 import { isDamage } from "@quorate/mvcc";
-import { ArchiveWriter, hasObject, type Mark, type RecordedHash, restoredFromKey, type Written } from "@quorate/backup";
+import { ArchiveWriter, type Mark, type RecordedHash, restoredFromKey, type Written } from "@quorate/backup";
 import type { BackupCondition } from "@quorate/proto";
 import { withoutCredentials } from "@quorate/state-machine";
 import type { EntryBatch } from "./applied-log.js";
-import { ArchiveCheck } from "./archive-check.js";
+import { ArchiveCheck, competitorMessage } from "./archive-check.js";
 import { type BackupContext, learn, reporter } from "./backup-context.js";
 import { isChange } from "./is-change.js";
 import { RetriedJob } from "./retried-job.js";
 import { pacedNote, UploadPace } from "./upload-pace.js";
 import { withSpan } from "./with-span.js";
 
-/** A change waits for this share of the allowed lag. The rest is for an election and the upload. */
-const waitShare = 0.2;
+/** A change waits for this share of the allowed lag, which saves requests. The rest is for an election and the upload. */
+const waitShare = 0.45;
 /** This many bytes are uploaded without waiting, even if they change nothing. */
 const flushBytes = 2_097_152;
 const chunkBytes = 1_048_576;
@@ -52,7 +52,7 @@ export class Uploader {
       new RetriedJob({ timeoutMs, retryMs, report: reporter(context, step) }, ports);
     this.#logJob = job("log", 30_000, [100, 2000]);
     this.#baseJob = job("base", 120_000, [2000, 300_000]);
-    this.#pruneJob = job("retention", 1_800_000, [5000, 300_000]);
+    this.#pruneJob = job("retention", 120_000, [5000, 300_000]);
     this.#logPace = new UploadPace([2000, 60_000], ports.clock);
     this.#basePace = new UploadPace([10_000, 900_000], ports.clock);
     this.#check = new ArchiveCheck(context);
@@ -67,7 +67,7 @@ export class Uploader {
       return void this.#logJob.attempt((signal, progressed) =>
         withSpan(tracer, "core.backup-open", () => this.#open(signal, progressed)),
       );
-    if (this.#check.isLost) return this.#leave();
+    if (this.#check.isLost || writer.isOvertaken) return this.#leave(writer);
     this.#remember(writer);
     if (!writer.needsBase) this.#hasLost = false;
     if (!this.#isDraining && !writer.needsBase) this.#check.tick(writer);
@@ -80,8 +80,8 @@ export class Uploader {
         withSpan(tracer, "core.backup-base", (span) => this.#writeBase(writer, signal, progressed, span)),
       );
     else if (!this.#isDraining && (this.#nowMs() >= this.#pruneDueMs || this.#pruneJob.error !== undefined)) {
-      this.#pruneJob.attempt((signal) =>
-        withSpan(tracer, "core.backup-retention", (span) => this.#prune(writer, signal, span)),
+      this.#pruneJob.attempt((signal, progressed) =>
+        withSpan(tracer, "core.backup-retention", (span) => this.#prune(writer, signal, progressed, span)),
       );
     }
   }
@@ -97,14 +97,18 @@ export class Uploader {
     const { journal, known } = this.#context;
     const writer = this.#writer;
     const { last, base } = writer ?? {};
-    const oldest = writer?.restorable?.[0]?.from;
+    const oldest = writer?.oldest;
     const waiting = journal.firstChangeAfter(known.restorable);
-    // Whoever has requested a base waits for its outcome.
-    const loss = this.#hasLost && this.#basesRequested === this.#basesServed ? lossMessage : undefined;
+    const { verification } = this.#check;
+    const competitor = writer?.competitor && competitorMessage(writer.timeline, writer.competitor);
+    const archiveError =
+      this.#pruneJob.error ?? this.#check.error ?? competitor ?? (this.#hasLost ? lossMessage : undefined);
+    // Whoever has requested a base waits for its outcome, so only the uploads can fail that request.
+    const isBaseRequested = this.#basesRequested > this.#basesServed;
     const us = (ms = 0): bigint => BigInt(Math.round(ms * 1000));
     return {
       uploader: true,
-      error: this.#logJob.error ?? this.#baseJob.error ?? this.#pruneJob.error ?? this.#check.error ?? loss ?? "",
+      error: this.#logJob.error ?? this.#baseJob.error ?? (isBaseRequested ? undefined : archiveError) ?? "",
       timeline: writer?.timeline ?? "",
       lagUs: us(waiting && this.#nowMs() - waiting.monotonicMs),
       archivedRevision: BigInt(Math.max(last?.revision ?? 0, base?.revision ?? 0)),
@@ -117,6 +121,8 @@ export class Uploader {
       basePending: writer === undefined || this.#isBaseDue(writer) || (base?.index ?? 0) > (last?.index ?? 0),
       gapAfterRevision: BigInt(known.gap?.afterRevision ?? 0),
       gapBeforeRevision: BigInt(known.gap?.beforeRevision ?? 0),
+      verifiedTimeUs: us(verification?.timeMs),
+      verificationFailure: verification?.failure ?? "",
     };
   }
 
@@ -161,30 +167,19 @@ export class Uploader {
     const { source, options, ports, journal, log, known } = this.#context;
     const { state, leadership } = source;
     const isFresh = this.#nowMs() - known.checkpointMs < checkpointAgeMaxMs;
-    const { store } = ports;
     const open = (startsTimeline: boolean): Promise<ArchiveWriter> =>
       ArchiveWriter.open(
         {
-          store: {
-            put: store.put.bind(store),
-            get: store.get.bind(store),
-            delete: store.delete.bind(store),
-            ...(store.sizeOf && { sizeOf: store.sizeOf.bind(store) }),
-            has: (name, abort) => hasObject({ store, signal: abort }, name),
-            // Listing a large archive takes longer than the job's time limit.
-            async *list(prefix, abort) {
-              let count = 0;
-              for await (const object of store.list(prefix, abort)) {
-                if (++count % 256 === 0) progressed();
-                yield object;
-              }
-            },
-          },
+          store: ports.store,
+          // Listing a large archive takes longer than the job's time limit.
+          onProgress: progressed,
           key: options.key,
           cluster: state.cluster,
           restoredFrom: state.mvcc.bucket("cluster").get(restoredFromKey),
           minLeaseTtlSeconds: options.minLeaseTtlSeconds,
           entryAt: (index) => log.entryAt(index, signal),
+          applied: () => journal.last,
+          isEstablished: known.isEstablished,
           archivedForm: withoutCredentials,
           knownTimeline: known.checkpoint?.timeline,
           resume: isFresh && !startsTimeline ? known.checkpoint : undefined,
@@ -198,7 +193,8 @@ export class Uploader {
     if (!isFresh && !(await isCurrent())) throw new Error("the leader has no quorum");
     const writer = await open(known.startsTimeline);
     if (writer.isNew && !(await isCurrent())) throw new Error("the leader has no quorum");
-    if (writer.isNew && known.checkpoint !== undefined) this.#check.awaitReturn(known.checkpoint.tail.name);
+    if (writer.isNew && known.checkpoint !== undefined && !writer.hasSeen(known.checkpoint.timeline))
+      this.#check.awaitReturn(known.checkpoint.tail.name);
     if (writer.isNew) known.gap = undefined;
     known.restorable = writer.isNew ? 0 : Math.min(known.restorable, writer.last?.index ?? 0);
     this.#check.restart();
@@ -238,7 +234,7 @@ export class Uploader {
     const isHashed = this.#isDraining && source.state.mvcc.size().totalBytes <= quickHashBytesMax;
     const hash = isHashed ? await this.#hash() : undefined;
     const first = batch.entries[0]?.index ?? 0;
-    await this.#logPace.track(writer.append({ ...batch, hashes: hash && [hash] }, signal), ({ bytes }) => {
+    await this.#logPace.track(writer.append({ ...batch, hashes: hash && [hash] }, signal), signal, ({ bytes }) => {
       span?.setAttributes({ "backup.bytes": bytes, "mvcc.revision": writer.last?.revision });
       this.#appended(writer, bytes, last !== undefined && first > last.index + 1 ? last : undefined);
     });
@@ -320,19 +316,19 @@ export class Uploader {
     };
     try {
       const base = { index: applied.index, revision, timeMs: ports.clock.wallMs(), hash, chunks: chunks() };
-      await this.#basePace.track(writer.writeBase(base, signal), done);
+      await this.#basePace.track(writer.writeBase(base, signal), signal, done);
     } finally {
       copy.close();
     }
   }
 
   /** Applies the retention limits. The listing also shows gaps that lost objects have left. */
-  async #prune(writer: ArchiveWriter, signal: AbortSignal, span?: Span): Promise<void> {
+  async #prune(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void, span?: Span): Promise<void> {
     const { ports, options, known, totals } = this.#context;
     const { gaps } = totals;
     this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
     await this.#check.requireEnd(writer, signal);
-    const { removed } = await writer.prune(options.retention, signal);
+    const { removed } = await writer.prune(options.retention, signal, progressed);
     if (writer === this.#writer && writer.needsBase && totals.gaps === gaps) this.#noteLoss();
     span?.setAttribute("backup.deleted", removed);
     const restMs = Math.max(pruneEveryMsMin, writer.listedCount * pruneMsPerObject);
@@ -344,8 +340,8 @@ export class Uploader {
     known.gap = beforeRevision === undefined ? undefined : { afterRevision: first.to.revision, beforeRevision };
   }
 
-  /** The archive no longer has the writer's position. The next tick lists it. */
-  #leave(): void {
+  /** The archive no longer ends at the writer's position. The next tick lists it. */
+  #leave({ isOvertaken }: ArchiveWriter): void {
     this.#writer = undefined;
     this.#context.known.checkpointMs = Number.NEGATIVE_INFINITY;
     this.#logJob.skipDelay();
@@ -353,7 +349,7 @@ export class Uploader {
     this.#baseJob.error = undefined;
     this.#logPace.forgetUpload();
     this.#basePace.forgetUpload();
-    this.#noteLoss();
+    if (!isOvertaken) this.#noteLoss();
   }
 
   #noteLoss(): void {

@@ -1,4 +1,4 @@
-import { ArchiveWriter, parseKey } from "@quorate/backup";
+import { ArchiveWriter, parseKey, writeVerification } from "@quorate/backup";
 import type { ClusterId, MemberId } from "@quorate/common";
 import { isModelWrite } from "@quorate/tests-harness";
 import { describe, expect, it, vi } from "vitest";
@@ -15,11 +15,49 @@ describe("continuous backup", () => {
   it("archives a write within the allowed lag, from one member", async () => {
     const { harness, target, put, pass, condition, findings } = await backedUpCluster();
     const revision = await put(3);
-    await pass(2000);
+    await pass(2500);
     expect(await target.ranges()).toEqual([[[1, revision]]]);
     expect(harness.founders.filter((id) => condition(id).uploader)).toEqual([harness.leader]);
     expect(condition()).toMatchObject({ archivedRevision: BigInt(revision), lagUs: 0n, error: "", basePending: false });
     expect(await findings()).toEqual([]);
+  });
+
+  it("uploads a steady stream of writes in at most 27 segments a minute, within the allowed lag", async () => {
+    const { target, put, pass, condition } = await backedUpCluster({ members: 1 });
+    const before = target.count("log");
+    for (let ms = 0; ms < 60_000; ms += 100) {
+      await put().then(() => pass(100));
+      expect(condition().lagUs).toBeLessThan(2_500_000n);
+    }
+    expect(target.count("log") - before).toBeLessThanOrEqual(27);
+  });
+
+  it("reports the last verification, and replaces a base that it has found unusable", async () => {
+    const { target, pass, condition } = await backedUpCluster({ members: 1 });
+    expect(condition()).toMatchObject({ verifiedTimeUs: 0n, verificationFailure: "" });
+    const basesToReplace = [...target.objects.keys()].filter((name) => name.includes("/base/"));
+    await writeVerification({ store: target, key: undefined }, { timeMs: 7, failure: "corrupt", basesToReplace });
+    await pass(20_000);
+    expect(condition()).toMatchObject({ verifiedTimeUs: 7000n, verificationFailure: "corrupt", error: "" });
+    expect(target.count("base")).toBe(2);
+  });
+
+  it("waits for a listing that lags, without an error or a second upload", async () => {
+    const { harness, target, put, pass, condition } = await backedUpCluster({ members: 1 });
+    await put().then(() => pass(3000));
+    const { list } = target;
+    const listed = new Set(target.objects.keys());
+    const lagging = vi.spyOn(target, "list").mockImplementation(async function* (prefix) {
+      for await (const object of list.call(target, prefix)) if (listed.has(object.name)) yield object;
+    });
+    await harness.must(await harness.led(), "Insight/BackupNow", {});
+    for (let second = 0; second < 8; second++) {
+      await pass(1000);
+      expect(condition()).toMatchObject({ basePending: true, error: "" });
+    }
+    lagging.mockRestore();
+    await pass(2000);
+    expect([condition().basePending, condition().error, target.count("base")]).toEqual([false, "", 2]);
   });
 
   it("uploads nothing while the cluster only elects, restarts and checkpoints leases", async () => {
@@ -82,7 +120,7 @@ describe("continuous backup", () => {
     const options = { ...shortMemory.options, snapshotCount: 10 };
     const { harness, target, put, pass } = await backedUpCluster({ ...shortMemory, options });
     const before = await put();
-    await pass(2000);
+    await pass(2500);
     const first = await harness.led();
     target.fault = () => "full";
     harness.cluster.network.partition([[first], harness.founders.filter((id) => id !== first)]);
@@ -179,7 +217,7 @@ describe("continuous backup", () => {
     expect(await put()).toBe(3);
     expect(condition().lagUs).toBeGreaterThan(6_000_000n);
     expect(await findings()).toEqual(["backup-lag"]);
-    await pass(25_000);
+    await pass(26_000);
     expect(condition().error).toBe("the backup target has not responded for 30s");
     expect(await stop(...harness.founders)).toBeLessThan(6000);
   });
@@ -192,7 +230,7 @@ describe("continuous backup", () => {
       members: 1,
     });
     const before = await put();
-    await pass(2000);
+    await pass(2500);
     target.fault = () => "full";
     for (let round = 0; round < 3; round++) {
       await put(30, large);
@@ -316,7 +354,7 @@ describe("continuous backup", () => {
 
   it("finds a segment that was lost earlier, reports the gap, and closes it with a base", async () => {
     const { target, put, pass, condition } = await backedUpCluster({ members: 1 });
-    for (let round = 0; round < 3; round++) await put().then(() => pass(2000));
+    for (let round = 0; round < 3; round++) await put().then(() => pass(2500));
     target.objects.delete([...target.objects.keys()].find((name) => /log.*-r3-/.test(name)) as string);
     await pass(12_000);
     expect(condition()).toMatchObject({ oldestRevision: 1n, gapAfterRevision: 2n, gapBeforeRevision: 4n });

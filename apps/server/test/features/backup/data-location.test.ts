@@ -12,8 +12,10 @@ it("tells a copy or a clone of a data directory from the original, until it is c
   const files = { original: filesBeside(join(root, "original/db")), copy: filesBeside(join(root, "copy/db")) };
   const at = (name: keyof typeof files, url = "http://a:2380") => readDataLocation(files[name], [url], logger as never);
   mkdirSync(join(root, "original"));
-  expect(at("original").hasChanged).toBe(false);
+  expect(at("original")).toMatchObject({ hasChanged: false, isRecorded: false });
+  at("original").confirm();
   await files.original.settled();
+  expect(at("original").isRecorded).toBe(true);
   cpSync(join(root, "original"), join(root, "copy"), { recursive: true });
   const found = [at("original"), at("original", "http://b:2380"), at("copy"), at("copy")];
   expect(found.map(({ hasChanged }) => hasChanged)).toEqual([false, true, true, true]);

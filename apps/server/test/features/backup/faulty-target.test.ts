@@ -63,7 +63,8 @@ describe.each(reasons)("a target with the fault %s", (fault, reason) => {
     const bases = countBases(target, () => fault);
     const made = await backedUpCluster(single, target);
     const revision = await made.put();
-    await made.pass(6000);
+    // A listing may lag by 15 seconds.
+    await made.pass(fault === "unlisted" ? 16_000 : 6000);
     expect(made.condition()).toMatchObject({ error: expect.stringContaining(reason), archivedRevision: 0n });
     expect([await made.findings(), bases.count]).toEqual([["backup-failing"], 0]);
     target.fault = () => undefined;

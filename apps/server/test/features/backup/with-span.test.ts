@@ -31,7 +31,7 @@ describe("the spans of continuous backup", () => {
     const { target, put, pass, spans } = await tracedBackup();
     target.fault = () => "full";
     await put();
-    await pass(2000);
+    await pass(2500);
     expect(spans("log").at(-1)?.status).toEqual({ code: SpanStatusCode.ERROR });
     expect(spans("log").at(-1)?.attributes).toEqual({ "error.type": "store/failed" });
   });

@@ -1,0 +1,29 @@
+// A clone of a member's disk has the same IDs and the same log as the original, so both can continue
+// one timeline. Their segments then hold different entries under the same indexes.
+import { Readable } from "node:stream";
+import { linkAfter } from "../format/content.js";
+import type { Overlap } from "./log-summary.js";
+import { type Archive, readSegment, unlessDamaged } from "./objects.js";
+
+const comparisonsAtOnce = 4;
+
+/** @returns the first overlap whose segments belong to different histories. */
+export async function findFork(archive: Archive, overlaps: readonly Overlap[]): Promise<Overlap | undefined> {
+  if (overlaps.length === 0) return undefined;
+  const isFork = async (overlap: Overlap): Promise<boolean> => {
+    const [one, other] = await Promise.all(
+      overlap.map(async (name) => {
+        const segment = await unlessDamaged(readSegment(archive, name));
+        return segment && linkAfter(segment.metadata.link, segment.entries, overlap[0].at.index);
+      }),
+    );
+    archive.onProgress?.();
+    return one !== undefined && other !== undefined && one.digest !== other.digest;
+  };
+  return Readable.from(overlaps)
+    .filter(isFork, { concurrency: comparisonsAtOnce })
+    .find(() => true);
+}
+
+/** The last entry that both histories surely share. */
+export const indexBeforeFork = ([one, other]: Overlap): number => Math.min(one.firstIndex, other.firstIndex) - 1;

@@ -1,0 +1,73 @@
+import type { Clock } from "@quorate/common";
+import type { Metadata } from "../format/content.js";
+import { type BaseName, type ObjectName, parseName } from "../format/names.js";
+import { allRanges, type Timeline } from "./catalog.js";
+import { findFork } from "./forks.js";
+import type { Overlap } from "./log-summary.js";
+import { type Archive, readBase, readHead, unlessDamaged } from "./objects.js";
+import type { BaseFacts } from "./retention.js";
+
+/** Without `monotonicMs`, retention goes by the times in the archive alone, and keeps more of a quiet history. */
+export type WriterClock = Pick<Clock, "wallMs"> & Partial<Pick<Clock, "monotonicMs">>;
+
+/** A listing that lacks more of the newest segments than this is not just late. */
+const unlistedSegmentsMax = 64;
+
+/** Reads objects of a writer's timeline to answer what their names cannot, and remembers the answers that stay true. */
+export class TimelineAudit {
+  readonly #clock: WriterClock;
+  /** When each base was first listed, on the monotonic clock. */
+  #basesKnownMs = new Map<string, number>();
+  /** A damaged base is not downloaded again each time that retention runs. */
+  #damagedBases = new Set<string>();
+  #harmlessOverlaps = new Set<string>();
+
+  constructor(clock: WriterClock) {
+    this.#clock = clock;
+  }
+
+  async isForked(archive: Archive, { log }: Timeline): Promise<boolean> {
+    const keyOf = (overlap: Overlap): string => overlap.map(({ name }) => name).join();
+    const unknown = log.overlaps.filter((overlap) => !this.#harmlessOverlaps.has(keyOf(overlap)));
+    if ((await findFork(archive, unknown)) !== undefined) return true;
+    this.#harmlessOverlaps = new Set(log.overlaps.map(keyOf));
+    return false;
+  }
+
+  async isWhole(archive: Archive, { name }: BaseName): Promise<boolean> {
+    if (this.#damagedBases.has(name)) return false;
+    const isWhole = (await unlessDamaged(readBase(archive, name, () => archive.onProgress?.()))) !== undefined;
+    if (!isWhole) this.#damagedBases.add(name);
+    return isWhole;
+  }
+
+  /** Whether the segments that end with `last` exist back to the entry after `index`. A listing can lack the newest ones. */
+  async leadsBack(archive: Archive, last: string, index: number): Promise<boolean> {
+    let name: string | undefined = last;
+    let needed = 0;
+    for (let count = 0; count < unlistedSegmentsMax; count++) {
+      const segment: ObjectName | undefined = name === undefined ? undefined : parseName(name);
+      if (segment?.kind !== "log" || segment.at.index < needed) return false;
+      if (segment.at.index <= index) return true;
+      const metadata: Metadata | undefined = await unlessDamaged(readHead(archive, segment.name));
+      if (metadata === undefined) return false;
+      archive.onProgress?.();
+      name = metadata.previous;
+      needed = segment.firstIndex - 1;
+      if (needed <= index) return true;
+    }
+    return false;
+  }
+
+  baseFacts(archive: Archive, timeline: Timeline): BaseFacts {
+    const names = allRanges(timeline).flatMap(({ bases }) => bases.map(({ name }) => name));
+    const monotonicMs = this.#clock.monotonicMs?.() ?? 0;
+    this.#basesKnownMs = new Map(names.map((name) => [name, this.#basesKnownMs.get(name) ?? monotonicMs]));
+    this.#damagedBases = new Set(names.filter((name) => this.#damagedBases.has(name)));
+    return {
+      nowMs: this.#clock.wallMs(),
+      knownForMs: ({ name }) => monotonicMs - (this.#basesKnownMs.get(name) ?? monotonicMs),
+      isWhole: (base) => this.isWhole(archive, base),
+    };
+  }
+}

@@ -1,0 +1,39 @@
+import { buffer } from "node:stream/consumers";
+import { type Archive, type Listed, readSegment } from "../archive/objects.js";
+import type { Segment } from "../format/content.js";
+import type { SegmentName } from "../format/names.js";
+
+/** At 50 ms for a request, this fetches over a thousand segments a second. */
+export const aheadSegmentsMax = 64;
+/** Segments wait as they are stored, so this also bounds the memory of those that compress well. */
+export const aheadBytesMax = 8_388_608;
+
+export type Fetched = Listed<SegmentName> & Readonly<{ read(): Promise<Segment> }>;
+
+/** Yields segments in the order of `names`, while the following ones are being downloaded. */
+export async function* readAhead(archive: Archive, names: AsyncIterable<Listed<SegmentName>>): AsyncGenerator<Fetched> {
+  const ended = new AbortController();
+  const waiting: Fetched[] = [];
+  let bytes = 0;
+  try {
+    for await (const name of names) {
+      while (waiting.length >= aheadSegmentsMax || (waiting.length > 0 && bytes + name.bytes > aheadBytesMax)) {
+        const next = waiting.shift() as Fetched;
+        bytes -= next.bytes;
+        yield next;
+      }
+      const signal = AbortSignal.any([ended.signal, ...(archive.signal ? [archive.signal] : [])]);
+      const download = buffer(archive.store.get(name.name, signal));
+      // Only `read` reports a failure, because a segment after the requested point is never read.
+      download.catch(() => {});
+      async function* stored(): AsyncGenerator<Uint8Array> {
+        yield await download;
+      }
+      waiting.push({ ...name, read: () => readSegment(archive, name, stored()) });
+      bytes += name.bytes;
+    }
+    yield* waiting;
+  } finally {
+    ended.abort();
+  }
+}

@@ -1,0 +1,69 @@
+import { allRanges, type Timeline } from "../archive/catalog.js";
+import type { Archive } from "../archive/objects.js";
+import type { VerificationRecord } from "../archive/verification-record.js";
+import { ArchiveError } from "../archive-error.js";
+import { selectTimelines } from "./choose-point.js";
+import { describeProblem } from "./problem.js";
+import type { ReplayPorts, ReplayProgress } from "./replay.js";
+import { planRestore } from "./restore-point.js";
+import { isAboutKey, type Verified, verifyTimeline } from "./verify.js";
+
+export type VerifiedArchive = Readonly<{
+  timelines: readonly (Verified & Readonly<{ id: string }>)[];
+  /** Sentences for the operator. There are none if and only if the latest point and every retained one can be restored. */
+  failures: readonly string[];
+  /** For `writeVerification`. Undefined if the key is wrong, because the result then says nothing about the archive. */
+  record: Omit<VerificationRecord, "timeMs"> | undefined;
+}>;
+
+type Ports = Omit<ReplayPorts, "onProgress"> &
+  Readonly<{
+    /** `share` is the part of the log that has been verified, from 0 to 1. */
+    onProgress?: ((progress: ReplayProgress, share: number) => void) | undefined;
+  }>;
+
+/**
+ * Verifies the named timeline, or else all, inside `directory`.
+ * @throws ArchiveError for an empty archive or an unknown timeline; the store's error.
+ */
+export async function verifyArchive(
+  archive: Archive,
+  given: Readonly<{ catalog: readonly Timeline[]; timelineId?: string | undefined; directory: string }>,
+  ports: Ports,
+): Promise<VerifiedArchive> {
+  const { catalog, timelineId, directory } = given;
+  const selected = selectTimelines(catalog, timelineId);
+  const refusals = await planRestore(archive, catalog, { kind: "latest" }, timelineId).then(
+    () => [],
+    (error: unknown) => (error instanceof ArchiveError ? [error.message] : Promise.reject(error)),
+  );
+  const startOf = ({ ranges, end }: Timeline): number => (ranges[0]?.from ?? end).index;
+  const total = selected.reduce((sum, timeline) => sum + timeline.end.index - startOf(timeline), 0);
+  let [finished, done] = [0, 0];
+  const timelines = [];
+  const basesToReplace = [];
+  for (const timeline of selected) {
+    const onProgress = (progress: ReplayProgress): void => {
+      if (progress.kind === "log") done = finished + progress.index - startOf(timeline);
+      ports.onProgress?.(progress, total === 0 ? 0 : done / total);
+    };
+    const verified = await verifyTimeline(archive, { timeline, directory }, { ...ports, onProgress });
+    finished += timeline.end.index - startOf(timeline);
+    timelines.push({ id: timeline.id, ...verified });
+    basesToReplace.push(...baseToReplace(timeline, verified));
+  }
+  const problems = timelines.flatMap((timeline) => timeline.problems);
+  const failures = [...new Set([...refusals, ...problems.map(describeProblem)])];
+  const hasOtherKey = problems.some(isAboutKey) && timelines.every(({ latest }) => latest === undefined);
+  return { timelines, failures, record: hasOtherKey ? undefined : { failure: failures[0], basesToReplace } };
+}
+
+/** The newest base, if it or the log after it is damaged. */
+function baseToReplace(timeline: Timeline, { problems, spare, latest }: Verified): string[] {
+  const range = allRanges(timeline).at(-1);
+  const base = range?.bases.at(-1);
+  if (range === undefined || base === undefined) return [];
+  const errors = [...spare, ...problems.map(({ error }) => error)];
+  const isDamaged = errors.some(({ fault }) => "object" in fault && fault.object === base.name);
+  return isDamaged || (latest?.index ?? -1) < range.to.index ? [base.name] : [];
+}

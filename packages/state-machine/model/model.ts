@@ -77,9 +77,7 @@ export class Model {
       (filters.some((bound) => (bound ?? 0n) !== 0n) ? faults.streamFilter : undefined) ??
       this.#checkReadable(request);
     if (fault !== undefined) return { error: fault };
-    const sorted = this.store.range(request);
-    // etcd's own order is only of use while the answer is one chunk; longer ones are told in key order here.
-    const { kvs, more, count } = sorted.kvs.length <= 10 ? sorted : this.store.range({ ...request, sortTarget: 0 });
+    const { kvs, more, count } = this.store.range(request);
     const chunks: PlainMessage[] = [];
     for (let from = 0, size = 10; ; from += size, size *= 2) {
       const isLast = from + size >= kvs.length;

@@ -146,6 +146,23 @@ describe("RangeStream over many keys", () => {
     expect([only, others]).toEqual([await harness.must("KV/Range", request), []]);
   });
 
+  it.each([
+    { title: "modification", sortTarget: 3, limit: 0n },
+    { title: "modification, with a limit", sortTarget: 3, limit: 25n },
+    { title: "value", sortTarget: 4, limit: 0n },
+  ])("has the order of a plain read in all its chunks, when it is sorted by $title", async ({ sortTarget, limit }) => {
+    const harness = await mustStart();
+    for (let i = 99; i >= 0; i--) await harness.must("KV/Put", { key: keyOf(i), value: `${(i * 37) % 100}` });
+    const request = { ...everything, sortTarget, limit };
+    const plain = kvsOf(await harness.must("KV/Range", request));
+    const call = harness.stream(pathOf("KV/RangeStream"), encodeRequest("KV/RangeStream", request));
+    await harness.settle();
+    const chunks = chunksOf(call);
+    expect(chunks.length).toBeGreaterThan(1);
+    expect(plain.map(({ key }) => key)).not.toEqual(plain.map(({ key }) => key).sort());
+    expect(chunks.flatMap(kvsOf)).toEqual(plain);
+  });
+
   it("forgets a stream whose client has gone", async () => {
     const harness = await mustStart();
     const call = await stalledStream(harness);

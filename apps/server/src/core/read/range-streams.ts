@@ -99,14 +99,6 @@ export class RangeStream implements PacedJob, RequestOwner {
 
   *#read(): Steps<RangeTotals> {
     const { snapshot, query, trace } = this.#call;
-    let { sort } = query;
-    // etcd sorts each chunk by itself and begins the next behind its last key, so that keys are
-    // missing or come twice. Here an answer of one chunk is sorted, and a longer one comes in the
-    // order of the keys.
-    if (sort !== undefined && sort.target !== "key" && (query.limit ?? Number.POSITIVE_INFINITY) > firstChunkKeys) {
-      const { count } = yield* snapshot.range({ ...query, countOnly: true }, () => {});
-      if (count > firstChunkKeys) sort = undefined;
-    }
     const take = (records: readonly Uint8Array[]): void => {
       this.#ahead.push(...records);
       this.#hold(lengthOf(records));
@@ -117,7 +109,7 @@ export class RangeStream implements PacedJob, RequestOwner {
         this.#wait = wait;
       },
     };
-    return yield* snapshot.range({ ...query, sort, pieces }, take, trace);
+    return yield* snapshot.range({ ...query, pieces }, take, trace);
   }
 
   get #chunkBytesMax(): number {

@@ -65,18 +65,29 @@ describe.each([inheritOwner, inheritOwnerInBackground])("%o", (inherit) => {
     expect([first, ...later].map(ownerOf)).toEqual([self, self, self, self]);
   });
 
-  it("leaves alone a file beside data that root's group can write, but not beside another group's", async () => {
+  it.each([
+    { data: 0o640, file: 0o600, folder: 0o700 },
+    { data: 0o660, file: 0o660, folder: 0o770 },
+    { data: 0o666, file: 0o666, folder: 0o777 },
+  ])("lets everybody who can write the data use a new file and directory: %o", async (modes) => {
+    const { directory, create } = prepare();
+    chmodSync(join(directory, "db"), modes.data);
+    mkdirSync(join(directory, "folder"), 0o700);
+    const paths = [create("file"), join(directory, "folder")];
+    for (const path of paths) await inherit(path);
+    expect(paths.map(ownerOf)).toEqual([owner, owner]);
+    const expected = self === 0 ? [modes.file, modes.folder] : [0o600, 0o700];
+    expect(paths.map((path) => lstatSync(path).mode & 0o777)).toEqual(expected);
+  });
+
+  it("shares a file with the group of the data, not with that of the directory", async () => {
     const { directory, create } = prepare();
     const database = join(directory, "db");
     chmodSync(database, 0o660);
-    if (self === 0) chownSync(database, owner, owner);
-    const inherited = create("inherited");
-    await inherit(inherited);
-    expect(ownerOf(inherited)).toBe(owner);
-    if (self === 0) chownSync(database, owner, 0);
+    if (self === 0) chownSync(database, owner, 2000);
     const path = create("file");
     await inherit(path);
-    expect(ownerOf(path)).toBe(self);
+    expect(lstatSync(path).gid).toBe(lstatSync(database).gid);
   });
 
   it("gives a file to the owner of a model, without any data", async () => {

@@ -1,5 +1,5 @@
 // What root creates in the data directory of another user. Run by anyone else, these tests show that nothing changes.
-import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
@@ -75,9 +75,6 @@ it.each(["-chown", "-dac_override,-dac_read_search", "-fowner"])(
     await host.stop();
     giveToOwner(host.data);
     for (const path of pathsIn(host.data)) chmodSync(path, 0o777);
-    // Without a private file of the owner, root would not try to give anything away.
-    writeFileSync(host.path("db"), "", { mode: 0o600 });
-    chownSync(host.path("db"), owner, -1);
     if (isRoot) host.binary = under(`setpriv --bounding-set=${dropped}`);
     await startAll([host]);
     await host.put("red");
@@ -86,6 +83,20 @@ it.each(["-chown", "-dac_override,-dac_read_search", "-fowner"])(
     await expectHealthy([host]);
   },
 );
+
+it("stays usable for its owner and for root without capabilities after a forced start on group-writable data", async () => {
+  const [host] = await launchHosts(1);
+  await host.stop();
+  giveToOwner(host.data);
+  for (const path of pathsIn(host.data)) chmodSync(path, lstatSync(path).isDirectory() ? 0o770 : 0o660);
+  await startAll([host], "--force-new-cluster");
+  await host.stop();
+  expectOwned(host.data);
+  if (isRoot) host.binary = under("setpriv --bounding-set=-all --inh-caps=-all");
+  await startAll([host]);
+  await host.put("red");
+  await expectHealthy([host]);
+});
 
 it.each(["restore", "first start"])(
   "stays usable for root without capabilities after a %s in volumes without data",

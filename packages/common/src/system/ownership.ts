@@ -1,6 +1,18 @@
 // Decides who owns a new file. What root adds to a service's existing data, as under sudo, must stay usable for that service.
 // A refused change of owner is never an error: containers and network file systems refuse it, and root can work without.
-import { accessSync, chmodSync, constants, lchownSync, lstatSync, readdirSync, type Stats, statSync } from "node:fs";
+import {
+  accessSync,
+  chmodSync,
+  closeSync,
+  constants,
+  fstatSync,
+  lchownSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  type Stats,
+  statSync,
+} from "node:fs";
 import { access, lchown, lstat, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import process from "node:process";
@@ -17,28 +29,50 @@ const dataName = /^(db|lock|owner\.(format|generation)|[\da-f]{16}-[\da-f]{16}\.
 /** Where a member's data is, seen from each directory in which it creates files. */
 const dataPlaces = (path: string): string[] => ["..", "../..", "../snap", "../member/snap"].map((to) => join(path, to));
 
-/** Root without capabilities may be the one who runs on data that its groups can write, and could not use the owner's new files. */
-function isPrivateTo(uid: number, file: Stats | undefined): boolean {
-  if (file?.isFile() !== true || file.uid !== uid) return false;
-  const isOwnGroup = file.gid === 0 || process.getgroups?.().includes(file.gid) === true;
-  return (file.mode & (constants.S_IWOTH | (isOwnGroup ? constants.S_IWGRP : 0))) === 0;
-}
+const isFileOf = (uid: number, file: Stats | undefined): file is Stats => file?.isFile() === true && file.uid === uid;
 
-function isBesideDataOf(uid: number, path: string): boolean {
-  return dataPlaces(path).some((place) =>
-    ifPermitted(() => readdirSync(place))?.some(
-      (name) => dataName.test(name) && isPrivateTo(uid, lstatSync(join(place, name), { throwIfNoEntry: false })),
-    ),
-  );
-}
-
-async function isBesideDataOfInBackground(uid: number, path: string): Promise<boolean> {
+/** @returns a file of the user's data beside `path`. */
+function findDataOf(uid: number, path: string): Stats | undefined {
   for (const place of dataPlaces(path)) {
-    for (const name of await readdir(place).catch(() => [])) {
-      if (dataName.test(name) && isPrivateTo(uid, await lstat(join(place, name)).catch(() => undefined))) return true;
+    for (const name of ifPermitted(() => readdirSync(place)) ?? []) {
+      const file = dataName.test(name) ? lstatSync(join(place, name), { throwIfNoEntry: false }) : undefined;
+      if (isFileOf(uid, file)) return file;
     }
   }
-  return false;
+  return undefined;
+}
+
+async function findDataInBackground(uid: number, path: string): Promise<Stats | undefined> {
+  for (const place of dataPlaces(path)) {
+    for (const name of await readdir(place).catch(() => [])) {
+      const file = dataName.test(name) ? await lstat(join(place, name)).catch(() => undefined) : undefined;
+      if (isFileOf(uid, file)) return file;
+    }
+  }
+  return undefined;
+}
+
+/** Linux's flag for a descriptor that only names a file. Closing it does not release the process's locks. */
+const pathOnly = 0o10000000;
+
+/**
+ * Lets those who can write the existing data through its group or as others use a new file too. The
+ * service may be one of them: a container often runs as an arbitrary user, or as root without capabilities.
+ * @returns the file whose owner and group the new one is to get.
+ */
+function shareLike(path: string, data: Stats, directory: Stats): Stats {
+  const classes = (data.mode & constants.S_IWGRP ? 0o070 : 0) | (data.mode & constants.S_IWOTH ? 0o007 : 0);
+  if (classes === 0 || process.platform !== "linux") return directory;
+  // A change by name would follow a link that the directory's owner has put there meanwhile.
+  const file = openSync(path, pathOnly | constants.O_NOFOLLOW);
+  try {
+    const created = fstatSync(file);
+    const granted = classes & (created.isDirectory() ? 0o777 : 0o666);
+    if (shouldInherit(created, directory)) chmodSync(`/proc/self/fd/${file}`, (created.mode & 0o7777) | granted);
+  } finally {
+    closeSync(file);
+  }
+  return data;
 }
 
 /** The directory's owner could have put a link to any of root's files in the place of the new one. */
@@ -57,7 +91,9 @@ export function inheritOwner(path: string, model?: string): void {
   ifPermitted(() => {
     const [created, owner] = [lstatSync(path), statSync(model ?? dirname(path))];
     if (!shouldInherit(created, owner)) return;
-    if (model !== undefined || isBesideDataOf(owner.uid, path)) changeOwner(path, created, owner);
+    if (model !== undefined) return changeOwner(path, created, owner);
+    const data = findDataOf(owner.uid, path);
+    if (data !== undefined) changeOwner(path, created, shareLike(path, data, owner));
   });
 }
 
@@ -68,8 +104,10 @@ export async function inheritOwnerInBackground(path: string, model?: string): Pr
     // One call at a time, because callers limit how many threads a stalled file system can hold.
     const [created, owner] = [await lstat(path), await stat(model ?? dirname(path))];
     if (!shouldInherit(created, owner)) return;
-    if (model === undefined && !(await isBesideDataOfInBackground(owner.uid, path))) return;
-    await lchown(path, owner.uid, owner.gid);
+    const data = model === undefined ? await findDataInBackground(owner.uid, path) : undefined;
+    if (model === undefined && data === undefined) return;
+    const { uid, gid } = data === undefined ? owner : shareLike(path, data, owner);
+    await lchown(path, uid, gid);
     await access(path, readAndWrite).catch(() => lchown(path, created.uid, created.gid));
   } catch {
     // The file stays root's.

@@ -98,7 +98,7 @@ function openBlockFile(
 ): BlockFile | undefined {
   const { directory = dirname(path), bytesMax = blockFileBytesMax } = blockFile ?? {};
   if (bytesMax === 0) return undefined;
-  const place = join(directory, `${basename(path)}.blocks`);
+  const place = join(directory, `${basename(path)}.blocks.quorate-tmp`);
   return new BlockFile({ path: place, bytesMax, indexBytesMax: caches?.blockIndexBytes }, ports);
 }
 

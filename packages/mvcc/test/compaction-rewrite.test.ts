@@ -27,7 +27,7 @@ afterEach(() => {
 const entries = entriesOf(300, (data, n) => ({
   value: n % 50 === 0 ? new Uint8Array(30_000) : n % 2 ? data.bytes(3000) : bytes(data.token(2000).repeat(3)),
 }));
-const isRewriting = (path: string): boolean => filesBeside(path).includes("db.backup-defrag");
+const isRewriting = (path: string): boolean => filesBeside(path).includes("db.backup-0.quorate-tmp");
 const savedBytesOf = (store: Mvcc): number => store.uncompressedBytes() - store.size().inUseBytes;
 /** A share of the keys is written twice, so that no two superseded rows are adjacent. */
 const scattered = (share: number) => entries.flatMap((entry, n) => (n % 10 < 10 * share ? [entry, entry] : [entry]));

@@ -20,7 +20,7 @@ const formats: DataFormat[] = isQuick ? [2] : [1, 2];
 const small = entriesOf(900, (_, n) => ({ lease: n % 5 === 0 ? ((BigInt(n % 7) + 1n) as LeaseId) : undefined }));
 /** More than one slice of each index and of the history. */
 const many = entriesOf(14_000, (data, n) => ({ value: data.bytes(20), lease: n % 9 ? undefined : (7n as LeaseId) }));
-const isRewriting = (path: string): boolean => filesBeside(path).includes("db.backup-defrag");
+const isRewriting = (path: string): boolean => filesBeside(path).includes("db.backup-0.quorate-tmp");
 
 async function fragmented(options: Partial<MvccOptions> = {}, ports: Partial<MvccPorts> = {}, entries = small) {
   const path = options.path ?? `${scratchDirectory()}/db`;
@@ -95,7 +95,7 @@ describe("a defragmentation", () => {
     let [before, changedBytes] = [Buffer.alloc(0), 0];
     hooks.between = () => {
       if (!isRewriting(path)) return;
-      const now = readFileSync(`${path}.backup-defrag`);
+      const now = readFileSync(`${path}.backup-0.quorate-tmp`);
       for (let at = 0; at < before.length; at += 4096) {
         if (now.compare(before, at, at + 4096, at, at + 4096) !== 0) changedBytes += 4096;
       }

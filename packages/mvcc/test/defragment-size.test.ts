@@ -128,7 +128,7 @@ describe("a defragmentation without space for a second file", () => {
   ) {
     const disk = { bytes: Number.POSITIVE_INFINITY, freeMin: Number.POSITIVE_INFINITY };
     const used = (): number => {
-      const files = ["", "-wal", ".backup-defrag"].map((end) => statSync(path + end, { throwIfNoEntry: false }));
+      const files = ["", "-wal", ".backup-0.quorate-tmp"].map((end) => statSync(path + end, { throwIfNoEntry: false }));
       return files.reduce((sum, file) => sum + (file?.size ?? 0), 0);
     };
     const scheduleWrite = (run: () => void): void => {

@@ -226,6 +226,19 @@ describe("a store that died during a backup", () => {
     expect(existsSync(`${directory}/db.backup-7.quorate-tmp`)).toBe(false);
     await mvcc.close();
   });
+
+  it("keeps an operator's files beside the database, also during a defragmentation", async () => {
+    const path = `${scratchDirectory()}/db`;
+    const names = ["backup-defrag", "backup-defrag-wal", "backup-link", "backup-1", "probe"].map(
+      (end) => `${path}.${end}`,
+    );
+    for (const name of names) writeFileSync(name, name);
+    const mvcc = mustOpen({ path });
+    put(mvcc, "a", "1");
+    await mvcc.defragment();
+    await mvcc.close();
+    expect(names.map((name) => readFileSync(name, "utf8"))).toEqual(names);
+  });
 });
 
 describe.each([{ storeThread: false }, { storeThread: true }])("a failure of the store with %o", ({ storeThread }) => {

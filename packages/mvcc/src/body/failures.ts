@@ -1,7 +1,7 @@
 import { isNoSpace } from "@quorate/common";
 import type { MvccFault } from "../mvcc-error.js";
 import { corruptionOf } from "./verify/corruption.js";
-import { probeSpace } from "./file/files.js";
+import { backupPath, probeSpace } from "./file/files.js";
 import type { BodyJob } from "./jobs.js";
 import { isCorruption } from "./format/schema.js";
 
@@ -81,7 +81,7 @@ const ambiguousCodes: ReadonlySet<unknown> = new Set([
 export function withSystemCause(path: string, error: unknown, probe: (path: string) => void = probeSpace): unknown {
   if (!ambiguousCodes.has((error as { code?: unknown } | undefined)?.code)) return error;
   try {
-    probe(`${path}.probe`);
+    probe(backupPath(path, "probe"));
   } catch (cause) {
     // Node's own message for a used-up quota is "unknown error".
     const message = "no space, inodes or quota left on the disk";

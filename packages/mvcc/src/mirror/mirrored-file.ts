@@ -45,7 +45,10 @@ export class MirroredFile {
     const { lastSeq } = state;
     const revision = state.revision as Revision;
     this.#fences = new Fences(readFences(db));
-    const blocks = new BlockFile({ path: `${path}.blocks-${threadId}`, bytesMax: blockFileBytesMax }, ports);
+    const blocks = new BlockFile(
+      { path: `${path}.blocks-${threadId}.quorate-tmp`, bytesMax: blockFileBytesMax },
+      ports,
+    );
     const file = { fences: this.#fences, reader: this.#reader, file: blocks };
     this.#blocks = new BlockCache(file, { bytesMax: Math.floor(cacheBytes / 2), lastSeq, worthLoading });
     const layer = { applied: noEntry, revision, compacted: undefined, lastSeq };

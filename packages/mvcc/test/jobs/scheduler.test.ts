@@ -114,7 +114,10 @@ describe("a failure", () => {
         cause,
         message: "no space, inodes or quota left on the disk",
       });
-      expect([withSystemCause("/db", undefined, probe), probe.mock.calls]).toEqual([undefined, [["/db.probe"]]]);
+      expect([withSystemCause("/db", undefined, probe), probe.mock.calls]).toEqual([
+        undefined,
+        [["/db.backup-probe.quorate-tmp"]],
+      ]);
     },
   );
 

@@ -121,14 +121,14 @@ it("a member serves writes, reads, a watch and snapshots during defragmentations
   const { hash } = await call(member, "maintenance/hashkv");
   const watcher = watchFiles(dirname(databaseOf(member)));
   const defragmenting = call(member, "maintenance/defragment").catch(() => {});
-  for await (const [, name] of on(watcher, "change")) if (name === "db.backup-defrag") break;
+  for await (const [, name] of on(watcher, "change")) if (name === "db.backup-0.quorate-tmp") break;
   await member.stop("SIGKILL");
   watcher.close();
   await Promise.all([defragmenting, watching]);
   member.start();
   await until("the restart", () => call(member, "kv/range", { key }));
   expect((await call(member, "maintenance/hashkv")).hash).toBe(hash);
-  expect(existsSync(`${databaseOf(member)}.backup-defrag`)).toBe(false);
+  expect(existsSync(`${databaseOf(member)}.backup-0.quorate-tmp`)).toBe(false);
 });
 
 it("on a nearly full disk, a defragmentation frees what it can and says what it could not", async (context) => {

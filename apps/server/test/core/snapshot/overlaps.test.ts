@@ -58,7 +58,7 @@ async function overlap(first: Name, second: Name, freeBytes: number): Promise<st
   apply((one) => one.put({ key: Buffer.from("k"), value: Buffer.from("0"), lease: undefined }));
   await Promise.all([mvcc.flush(), clock.advance(10)]);
   void begin(first, 1);
-  for (let ms = 0; ms < 20 && !readdirSync(directory).includes("db.backup-defrag"); ms++) await clock.advance(1);
+  for (let ms = 0; ms < 20 && !readdirSync(directory).includes("db.backup-0.quorate-tmp"); ms++) await clock.advance(1);
   sliceMs = 1;
   void begin(second, 2);
   await clock.advance(1500);

@@ -130,19 +130,19 @@ export function rewriteFile(path: string, length: number): void {
 
 const backupMark = ".backup-";
 
-/** The name of a backup's temporary file, beside the database. */
-export function backupPath(path: string, number: number): string {
-  return `${path}${backupMark}${number}.quorate-tmp`;
+/** The name of a temporary file beside the database. Its suffix tells it from an operator's own copies. */
+export function backupPath(path: string, label: number | "link" | "probe"): string {
+  return `${path}${backupMark}${label}.quorate-tmp`;
 }
 
-/** The name of the file that a defragmentation writes. It is that of a backup, so that earlier releases remove it too. */
+/** The name of the file that a defragmentation writes. Backups count from 1, and earlier releases remove this name too. */
 export function rewritePath(path: string): string {
-  return `${path}${backupMark}defrag`;
+  return backupPath(path, 0);
 }
 
 /** No rename can replace a mount point. Device numbers do not show every bind mount, but no hard link can cross one. */
 export function isMountPoint(path: string): boolean {
-  const link = `${path}${backupMark}link`;
+  const link = backupPath(path, "link");
   try {
     linkSync(path, link);
     return false;
@@ -153,7 +153,7 @@ export function isMountPoint(path: string): boolean {
   }
 }
 
-const temporaryName = /^(\d+\.quorate-tmp|defrag|link)(-wal|-shm|-journal)?$/;
+const temporaryName = /^(\d+|link|probe)\.quorate-tmp(-wal|-shm|-journal)?$/;
 
 /** Removes the temporary files of a process that has ended in the middle of a copy or a rewrite. */
 export function removeStaleBackups(path: string, logger: Logger): void {

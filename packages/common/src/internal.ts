@@ -4,6 +4,7 @@ export { cgroupsOf, type ReadText, readText } from "./system/cgroup.js";
 export { containerMemory } from "./system/container-memory.js";
 export { FileLocks, type Unlock } from "./system/file-locks.js";
 export { copyOwnerAndMode, inheritOwner, inheritOwnerInBackground } from "./system/ownership.js";
+export { findDirectoryProblem, findPathFlagProblem, findPathProblem } from "./system/path-encoding.js";
 export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";
 export { checkOptionNames } from "./arguments.js";
 export { copyBytes } from "./bytes.js";

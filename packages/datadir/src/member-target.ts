@@ -1,5 +1,7 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
+import { withCode } from "@quorate/common";
+import { findDirectoryProblem } from "@quorate/common/internal";
 import { DatadirError } from "./datadir-error.js";
 
 /** Where a member is to be made. `walDir` undefined: the log goes beside the database. */
@@ -22,6 +24,8 @@ export function targetPaths({ dataDir, walDir }: MemberTarget): TargetPaths {
 }
 
 function realPath(path: string): string {
+  const problem = findDirectoryProblem(path);
+  if (problem !== undefined) throw withCode("datadir/path-not-utf8", new Error(problem));
   const absolute = resolve(path);
   const existing = nearestExisting(absolute);
   return join(realpathSync(existing), absolute.slice(existing.length));

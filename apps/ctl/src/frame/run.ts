@@ -7,6 +7,7 @@ import { type Forms, formNamed, printForm } from "../output/forms.js";
 import { Page } from "../output/page.js";
 import { styled } from "../output/terminal-text.js";
 import { ClosedPipe, type World } from "../world.js";
+import { checkPaths } from "./check-paths.js";
 import type { Command, CommandContext } from "./command.js";
 import { applyEnvironment, debugLines } from "./environment.js";
 import { type FoundCommand, findCommand } from "./find-command.js";
@@ -46,6 +47,7 @@ async function runFound(found: FoundCommand, world: World): Promise<number> {
     world.stdout.write(helpText(path, (heading) => styled(heading, "bold", world.stdout, world)));
     return ExitCode.Success;
   }
+  checkPaths(command, parsed);
   requireMemory(world, command.memoryBytes ?? path[0]?.memoryBytes ?? 0);
   const call = new Call(command, parsed, world);
   try {
@@ -122,6 +124,7 @@ class Call implements CommandContext<FlagTable> {
 
   async connect(): Promise<Session> {
     applyEnvironment(globalFlags, this.#parsed, this.#command.variables ?? [], this.world);
+    checkPaths(this.#command, this.#parsed);
     if (this.globals.debug) this.world.stderr.write(debugLines(globalFlags, this.#parsed.values));
     return this.connectTo({});
   }

@@ -1,3 +1,4 @@
+import { findPathFlagProblem } from "@quorate/common/internal";
 import { hideUrlPasswords } from "@quorate/telemetry/internal";
 import { clusterOfOne, type MemberUrl, parseUrls } from "@quorate/datadir";
 import { buildConfig } from "./build-config.js";
@@ -87,6 +88,8 @@ function refused(error: string, lines: readonly LogLine[], log: LogSettings): Co
 function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
   const path = String(flags.get("config-file") ?? "") || (input.environment.ETCD_CONFIG_FILE ?? "");
   if (path === "") return gatherEnvironment(input.environment, flags);
+  const pathProblem = findPathFlagProblem([["config-file", path]]);
+  if (pathProblem !== undefined) return refused(pathProblem, [], defaultLogSettings);
   const file = parseConfigFile(path, input.readFile);
   if (file.kind === "invalid") return refused(file.error, [], defaultLogSettings);
   if (file.kind === "plain") return end({ exitCode: 1, stderr: file.text });
@@ -158,6 +161,9 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   const { given, ...former } = translateFormer(sources.given, sources.sourceOf);
   const isGiven = (name: SettingName): boolean => given.has(name);
   const settings = withDefaults(given, isFromFile);
+  // This comes first, because the log's own file could be among them.
+  const pathProblem = findPathFlagProblem(Object.entries(settings));
+  if (pathProblem !== undefined) return refused(pathProblem, sources.lines, defaultLogSettings);
   const parsedLog = parseLogSettings(settings);
   if (parsedLog.kind === "panic")
     return end({ exitCode: 2, stderr: `panic: ${parsedLog.text}\n`, lines: sources.lines });

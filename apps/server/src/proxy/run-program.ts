@@ -1,3 +1,4 @@
+import { findPathFlagProblem } from "@quorate/common/internal";
 import { noticeReady, noticeStopping } from "../process/init-notice.js";
 import { stopOnSignals } from "../process/signals.js";
 import { CannotStart } from "./cannot-start.js";
@@ -36,6 +37,8 @@ async function run<Table extends FlagTable>(name: ProgramName, plan: Plan<Table>
   const flags = readFlags(words.toSpliced(at, 1), plan.table);
   if (flags.kind === "help") return world.writeOut(flagsHelpOf(name, plan.table));
   if (flags.kind === "wrong") return refuse(`${flags.message}; "etcd ${name} start --help" lists the flags`, ports);
+  const pathProblem = findPathFlagProblem(Object.entries(flags.values));
+  if (pathProblem !== undefined) return refuse(pathProblem, ports);
   try {
     supervise(await plan.start(flags.values, ports), ports);
   } catch (error) {

@@ -1,7 +1,7 @@
 import { accessSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isNoSpace } from "@quorate/common";
-import { inheritOwner } from "@quorate/common/internal";
+import { findDirectoryProblem, inheritOwner } from "@quorate/common/internal";
 import { type Directories, unfinishedRestoreIn } from "@quorate/datadir";
 import type { LogLine } from "../config/log-line.js";
 import { repairPath } from "../failure/advice.js";
@@ -62,6 +62,8 @@ function begin(path: string, isEmpty: boolean, before: readonly LogLine[]): Data
 
 /** Makes the directories that are missing, and tries to write into them. @returns warnings, or why the start cannot go on. */
 export function prepareDirectories(directories: Directories): readonly LogLine[] | StartFailure {
+  const pathProblem = [directories.snapshots, directories.log].map(findDirectoryProblem).find(Boolean);
+  if (pathProblem !== undefined) return bootstrapFailed(pathProblem);
   const lines: LogLine[] = [];
   const wanted = [
     [directories.data, "cannot access data directory"],

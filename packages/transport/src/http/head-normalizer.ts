@@ -10,20 +10,30 @@ const keptCharsMax = 256;
  * Completes the bare line feeds in request heads, which Go accepts and Node's strict parser refuses. Node's lenient parser
  * would accept them in chunk framing too, which allows request smuggling. Bodies pass unchanged, and the strict parser still
  * validates everything.
+ *
+ * It also splits the input after a request that offers an upgrade. Node's parser drops the rest of
+ * its input there, even if the offer is declined, so pipelined requests would get no response.
  */
 export class HeadNormalizer {
   #state: "requestLine" | "headers" | "chunkSize" | "trailers" = "requestLine";
   #bodyBytes = 0;
   #contentLength = 0;
   #isChunked = false;
+  #offersUpgrade = false;
   #line = "";
   #endsInReturn = false;
 
-  /** @returns `input` itself if it needs no change. */
-  normalize(input: Buffer): Buffer {
+  /** @returns pieces that the parser must get one at a time: just `input` if it needs no change. */
+  normalize(input: Buffer): Buffer[] {
+    const pieces: Buffer[] = [];
     const parts: Buffer[] = [];
     let copied = 0;
     for (let at = 0; at < input.length; ) {
+      if (this.#offersUpgrade && this.#state === "requestLine" && this.#bodyBytes === 0) {
+        this.#offersUpgrade = false;
+        if (at > 0) pieces.push(Buffer.concat([...parts.splice(0), input.subarray(copied, at)]));
+        copied = at;
+      }
       if (this.#bodyBytes > 0) {
         const skipped = Math.min(this.#bodyBytes, input.length - at);
         this.#bodyBytes -= skipped;
@@ -43,7 +53,7 @@ export class HeadNormalizer {
       }
       this.#endLine();
     }
-    return copied === 0 ? input : Buffer.concat([...parts, input.subarray(copied)]);
+    return [...pieces, copied === 0 ? input : Buffer.concat([...parts, input.subarray(copied)])];
   }
 
   #endLine(): void {
@@ -66,6 +76,7 @@ export class HeadNormalizer {
       this.#bodyBytes = this.#isChunked ? 0 : this.#contentLength;
     } else if (/^content-length:/i.test(line)) this.#contentLength = Number(line.slice(line.indexOf(":") + 1));
     else if (/^transfer-encoding:/i.test(line)) this.#isChunked = true;
+    else if (/^upgrade:/i.test(line)) this.#offersUpgrade = true;
   }
 }
 
@@ -80,7 +91,11 @@ function withoutPadding(line: string): string {
  */
 export function normalizeInput(socket: Socket, normalizer: HeadNormalizer): () => void {
   const { push } = socket;
-  socket.push = (input: Buffer | null) => push.call(socket, input && normalizer.normalize(input));
+  socket.push = (input: Buffer | null) => {
+    let hasRoom = false;
+    for (const piece of input === null ? [null] : normalizer.normalize(input)) hasRoom = push.call(socket, piece);
+    return hasRoom;
+  };
   // Node's parser reads directly from the system unless somebody else listens for data.
   const ignore = (): void => {};
   socket.on("data", ignore).off("data", ignore);

@@ -70,7 +70,7 @@ export class Http1Server {
     const [known, method] = knownMethod(bytes);
     if (method !== undefined) this.methods.set(socket, method);
     const normalizer = new HeadNormalizer();
-    if (known.length > 0) socket.unshift(normalizer.normalize(known));
+    if (known.length > 0) for (const piece of normalizer.normalize(known).reverse()) socket.unshift(piece);
     this.server ??= this.open();
     this.server.emit("connection", socket);
     this.stopNormalizing.set(socket, normalizeInput(socket, normalizer));

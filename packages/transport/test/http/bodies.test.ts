@@ -86,7 +86,7 @@ it.each([
   ["\r\nContent-Length: 1\r\n\r\n", ""],
   ["A\r\nContent-Length: 9\r\nTransfer-Encoding: chunked\r\n\r\n", "1\n\n\n\na\n0123456789\n\n0\nA: b\nC: d\n\n"],
 ])("a body keeps its bare line feeds, and the next heads get whole line ends (%#)", (head, body) => {
-  const normalized = new HeadNormalizer().normalize(Buffer.from(`${head}${body}${"B\n\n".repeat(2)}`));
+  const normalized = Buffer.concat(new HeadNormalizer().normalize(Buffer.from(`${head}${body}${"B\n\n".repeat(2)}`)));
   expect(normalized.toString()).toBe(`${head}${body}${"B\r\n\r\n".repeat(2)}`);
 });
 

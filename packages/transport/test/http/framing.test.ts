@@ -47,7 +47,8 @@ it("normalizes the same wherever the input is cut", () => {
   for (let size = 1; size <= input.length; size++) {
     const normalizer = new HeadNormalizer();
     let output = "";
-    for (let at = 0; at < input.length; at += size) output += normalizer.normalize(input.subarray(at, at + size));
+    for (let at = 0; at < input.length; at += size)
+      output += Buffer.concat(normalizer.normalize(input.subarray(at, at + size)));
     expect(output).toBe(pipeline.replaceAll("$", "\r\n"));
   }
 });

@@ -297,6 +297,23 @@ describe("a call", () => {
   });
 });
 
+describe("requests that are pipelined behind a declined upgrade", () => {
+  const offer = ["Connection: Upgrade", "Upgrade: h2c"];
+  const echo: HttpHandler = async (asked) => new Response(`<${new URL(asked.url).pathname}>`);
+
+  it.each([
+    ["without a body", request("GET /1", ...offer)],
+    ["with a body", `${request("POST /1", ...offer, "Content-Length: 2")}{}`],
+    ["with a chunked body", `${request("POST /1", ...offer, "Transfer-Encoding: chunked")}2\r\n{}\r\n0\r\n\r\n`],
+    ["with bare line feeds", request("GET /1", ...offer).replaceAll("\r", "")],
+  ])("all get their responses, at the start of a connection and later: %s", async (_, first) => {
+    const text = first + request("GET /2", ...offer) + request("GET /3");
+    const { socket, output } = await connect(text, echo);
+    expect(output.match(/<.*?>/g)).toEqual(["</1>", "</2>", "</3>"]);
+    expect((await socket.exchange(text)).match(/<.*?>/g)).toEqual(["</1>", "</2>", "</3>"]);
+  });
+});
+
 describe("a WebSocket", () => {
   const message = (text: string) => `\x81${String.fromCharCode(0x80 + text.length)}\0\0\0\0${text}`;
   async function open() {

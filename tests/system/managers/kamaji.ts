@@ -113,7 +113,7 @@ export async function checkKamajiSwap(etcdImage: string, image: string): Promise
   const members = await install(cluster, etcdImage);
   const migration = (verb: string) => members.ask(first, ["migration", verb], join(root, "bin/quoratectl"));
   const voters = await members.voters(first);
-  assert.match(await migration("check"), /^Migration is safe/m);
+  assert.match(await migration("check"), /^No obstacle was found/m);
 
   await apply(statefulSet(cluster, members, image));
   await kubectl("rollout", "status", `statefulset/${cluster}`, "--timeout=5m");

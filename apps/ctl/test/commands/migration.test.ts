@@ -25,6 +25,7 @@ type Etcd = {
   /** The status with which HashKV fails. */
   hashStatus?: number;
   isCompacted?: boolean;
+  isLearner?: boolean;
 };
 type Cluster = {
   all?: Etcd;
@@ -59,6 +60,7 @@ function run(
     Member.create({
       ID,
       name: `m${ID}`,
+      isLearner: at(`${ID}`).isLearner ?? false,
       clientURLs: [`http://127.0.0.1:${ID}`],
       peerURLs: certificates ? [`https://peer:${ID}`] : [],
     }),
@@ -126,6 +128,18 @@ test.each([
   expect(cluster.hashed).toEqual(["m2 at 9", "m3 at 9", "m1 at 9"]);
 });
 
+test.each<[string[], Cluster, boolean | null, RegExp]>([
+  [["--compare"], {}, true, /^Migration is safe\.$/],
+  [[], { last: { hash: 2 } }, null, /^No obstacle was found, but the members' data has not been compared/],
+  [["--compare"], { last: { hash: 2, isLearner: true } }, null, /^No obstacle .* the data of learners: m3/],
+  [["--compare"], { last: { hash: 2 } }, false, /^\w+ +behaviour/],
+])("check %j calls only data safe that it has compared: %j", async (flags, cluster, safe, lastLine) => {
+  const { exitCode, stdout } = await run(["check", ...flags], cluster);
+  expect(exitCode).toBe(safe === false ? 1 : 0);
+  expect(stdout.trimEnd().split("\n").at(-1)).toMatch(lastLine);
+  expect(JSON.parse((await run(["check", ...flags, "-w", "json"], cluster)).stdout).safe).toBe(safe);
+});
+
 test.each([4, 14])("after HashKV has failed with status %d, no member is asked again", async (hashStatus) => {
   const hashed: string[] = [];
   const { stdout } = await run(["check", "--compare"], { last: { hashStatus }, hashed });
@@ -186,7 +200,7 @@ test.each([
   ["abc.12", "simple"],
   ["a.b.c", "jwt"],
 ])("the token %s is of type %s", async (token, type) => {
-  const { stdout } = await run(["check", "--user=root:pw", "-w", "json"], { token });
+  const { stdout } = await run(["check", "--compare", "--user=root:pw", "-w", "json"], { token });
   expect(JSON.parse(stdout)).toMatchObject({ safe: true, authentication: { enabled: true, token_type: type } });
 });
 

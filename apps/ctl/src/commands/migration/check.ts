@@ -8,7 +8,7 @@ import { compareFlag, costOfComparison } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
 import { peerFindings } from "./peer-findings.js";
 import { releaseFindings } from "./release-findings.js";
-import { clusterVersionOf, connectWithoutArguments, surveyCluster } from "./survey.js";
+import { clusterVersionOf, connectWithoutArguments, nameOf, type Survey, surveyCluster } from "./survey.js";
 
 export const migrationCheck = defineCommand({
   name: "check",
@@ -17,7 +17,8 @@ export const migrationCheck = defineCommand({
 authentication, certificates, peer URLs, and the requests that these etcd releases apply differently from Quorate. Fails if migration is unsafe.
 
 One endpoint is enough if the members' advertised client URLs are reachable. With authentication, it needs the root role.
-The members' data is compared only with --compare, because etcd applies no writes while it computes a hash.`,
+The members' data is compared only with --compare, because etcd applies no writes while it computes a hash.
+Without that comparison, the command does not call the migration safe.`,
   flags: compareFlag,
   async run(context) {
     const survey = await surveyCluster(context, await connectWithoutArguments(context));
@@ -33,17 +34,18 @@ The members' data is compared only with --compare, because etcd applies no write
       ...(await peerFindings(survey)),
       ...ofReleases.filter(({ check }) => check !== "versions"),
     ];
-    const isSafe = findings.every(({ result }) => result !== "unsafe");
+    const isUnsafe = findings.some(({ result }) => result === "unsafe");
+    const unverified = findUnverified(survey, context.flags);
     const upgrade = requiredUpgrade(findings);
     const rows = findings.map(({ result, check, message }) => [result, check, harmless(message)] as const);
     context.print({
       simple(page) {
         for (const [result, check, message] of rows) page.line(`${result.padEnd(9)}${check.padEnd(16)}${message}`);
-        if (isSafe) page.line(releases.length > 0 ? "Migration is safe." : "No member runs etcd.");
+        if (!isUnsafe) page.line(releases.length > 0 ? (unverified ?? "Migration is safe.") : "No member runs etcd.");
       },
       table: () => ({ header: ["result", "check", "message"], rows }),
       json: () => ({
-        safe: isSafe,
+        safe: isUnsafe ? false : unverified === undefined ? true : null,
         required_upgrade: upgrade ?? null,
         cluster_version: clusterVersion,
         members: survey.reached.map(({ member, endpoint, runs, status }) => {
@@ -53,11 +55,20 @@ The members' data is compared only with --compare, because etcd applies no write
         findings,
       }),
     });
-    if (isSafe) return undefined;
+    if (!isUnsafe) return undefined;
     const advice = upgrade === undefined ? "" : `; upgrade all etcd members to ${upgrade} or later`;
     throw new CommandFailure(ExitCode.Error, `migration is unsafe${advice}`);
   },
 });
+
+/** @returns the conclusion of a check that has found no obstacle, unless it has compared all members' data. */
+function findUnverified({ reached }: Survey, { compare }: Readonly<{ compare: boolean }>): string | undefined {
+  const found = "No obstacle was found, but";
+  if (!compare) return `${found} the members' data has not been compared. Add --compare before the first swap.`;
+  const learners = reached.filter(({ member }) => member.isLearner).map(nameOf);
+  if (learners.length === 0) return undefined;
+  return harmless(`${found} this command cannot compare the data of learners: ${learners.join(", ")}.`);
+}
 
 function requiredUpgrade(findings: readonly Finding[]): string | undefined {
   const upgrades = findings.flatMap(({ result, upgrade }) => (result === "unsafe" ? (upgrade ?? []) : []));

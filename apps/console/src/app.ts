@@ -1,31 +1,57 @@
-import { signal } from "@preact/signals";
+import { type Signal, signal } from "@preact/signals";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { CommandSetting } from "./commands/command.js";
 import { Drafts } from "./keys/drafts.js";
-import { Connection } from "./member/connection.js";
+import type { Connection } from "./member/connection.js";
 import { Health } from "./member/health.js";
 import { Insight } from "./member/insight.js";
-import { Session } from "./member/session.js";
+import type { Session } from "./member/session.js";
 import { Store } from "./member/store.js";
+import { CurrentWatch } from "./watching/live-watch.js";
 
-/** What all screens share. */
-export class App {
-  readonly connection = new Connection();
-  readonly session = new Session(this.connection);
-  readonly health = new Health(this.connection);
-  readonly insight = new Insight(this.connection);
-  readonly store = new Store(this.connection);
-  readonly drafts = new Drafts(sessionStorage);
+/** What outlives a login. It holds nothing that a user has loaded or typed. */
+export type Page = Readonly<{
+  connection: Connection;
+  session: Session;
   /** Set by the member: nobody is offered a change, whatever his rights. */
-  readonly isReadOnly = signal(false);
+  isReadOnly: Signal<boolean>;
+}>;
+
+/** What all screens share. Each user gets a new one, so nothing in it can reach the next. */
+export class App {
+  readonly connection: Connection;
+  readonly session: Session;
+  readonly isReadOnly: Signal<boolean>;
+  readonly user: string | undefined;
+  readonly health: Health;
+  readonly insight: Insight;
+  readonly store: Store;
+  readonly watch: CurrentWatch;
+  readonly drafts = new Drafts(sessionStorage);
   /** What was done last, for everybody to read or hear. */
   readonly notice = signal<string | undefined>(undefined);
 
+  constructor({ connection, session, isReadOnly }: Page) {
+    this.connection = connection;
+    this.session = session;
+    this.isReadOnly = isReadOnly;
+    this.user = session.user.peek();
+    this.health = new Health(connection);
+    this.insight = new Insight(connection);
+    this.store = new Store(connection, session.rights);
+    this.watch = new CurrentWatch(connection);
+  }
+
   /** Where commands go, and whose they are. */
   get commandSetting(): CommandSetting {
-    const { origin } = this.connection;
-    return { endpoint: origin.value || location.origin, user: this.session.user.value };
+    return { endpoint: this.connection.origin.value || location.origin, user: this.user };
+  }
+
+  /** Removes what would outlast this object. */
+  end(): void {
+    this.drafts.clear();
+    this.watch.end();
   }
 }
 

@@ -1,17 +1,32 @@
+import { signal } from "@preact/signals";
 import { render } from "preact";
 import { App, AppProvider } from "./app.js";
+import { Connection } from "./member/connection.js";
+import { Session } from "./member/session.js";
+import { keepFocusIn } from "./parts/keep-focus.js";
+import { forgetRouteValues } from "./route.js";
 import { Shell } from "./shell.js";
 import "./style/base.css";
 import "./style/parts.css";
 import "./style/screens.css";
 
-const app = new App();
-const page = document.getElementById("page");
-if (page !== null) {
+const connection = new Connection();
+const page = { connection, session: new Session(connection), isReadOnly: signal(false) };
+const root = document.getElementById("page") ?? document.body;
+let app: App | undefined;
+
+keepFocusIn(root);
+// Everything that was loaded or typed belongs to one user, so the page is built anew for the next.
+page.session.user.subscribe(() => {
+  render(null, root);
+  app?.end();
+  // A link that was opened before the first login is still wanted.
+  if (app?.user !== undefined) forgetRouteValues();
+  app = new App(page);
   render(
     <AppProvider value={app}>
       <Shell />
     </AppProvider>,
-    page,
+    root,
   );
-}
+});

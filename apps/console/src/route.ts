@@ -26,6 +26,12 @@ export function go(screen: string, values: Readonly<Record<string, ByteString | 
   location.hash = addressOf(screen, Object.fromEntries(written));
 }
 
+/** Stays on the screen, without the key or the search that the address names. */
+export function forgetRouteValues(): void {
+  history.replaceState(null, "", addressOf(route.peek().screen));
+  route.value = readRoute();
+}
+
 /** The address of a key. Keys are any bytes, so they are in it as base64. */
 export function addressOfKey(key: ByteString): string {
   return addressOf("keys", { key: toBase64(key) });

@@ -4,13 +4,15 @@ import { useEffect, useState } from "preact/hooks";
 import { useApp } from "./app.js";
 import icon from "./icon.svg";
 import { language, say } from "./language/say.js";
+import { NoAnswer } from "./member/gateway.js";
+import { CertificateHelp } from "./parts/certificate-help.js";
 import { LinkBanner } from "./parts/link-banner.js";
 import { Dialog } from "./parts/dialog.js";
-import { explain } from "./parts/explain.js";
 import { Icon, type IconName } from "./parts/icon.js";
 import { LoginDialog } from "./parts/login-dialog.js";
 import { usePolled } from "./parts/polled.js";
 import { Preferences } from "./parts/preferences.js";
+import { Problem } from "./parts/problem.js";
 import { addressOf, route } from "./route.js";
 import { AccessScreen } from "./screens/access/access-screen.js";
 import { ClusterScreen } from "./screens/cluster/cluster-screen.js";
@@ -35,6 +37,8 @@ const screens: readonly Screen[] = [
 ];
 
 const healthEveryMs = 3000;
+/** Reading permissions costs entries in the log, so it is rarer. Opening a screen reads them too. */
+const rightsEveryMs = 10_000;
 const tokenEveryMs = 60_000;
 const noticeMs = 6000;
 
@@ -44,22 +48,31 @@ export function Shell() {
   const { session, connection, health, insight } = app;
   const [isShowingPreferences, setShowingPreferences] = useState(false);
   usePolled(async () => {
-    const answer = await fetch("settings.json");
+    const answer = await fetch("settings.json").catch((error: unknown) => Promise.reject(new NoAnswer(String(error))));
     const settings = (await answer.json()) as { isReadOnly?: boolean };
     app.isReadOnly.value = settings.isReadOnly === true;
-  }, undefined);
-  usePolled(() => session.readRights(), undefined, [session.user.value]);
-  const looked = usePolled((stop) => health.refresh(stop), healthEveryMs, [session.user.value]);
+  });
+  const needsLogin = connection.needsLogin.value;
+  usePolled((stop) => session.refresh(stop), {
+    everyMs: needsLogin ? healthEveryMs : rightsEveryMs,
+    againOn: [route.value.screen],
+  });
+  const looked = usePolled((stop) => health.refresh(stop), { everyMs: healthEveryMs });
   useEffect(() => {
     const timer = setInterval(() => session.keepToken(), tokenEveryMs);
     return () => clearInterval(timer);
   }, [session]);
-  usePolled(() => insight.look(), undefined, [session.user.value]);
+  usePolled(() => insight.look());
+  useEffect(() => {
+    // An event links to its key, so the watch goes on there.
+    if (!["watch", "keys"].includes(route.value.screen)) app.watch.end();
+  }, [app, route.value.screen]);
   const offered = screens.filter(({ name }) => !["usage", "requests"].includes(name) || insight.isOffered.value);
   useEffect(() => {
     document.documentElement.lang = language.value === "zh" ? "zh-CN" : "en";
   }, [language.value]);
   const screen = screens.find(({ name }) => name === route.value.screen) ?? screens[0];
+  const isLocked = needsLogin && !connection.needsCertificate.value;
   const title = screen?.title() ?? "";
   useEffect(() => {
     document.title = `${title} · Quorate`;
@@ -92,16 +105,16 @@ export function Shell() {
         </ul>
         <Preferences />
       </nav>
-      <main id="main" tabIndex={-1}>
+      <main id="main" tabIndex={-1} class={isLocked ? "locked" : ""}>
         <LinkBanner />
-        {looked.error === undefined ||
-        connection.link.value.kind === "lost" ||
-        connection.needsLogin.value ? undefined : (
-          <p class="problem" role="alert">
-            {explain(looked.error)}
-          </p>
+        {connection.needsCertificate.value ? (
+          <CertificateHelp />
+        ) : (
+          <>
+            <Problem error={connection.link.value.kind === "lost" ? undefined : looked.error} />
+            {screen === undefined ? undefined : <screen.view />}
+          </>
         )}
-        {screen === undefined ? undefined : <screen.view />}
       </main>
       {isShowingPreferences ? (
         <Dialog title={say("More")} onClose={() => setShowingPreferences(false)}>
@@ -114,7 +127,7 @@ export function Shell() {
         </Dialog>
       ) : undefined}
       <Notice />
-      {connection.needsLogin.value ? <LoginDialog /> : undefined}
+      {isLocked ? <LoginDialog /> : undefined}
     </div>
   );
 }

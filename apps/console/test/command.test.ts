@@ -1,8 +1,18 @@
 import { execFileSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
-import { type ByteString, fromArray, fromText } from "../src/bytes/byte-string.js";
-import { allKeys, rangeOfPrefix } from "../src/bytes/key-range.js";
-import { type Command, commandText, getCommand, putIfSame, watchCommand } from "../src/commands/command.js";
+import { fromArray, fromText } from "../src/bytes/byte-string.js";
+import { rangeOfKey, rangeOfPrefix } from "../src/bytes/key-range.js";
+import {
+  type Command,
+  commandText,
+  duCommand,
+  getCommand,
+  namingCommand,
+  permissionCommand,
+  plainCommand,
+  putIfSame,
+  watchCommand,
+} from "../src/commands/command.js";
 
 const here = { endpoint: "http://127.0.0.1:2379", user: undefined };
 const key = (text: string) => fromText(text);
@@ -17,17 +27,17 @@ function received(command: Command): { words: string[]; input: string } {
 
 describe("commandText", () => {
   it("names another endpoint and the user, whose password is asked for", () => {
-    const text = commandText(getCommand(key("a")), { endpoint: "https://db:2379", user: "o'neil" });
+    const text = commandText(getCommand(rangeOfKey(key("a"))), { endpoint: "https://db:2379", user: "o'neil" });
     expect(text).toBe("ETCDCTL_ENDPOINTS=https://db:2379 ETCDCTL_USER='o'\\''neil' quoratectl get a");
   });
 
   it("goes to the member that the command is for", () => {
-    const command = { words: ["defrag"], endpoint: "http://10.0.0.2:2379" };
+    const command = { ...plainCommand("defrag"), endpoint: "http://10.0.0.2:2379" };
     expect(commandText(command, here)).toBe("ETCDCTL_ENDPOINTS=http://10.0.0.2:2379 quoratectl defrag");
   });
 
   it.each(["http://127.0.0.1:2379", "http://[::1]:2379"])("overrides exported variables for %s", (endpoint) => {
-    const text = commandText({ words: ["defrag"] }, { endpoint, user: "alice" });
+    const text = commandText(plainCommand("defrag"), { endpoint, user: "alice" });
     const script = `quoratectl() { echo "$ETCDCTL_ENDPOINTS $ETCDCTL_USER $*"; }\n${text}`;
     const env = { ...process.env, ETCDCTL_ENDPOINTS: "other:1,other:2", ETCDCTL_USER: "root:secret" };
     expect(execFileSync("bash", ["-c", script], { env, encoding: "utf8" })).toBe(`${endpoint} alice defrag\n`);
@@ -35,7 +45,7 @@ describe("commandText", () => {
 
   it("gives keys to the program as they are", () => {
     for (const one of ["two words", "--help", "it's", "\u001b[2J"].map(key)) {
-      expect(received(getCommand(one)).words.at(-1)).toBe(one);
+      expect(received(getCommand(rangeOfKey(one))).words.at(-1)).toBe(one);
     }
     expect(received(getCommand(rangeOfPrefix(key("$HOME/")), "--keys-only")).words).toEqual([
       "get",
@@ -43,13 +53,37 @@ describe("commandText", () => {
       "--prefix",
       "$HOME/",
     ]);
-    expect(commandText(watchCommand(allKeys), here)).toBe(
+    expect(commandText(watchCommand(key("")), here)).toBe(
       "ETCDCTL_ENDPOINTS=http://127.0.0.1:2379 quoratectl watch --prefix ''",
     );
   });
 
   it("puts what no shell can pass on into lines that the program reads", () => {
-    expect(received(getCommand("a\0b" as ByteString))).toEqual({ words: ["txn"], input: '\nget "a\\x00b"\n\n\n' });
+    expect(received(getCommand(rangeOfKey(key("a\0b"))))).toEqual({ words: ["txn"], input: '\nget "a\\x00b"\n\n\n' });
+  });
+
+  it("has no command where a shell would cut off a key at its zero byte", () => {
+    const grant = permissionCommand("grant-permission", ["dev", "read"], rangeOfPrefix(key("a\0b")));
+    expect([grant, duCommand(key("a\0b"))].map((command) => commandText(command, here))).toEqual([
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it("keeps names from being taken for flags", () => {
+    expect(received(namingCommand(["user", "delete"], "-w")).words).toEqual(["user", "delete", "--", "-w"]);
+    const grant = permissionCommand("grant-permission", ["-r", "read"], rangeOfPrefix(key("a")));
+    expect(received(grant).words).toEqual(["role", "grant-permission", "--prefix", "--", "-r", "read", "a"]);
+  });
+
+  it.each([
+    ["has input", "alice", getCommand(rangeOfKey(key("\0"))), '\nget "\\x00"\n\n\n'],
+    ["is for a user with a colon", "system:node", plainCommand("defrag"), ""],
+  ])("has the shell ask for the password, and forget it, if the command %s", (_, user, command, input) => {
+    const text = commandText(command, { ...here, user });
+    const script = `quoratectl() { echo "[$ETCDCTL_PASSWORD]"; cat; }\n${text}\necho "[$ETCDCTL_PASSWORD]"`;
+    const output = execFileSync("bash", ["-c", script], { input: " a\\b $c\n", encoding: "utf8" });
+    expect(output).toBe(`Password: \n[ a\\b $c]\n${input}[]\n`);
   });
 
   it("writes only what nobody has changed", () => {

@@ -37,7 +37,7 @@ describe("Connection", () => {
     expect(connection.link.value).toEqual({ kind: "connected" });
     expect(await connection.ask("kv/range", {})).toEqual({});
     expect(other.asked).toEqual(["/v3/kv/range"]);
-    expect(connection.link.value).toEqual({ kind: "moved", from: "own", to: "other" });
+    expect(connection.link.value).toEqual({ kind: "moved", from: own.url, to: other.url });
   });
 
   it.each([

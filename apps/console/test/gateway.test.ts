@@ -47,7 +47,7 @@ describe("streamMember", () => {
   it("gives one message after the other, and throws what ends them", async () => {
     const seen: unknown[] = [];
     const read = async (): Promise<void> => {
-      for await (const message of streamMember(origin, "lines", {}, {})) seen.push(message);
+      for await (const message of streamMember(origin, "lines", [{}], {})) seen.push(message);
     };
     await expect(read()).rejects.toEqual(new Refusal(14, "gone"));
     expect(seen).toEqual([{ a: 1 }, { a: 2 }]);

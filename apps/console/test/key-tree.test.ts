@@ -1,3 +1,4 @@
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type ByteString, noBytes } from "../src/bytes/byte-string.js";
 import { allKeys, type KeyRange, openEnd } from "../src/bytes/key-range.js";
@@ -101,6 +102,45 @@ describe("KeyTree", () => {
     const rows = shown(tree.rows(3200, 30));
     expect(rows.some((row) => row.endsWith("/"))).toBe(true);
     expect(rows).toEqual([...new Set(rows)]);
+  });
+
+  it("shows after a reload what a new tree with the same open folders shows", async () => {
+    const names = fc.uniqueArray(fc.string({ unit: fc.constantFrom("a", "b", "/"), minLength: 1, maxLength: 6 }));
+    const openAll = async (tree: KeyTree, wanted: (folder: ByteString) => boolean): Promise<void> => {
+      for (let at = 0; at < tree.rowCount; at += 1) {
+        await fillAll(tree, at, 1);
+        const [row] = tree.rows(at, 1);
+        if (row?.kind === "item" && row.item.kind === "folder" && wanted(row.item.key)) tree.toggle(row.item.key);
+      }
+    };
+    const property = fc.asyncProperty(names, names, async (before, after) => {
+      let store = storeOf(before);
+      const tree = treeOf((range, limit) => store.read(range, limit));
+      await openAll(tree, () => true);
+      const open = tree.openFolders();
+      store = storeOf(after);
+      await tree.reload();
+      await fillAll(tree, 0, 100);
+      const fresh = treeOf(store.read);
+      await openAll(fresh, (folder) => open.includes(folder));
+      expect(shown(tree.rows(0, 100))).toEqual(shown(fresh.rows(0, 100)));
+    });
+    await fc.assert(property, { numRuns: 300 });
+  });
+
+  it("keeps its place in a large folder when it is reloaded, without reading all of it", async () => {
+    const names = Array.from({ length: 50_000 }, (_, at) => `a/${String(at).padStart(5, "0")}`);
+    let store = storeOf(names);
+    const tree = treeOf((range, limit) => store.read(range, limit));
+    await fillAll(tree, 0, 30);
+    tree.toggle("a/" as ByteString);
+    await fillAll(tree, 0, 30);
+    await fillAll(tree, 30_000, 30);
+    store = storeOf([...names.filter((name) => name !== "a/10000"), "a/30005x", "a/zzz"]);
+    await tree.reload();
+    expect(shown(tree.rows(30_005, 2))).toEqual(["  a/30005", "  a/30005x"]);
+    expect(tree.rowCount).toBe(50_002);
+    expect(store.sent).toBeLessThan(2000);
   });
 
   it("says that there is nothing", async () => {

@@ -15,9 +15,6 @@ it("has the figures of a member that responds", () => {
   });
 });
 
-it.each([
-  ["has never responded", undefined],
-  ["has fallen silent", status],
-])("has none for a member that %s", (_, last) => {
-  expect(figuresOf({ isAnswering: false, status: last } as MemberHealth, [ahead])).toBeUndefined();
+it.each([false, true])("has none for a member without a status (responds: %s)", (isAnswering) => {
+  expect(figuresOf({ isAnswering, status: undefined } as MemberHealth, [ahead])).toBeUndefined();
 });

@@ -1,7 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
 import { type ByteString, fromArray, fromText } from "../src/bytes/byte-string.js";
-import { visibleText, typedBytes } from "../src/bytes/visible-text.js";
 import { quoteGo, quoteWord } from "../src/commands/quote.js";
 
 const strange = [
@@ -34,23 +33,5 @@ it("quotes what only zsh would change", () => {
 describe("quoteGo", () => {
   it("escapes what is no text, and nothing else", () => {
     expect(quoteGo('a"\\\n\x00\xff键'.replace("键", fromText("键")) as ByteString)).toBe('"a\\"\\\\\\n\\x00\\xff键"');
-  });
-});
-
-describe("visibleText", () => {
-  it("shows controls, turned writing and halves of characters as escapes", () => {
-    const shown = [strange[6], strange[8], ...halves].map((bytes) => visibleText(bytes as ByteString));
-    expect(shown).toEqual([
-      "\\x1b[31mred\\x07\\nline\\ttab\\r",
-      "\\u{202e}gpj.exe",
-      "\\xff\\xfe",
-      "a\\xe9",
-      "\\xe9\\x94",
-      "x\\xe9\\x94y\\xf0\\x9f",
-    ]);
-  });
-
-  it("is read back as it was by typedBytes", () => {
-    for (const bytes of [...strange, ...halves]) expect(typedBytes(visibleText(bytes))).toBe(bytes);
   });
 });

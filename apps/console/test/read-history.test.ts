@@ -79,6 +79,15 @@ describe("readBeforeCreation", () => {
     expect(asked).toEqual([1]);
   });
 
+  it("reads a key that does not exist up to the progress notification", async () => {
+    async function* watch(_: number, stop: AbortSignal): AsyncGenerator<WatchAnswer> {
+      yield* [{ created: true }, { events: [put(3, "a"), removal(6)] }, { header: { revision: "9" } }];
+      stop.throwIfAborted();
+      throw new Error("read on after the present");
+    }
+    expect(seen(await readBeforeCreation(watch, undefined))).toEqual([["3", "a", "6"]]);
+  });
+
   it("says why it may not read", async () => {
     async function* watch(): AsyncGenerator<WatchAnswer> {
       yield { created: true, canceled: true, cancel_reason: "permission denied" };

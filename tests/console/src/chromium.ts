@@ -21,8 +21,8 @@ export async function openBrowser(): Promise<Browser> {
 /** A page, and what went wrong in it: errors, and requests to hosts that are not this machine. */
 export type Visit = Readonly<{ page: Page; problems: string[] }>;
 
-/** Far more than a page needs on a busy machine. */
-const hangMs = 120_000;
+/** Far more than a page needs on a busy machine. `HANG_MS=10000` makes a failing test end sooner. */
+const hangMs = Number(process.env.HANG_MS ?? 120_000);
 
 /** Opens the console of a member. */
 export async function visit(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<Visit> {

@@ -1,13 +1,26 @@
-import { Cluster } from "@quorate/tests-harness";
+import { Cluster, type MemberProcess } from "@quorate/tests-harness";
+import { expect } from "vitest";
+
+type Permission = "READ" | "WRITE" | "READWRITE";
+
+/** With characters that a shell would interpret. */
+export const passwordOf = (user: string): string => `${user}'s $pass\\word`;
+
+/** Flags that make logins cheap. */
+export const quickLogins = ["--bcrypt-cost=4"];
 
 /** A cluster whose first member serves the page. */
 export class ConsoleCluster extends Cluster {
+  /** Root's token, once authentication is enabled. Calls use it. */
+  #token: string | undefined;
+
   get url(): string {
     return this.members[0]?.clientUrl ?? "";
   }
 
   /** Calls a method of the first member through the JSON gateway. */
-  async call<Answer = unknown>(path: string, request: unknown, token?: string): Promise<Answer> {
+  async call<Answer = unknown>(path: string, request: unknown): Promise<Answer> {
+    const token = this.#token;
     const headers: Record<string, string> = token === undefined ? {} : { authorization: token };
     const answer = await fetch(`${this.url}/v3/${path}`, { method: "POST", body: JSON.stringify(request), headers });
     if (!answer.ok) throw new Error(`${path}: ${await answer.text()}`);
@@ -16,6 +29,37 @@ export class ConsoleCluster extends Cluster {
 
   async put(key: string | Buffer, value: string | Buffer): Promise<void> {
     await this.call("kv/put", { key: base64(key), value: base64(value) });
+  }
+
+  /** Adds a user and a role of the same name, with permissions for prefixes. */
+  async addUser(name: string, permissions: Readonly<Record<string, Permission>> = {}): Promise<void> {
+    await this.call("auth/role/add", { name });
+    await this.call("auth/user/add", { name, password: passwordOf(name) });
+    await this.call("auth/user/grant", { user: name, role: name });
+    for (const [prefix, permType] of Object.entries(permissions)) await this.grant(name, prefix, permType);
+  }
+
+  /** @param prefix ends with a slash. */
+  async grant(role: string, prefix: string, permType: Permission): Promise<void> {
+    const perm = { permType, key: base64(prefix), range_end: base64(prefix.replace(/\/$/, "0")) };
+    await this.call("auth/role/grant", { name: role, perm });
+  }
+
+  async enableAuth(): Promise<void> {
+    await this.call("auth/enable", {});
+    await this.logIn();
+  }
+
+  async logIn(): Promise<void> {
+    const request = { name: "root", password: passwordOf("root") };
+    this.#token = (await this.call<{ token: string }>("auth/authenticate", request)).token;
+  }
+
+  /** Starts a member that was stopped, and waits until it is part of a quorum. */
+  async revive(member: MemberProcess): Promise<void> {
+    member.start();
+    await member.waitForPort(member.clientPort);
+    await expect.poll(async () => (await fetch(`${member.clientUrl}/health`)).ok).toBe(true);
   }
 
   async get(key: string | Buffer): Promise<string | undefined> {

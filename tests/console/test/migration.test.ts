@@ -1,6 +1,7 @@
 import { findFreePort, isInstalled, memberBinary, MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../src/chromium.js";
+import { paste } from "../src/terminal.js";
 
 const patiently = { timeout: 60_000, interval: 200 };
 
@@ -29,6 +30,8 @@ it.skipIf(chromiumPath === undefined || !isInstalled("etcd"))(
     await section.getByRole("row", { name: /^m1 Quorate equal$/ }).waitFor();
     await section.getByRole("row", { name: /^m2 etcd 3\.\d+\.\d+ equal$/ }).waitFor();
     expect(await section.textContent()).toMatch(/Next step: .*m2/);
+    const { output } = await paste((await section.locator("code").textContent()) ?? "");
+    expect(output).toMatch(/m1.*quorate/i);
     await takePicture(page, "migration");
     expect([...problems, ...(await findBarriers(page))]).toEqual([]);
   },

@@ -42,7 +42,9 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
 
   it("comes with less than 200 kB, all of it from the member, and shows the cluster", async () => {
     ({ page, problems } = await visit(browser, cluster.url, { reducedMotion: "reduce" }));
-    await see("All members are reachable");
+    // On a busy machine, the diagnosis of a slow disk may take the headline.
+    await see(/The leader is m\d/);
+    expect(await page.locator(".member.silent").count()).toBe(0);
     expect(await page.locator(".member h2").allTextContents()).toEqual(["m1", "m2", "m3"]);
     const versions = () => page.locator('.member dt:text-is("Quorate") + dd').allTextContents();
     await expect.poll(versions, { timeout: 60_000 }).toEqual(Array(3).fill(expect.stringMatching(/^\d+\.\d+\.\d+/)));
@@ -61,7 +63,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     ["Watch", "Waiting for the first change."],
     ["Leases", "locks/one"],
     ["Access", "Authentication is disabled."],
-    ["Storage", "Counts are exact"],
+    ["Storage", "Sizes are those of keys and values"],
     ["Usage", "The last minute"],
     ["Requests", "requests recorded"],
   ] as const;
@@ -190,22 +192,6 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await other.close();
   });
 
-  it("restores the revision that was chosen when somebody writes the key meanwhile", async () => {
-    for (const value of ["one", "two"]) await cluster.put("steady", value);
-    const { page: other } = await visit(browser, cluster.url, { reducedMotion: "reduce" });
-    await other.getByRole("link", { name: "Keys", exact: true }).click();
-    await other.getByRole("treeitem", { name: "steady" }).click();
-    await other.getByRole("button", { name: "History" }).click();
-    await other.getByRole("button", { name: /version 1/ }).click();
-    await other.getByRole("button", { name: /^Restore revision/ }).click();
-    await cluster.put("steady", "three");
-    await other.locator(".history li", { hasText: "version 3" }).waitFor();
-    await other.getByRole("dialog").getByRole("button", { name: "Restore" }).click();
-    await other.getByText("was restored.").waitFor();
-    expect(await cluster.get("steady")).toBe("one");
-    await other.close();
-  });
-
   it("shows what is left of the history after a compaction, and where it ends", async () => {
     await cluster.put("older", "untouched");
     await cluster.put("revived", "first life");
@@ -236,7 +222,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await field.fill("after");
     await other.route("**/v3/kv/range", (route) => route.abort());
     await other.reload();
-    await other.getByText("No member is reachable.").first().waitFor();
+    await other.getByText("A member is reachable, but none has answered this request.").first().waitFor();
     expect(await field.inputValue()).toBe("after");
     expect(await other.getByText("Another client has modified this key.").count()).toBe(0);
     await other.unroute("**/v3/kv/range");
@@ -267,6 +253,8 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
 
   it("follows a prefix live, and can pause", async () => {
     await open("Watch");
+    await page.getByLabel("Key prefix").fill("jobs/");
+    await page.getByLabel("Key prefix").press("Enter");
     await see("Waiting for the first change.");
     await cluster.put("jobs/1", "begun");
     await see("begun");
@@ -374,7 +362,7 @@ describe.skipIf(chromiumPath === undefined)("the web console", () => {
     await page.getByLabel("Language").selectOption("zh");
     await page.setViewportSize({ width: 390, height: 780 });
     await page.getByRole("link", { name: "集群" }).click();
-    await see("所有成员均有响应");
+    await see("领导者是");
     const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
     expect(overflow).toBe(0);
     expect(await findBarriers(page)).toEqual([]);

@@ -60,6 +60,10 @@ export function fromHex(text: string): ByteString | undefined {
   return fromArray(Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16)));
 }
 
+export function toHex(bytes: ByteString): string {
+  return Array.from(bytes, (byte) => byteHex(byte.charCodeAt(0))).join(" ");
+}
+
 export function byteHex(byte: number): string {
   return byte.toString(16).padStart(2, "0");
 }

@@ -26,6 +26,10 @@ export function nextKey(key: ByteString): ByteString {
   return `${key}\0` as ByteString;
 }
 
+export function rangeOfKey(key: ByteString): KeyRange {
+  return { from: key, to: nextKey(key) };
+}
+
 /** True when a range that ends at `to` holds nothing from `from` on. */
 export function isEmptyRange({ from, to }: KeyRange): boolean {
   return to !== openEnd && from >= to;

@@ -1,5 +1,5 @@
 import { isCollection, isScalar, parseDocument, visit } from "yaml";
-import { byteHex, type ByteString, fromText, toText } from "./byte-string.js";
+import { type ByteString, fromText, toHex, toText } from "./byte-string.js";
 import { readKubernetes } from "./kubernetes.js";
 
 /** How a value can be looked at. */
@@ -68,7 +68,7 @@ export function hexRows(bytes: ByteString): string {
   const rows: string[] = [];
   for (let at = 0; at < bytes.length; at += hexColumns) {
     const row = bytes.slice(at, at + hexColumns);
-    const digits = Array.from(row, (byte) => byteHex(byte.charCodeAt(0))).join(" ");
+    const digits = toHex(row as ByteString);
     const readable = row.replace(/[^\x20-\x7e]/g, "·");
     rows.push(`${at.toString(16).padStart(8, "0")}  ${digits.padEnd(hexColumns * 3 - 1)}  ${readable}`);
   }
@@ -81,7 +81,7 @@ export type Editing = Readonly<{ kind: "text"; text: string; lineEnd: "\n" | "\r
 /** Text fields of browsers know one kind of line end. Values that mix them, and those that are no text, are edited as bytes. */
 export function editingOf(value: ByteString): Editing {
   const text = toText(value);
-  const hex: Editing = { kind: "hex", text: Array.from(value, (byte) => byteHex(byte.charCodeAt(0))).join(" ") };
+  const hex: Editing = { kind: "hex", text: toHex(value) };
   if (text === undefined || text.includes("\0")) return hex;
   if (!text.includes("\r")) return { kind: "text", text, lineEnd: "\n" };
   const unified = text.replaceAll("\r\n", "\n");

@@ -1,4 +1,4 @@
-import { byteHex, type ByteString, fromText, isAscii, toText } from "./byte-string.js";
+import { byteHex, type ByteString, fromText, toText } from "./byte-string.js";
 
 /** A piece of shown bytes. An escape stands for what cannot be seen, or would do something to what is around it. */
 export type Piece = Readonly<{ text: string; isEscape: boolean }>;
@@ -11,23 +11,38 @@ export type Layout = "line" | "block";
  * have no shape of their own.
  */
 const unseen = /[\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0]/u;
+/** In a key, another kind of space could not be told from the usual one, and browsers replace some when they are copied. */
+const otherSpace = /(?! )\p{Zs}/u;
 const plain = /^[\x20-\x7e]*$/;
 const plainBlock = /^[\t\n\x20-\x7e]*$/;
+/** There are no escapes such as `\n` and `\t`, so that `D:\temp\new` is shown and typed as it is. */
+const escapes = /(\\x[0-9a-fA-F]{2}|\\u\{[0-9a-fA-F]{1,6}\})/;
 
-/** Makes bytes visible, whatever they are: bytes that are no UTF-8 as `\xff`, characters without a shape as `\u{202e}`. */
+/**
+ * Makes bytes visible, whatever they are: control bytes and bytes that are not UTF-8 as `\xff`, characters without a shape as
+ * `\u{202e}`. In a line, a backslash that would begin such an escape is shown as `\x5c`, so `typedBytes` is the inverse.
+ */
 export function visiblePieces(bytes: ByteString, layout: Layout = "line"): readonly Piece[] {
-  if ((layout === "line" ? plain : plainBlock).test(bytes)) return [{ text: bytes, isEscape: false }];
+  const isLine = layout === "line";
   const pieces: { text: string; isEscape: boolean }[] = [];
   const add = (text: string, isEscape: boolean): void => {
     const last = pieces.at(-1);
     if (last !== undefined && last.isEscape === isEscape) last.text += text;
-    else pieces.push({ text, isEscape });
+    else if (text !== "") pieces.push({ text, isEscape });
   };
-  for (const part of charactersOf(bytes)) {
-    if (typeof part === "number") add(`\\x${byteHex(part)}`, true);
-    else if (layout === "block" && (part === "\n" || part === "\t")) add(part, false);
-    else if (unseen.test(part)) add(escapeCharacter(part), true);
-    else add(part, false);
+  for (const [index, run] of (isLine ? bytes.split(escapes) : [bytes]).entries()) {
+    if (index % 2 === 1) {
+      add(escapeCharacter("\\"), true);
+      add(run.slice(1), false);
+    } else if ((isLine ? plain : plainBlock).test(run)) add(run, false);
+    else {
+      for (const part of charactersOf(run as ByteString)) {
+        if (typeof part === "number") add(`\\x${byteHex(part)}`, true);
+        else if (!isLine && (part === "\n" || part === "\t")) add(part, false);
+        else if (unseen.test(part) || (isLine && otherSpace.test(part))) add(escapeCharacter(part), true);
+        else add(part, false);
+      }
+    }
   }
   return pieces;
 }
@@ -39,43 +54,34 @@ export function visibleText(bytes: ByteString, layout: Layout = "line"): string 
     .join("");
 }
 
-const letters: Readonly<Record<string, string>> = { "\n": "\\n", "\t": "\\t", "\r": "\\r" };
-
 function escapeCharacter(character: string): string {
   const code = character.codePointAt(0) ?? 0;
-  return letters[character] ?? (code < 0x80 ? `\\x${byteHex(code)}` : `\\u{${code.toString(16)}}`);
+  return code < 0x80 ? `\\x${byteHex(code)}` : `\\u{${code.toString(16)}}`;
 }
+
+/** A well-formed UTF-8 sequence of two to four bytes (RFC 3629, section 4), or else one byte. */
+const sequences =
+  /[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf]{2}|./gs;
 
 /** Characters, and bytes that belong to none as numbers. */
 export function* charactersOf(bytes: ByteString): Generator<string | number> {
-  const whole = toText(bytes);
-  if (whole !== undefined) {
-    yield* whole;
-    return;
-  }
-  for (let at = 0; at < bytes.length; ) {
-    const first = bytes.charCodeAt(at);
-    const length = first < 0x80 ? 1 : first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-    const one = toText(bytes.slice(at, at + length) as ByteString);
-    // A slice that ends early may hold two characters: only a whole one counts.
-    const isOne = one !== undefined && (length === 1 || !isAscii(one));
-    yield isOne ? one : first;
-    at += isOne ? length : 1;
+  for (const [sequence] of bytes.matchAll(sequences)) {
+    const first = sequence.charCodeAt(0);
+    if (first < 0x80) yield sequence;
+    else yield sequence.length === 1 ? first : (toText(sequence as ByteString) ?? first);
   }
 }
 
-/**
- * Reads what a person typed for a key, with the escapes that `visibleText` writes. A backslash that begins none is itself.
- */
+/** Reads what a person typed for a key, with the escapes that `visibleText` writes. Any other backslash is itself. */
 export function typedBytes(text: string): ByteString {
-  const parts = text.split(/(\\x[0-9a-fA-F]{2}|\\u\{[0-9a-fA-F]{1,6}\}|\\[ntr])/);
-  return parts
+  return text
+    .split(escapes)
     .map((part, index) => {
       if (index % 2 === 0) return fromText(part);
       if (part.startsWith("\\x")) return String.fromCharCode(Number.parseInt(part.slice(2), 16));
       const code = Number.parseInt(part.slice(3, -1), 16);
-      if (part.startsWith("\\u")) return code <= 0x10ffff ? fromText(String.fromCodePoint(code)) : fromText(part);
-      return { "\\n": "\n", "\\t": "\t", "\\r": "\r" }[part];
+      const isCharacter = code < 0xd800 || (code >= 0xe000 && code <= 0x10ffff);
+      return fromText(isCharacter ? String.fromCodePoint(code) : part);
     })
     .join("") as ByteString;
 }

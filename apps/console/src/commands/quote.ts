@@ -16,7 +16,8 @@ export function quoteWord(bytes: ByteString): string {
   if (characters.every((one) => typeof one === "string" && printable.test(one))) {
     return `'${characters.join("").replaceAll("'", "'\\''")}'`;
   }
-  return `$'${characters.map((one) => escapeIn(one, "'")).join("")}'`;
+  // An interactive shell may expand an exclamation mark after an escaped quote from its history.
+  return `$'${characters.map((one) => (one === "!" ? "\\x21" : escapeIn(one, "'"))).join("")}'`;
 }
 
 export function isWord(bytes: ByteString): boolean {

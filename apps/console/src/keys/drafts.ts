@@ -14,7 +14,7 @@ const storageName = "quorate-drafts";
 /** Browsers keep some megabytes for a page. Drafts that find no room there live as long as the page does. */
 const storedMax = 1_000_000;
 
-/** Edits that are not saved. They outlive another screen, a member that goes away, and loading the page again. */
+/** Edits that are not saved. They outlive another screen, a member that goes away, and a reload, but not the login. */
 export class Drafts {
   readonly all: Signal<readonly Draft[]>;
   readonly #storage: Pick<Storage, "getItem" | "setItem">;
@@ -34,6 +34,10 @@ export class Drafts {
 
   drop(key: ByteString): void {
     this.#set(this.all.value.filter((draft) => draft.key !== key));
+  }
+
+  clear(): void {
+    this.#set([]);
   }
 
   #set(drafts: readonly Draft[]): void {

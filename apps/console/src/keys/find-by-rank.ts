@@ -35,7 +35,9 @@ export async function findByRank(
     if (end !== openEnd && before <= rank) most = length - 1;
     else {
       least = length;
-      if (end !== openEnd && end < high.key) high = { key: end, rank: before };
+      // A bound that still begins like the keys lets the guesses vary in the bytes after that beginning.
+      const last = `${low.key.slice(0, length)}\xff\xff\xff\xff` as ByteString;
+      if (end !== openEnd && last < high.key) high = { key: last, rank: before };
     }
   }
   for (let probes = 0; probes < probesMax && rank - low.rank > slack; probes += 1) {

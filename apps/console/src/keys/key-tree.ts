@@ -1,7 +1,7 @@
 import type { ByteString } from "../bytes/byte-string.js";
 import { isEmptyRange, type KeyRange } from "../bytes/key-range.js";
 import { type Alphabet, alphabetOf, findByRank } from "./find-by-rank.js";
-import { folderOf, type Item, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";
+import { folderOf, type Item, type ListingPart, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";
 
 /** A folder whose content is shown: pieces that were read, and gaps between them, in the order of keys. */
 type Listing = { readonly prefix: ByteString; readonly range: KeyRange; pieces: Piece[]; rows: number };
@@ -73,22 +73,45 @@ export class KeyTree {
     if (!listing.pieces.includes(gap)) return true; // closed or read again meanwhile
     const keys = part.items.filter(({ kind }) => kind === "key").map(({ key }) => key);
     if (this.#alphabet.length === 256 || offset === 0) this.#alphabet = alphabetOf(keys.slice(0, 100));
-    const isFlat = keys.length === part.items.length;
-    const pieces: Piece[] = [
-      gapOf({ from: gap.range.from, to: start.key }, start.rank),
-      {
-        kind: "loaded",
-        range: { from: start.key, to: part.next },
-        items: part.items,
-        open: new Map(),
-        rows: part.items.length,
-      },
-      gapOf({ from: part.next, to: gap.range.to }, part.left === 0 ? 0 : isFlat ? part.left : undefined),
-    ];
+    const pieces = [gapOf({ from: gap.range.from, to: start.key }, start.rank), ...piecesOf(part, range)];
     listing.pieces.splice(listing.pieces.indexOf(gap), 1, ...pieces.filter(({ rows }) => rows > 0));
     this.#forget(first);
     recount(this.#root);
     return true;
+  }
+
+  /** Reads again what has been read. Open folders stay open, and rows move only as far as keys have come or gone. */
+  async reload(): Promise<void> {
+    await this.#reload(this.#root);
+  }
+
+  async #reload(listing: Listing): Promise<void> {
+    const { prefix, pieces: old } = listing;
+    const fresh: Piece[] = old.length === 0 ? emptyListing(prefix, listing.range).pieces : [];
+    for (const [at, piece] of old.entries()) {
+      // A new key may lie between two pieces, where nothing was before.
+      const range = {
+        from: at === 0 ? listing.range.from : piece.range.from,
+        to: old[at + 1]?.range.from ?? listing.range.to,
+      };
+      if (piece.kind === "loaded") {
+        const wanted = piece.items.length + pageRows;
+        const part = await readListing(this.#read, { prefix, separator: this.#separator, range, wanted });
+        fresh.push(...piecesOf(part, range));
+      } else if (piece.keys === undefined) fresh.push({ ...piece, range });
+      else fresh.push(gapOf(range, (await this.#read(range, 1)).count));
+    }
+    const open = new Map(innerListings(listing).map((inner) => [inner.prefix, inner]));
+    for (const piece of fresh) {
+      if (piece.kind === "gap") continue;
+      for (const [at, { kind, key }] of piece.items.entries()) {
+        const inner = open.get(key);
+        if (kind === "folder" && inner !== undefined) piece.open.set(at, inner);
+      }
+    }
+    listing.pieces = fresh.filter(({ rows }) => rows > 0);
+    recount(this.#root);
+    for (const inner of innerListings(listing)) await this.#reload(inner);
   }
 
   /** Shows what is in a folder, or no longer. */
@@ -150,6 +173,15 @@ function emptyListing(prefix: ByteString, range: KeyRange): Listing {
 
 function gapOf(range: KeyRange, keys: number | undefined): Gap {
   return { kind: "gap", range, keys, rows: isEmptyRange(range) ? 0 : (keys ?? 1) };
+}
+
+/** What was read at the start of a range, and the gap that is left after it. */
+function piecesOf({ items, next, left }: ListingPart, { from, to }: KeyRange): Piece[] {
+  const isFlat = items.every(({ kind }) => kind === "key");
+  return [
+    { kind: "loaded", range: { from, to: next }, items, open: new Map(), rows: items.length },
+    gapOf({ from: next, to }, left === 0 ? 0 : isFlat ? left : undefined),
+  ];
 }
 
 function mergeGaps(pieces: readonly Piece[]): Piece[] {
@@ -266,8 +298,10 @@ function loadedWith(listing: Listing, folder: ByteString): { piece: Loaded; at: 
   return undefined;
 }
 
+function innerListings(listing: Listing): Listing[] {
+  return listing.pieces.flatMap((piece) => (piece.kind === "gap" ? [] : [...piece.open.values()]));
+}
+
 function openIn(listing: Listing): ByteString[] {
-  return listing.pieces.flatMap((piece) =>
-    piece.kind === "gap" ? [] : [...piece.open.values()].flatMap((inner) => [inner.prefix, ...openIn(inner)]),
-  );
+  return innerListings(listing).flatMap((inner) => [inner.prefix, ...openIn(inner)]);
 }

@@ -39,14 +39,15 @@ type WatchFrom = (from: number, stop: AbortSignal) => AsyncIterable<WatchAnswer>
 
 /**
  * Reads what a key was before it was deleted and created again: from the oldest revision that is left up to `created`, the
- * revision in which the present key began.
+ * revision in which the present key began. For a key that does not exist, `created` is undefined, and it reads to the present.
  * @param watch the changes of the key from a revision on, with the values that they replaced.
  */
-export async function readBeforeCreation(watch: WatchFrom, created: string): Promise<readonly PastEntry[]> {
+export async function readBeforeCreation(watch: WatchFrom, created: string | undefined): Promise<readonly PastEntry[]> {
+  const end = created === undefined ? Number.POSITIVE_INFINITY : Number(created);
   const entries: PastEntry[] = [];
-  const oldest = await readLives(watch, 1, created, entries);
+  const oldest = await readLives(watch, 1, end, entries);
   // Where the present key began before the oldest revision, a watch would wait for the next change.
-  if (oldest !== undefined && oldest < Number(created)) await readLives(watch, oldest, created, entries);
+  if (oldest !== undefined && oldest < end) await readLives(watch, oldest, end, entries);
   return entries.reverse();
 }
 
@@ -54,7 +55,7 @@ export async function readBeforeCreation(watch: WatchFrom, created: string): Pro
 async function readLives(
   watch: WatchFrom,
   from: number,
-  created: string,
+  end: number,
   entries: PastEntry[],
 ): Promise<number | undefined> {
   const stop = new AbortController();
@@ -66,9 +67,11 @@ async function readLives(
         if (oldest <= from) throw new Refusal(11, answer.cancel_reason ?? "");
         stop.abort();
       }
+      // A progress notification: the watch has reached the present.
+      if (answer.created !== true && answer.events === undefined) stop.abort();
       for (const { type, kv, prev_kv: before } of answer.events ?? []) {
         const entry = entryOf(kv ?? {});
-        if (Number(entry.modRevision) >= Number(created)) {
+        if (Number(entry.modRevision) >= end) {
           stop.abort();
           break;
         }

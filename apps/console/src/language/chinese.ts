@@ -19,7 +19,6 @@ export const chinese: Readonly<Record<string, string>> = {
   Annotations: "注解",
   "Latency {ms} ms": "响应时间 {ms} 毫秒",
   "Latency {ms} ms; {failures} of {all} probes failed": "响应时间 {ms} 毫秒；{all} 次询问中有 {failures} 次无响应",
-  "Keys can contain any byte: \\x00 to \\xff, \\n, \\t.": "键可以包含任意字节：\\x00 到 \\xff、\\n、\\t。",
   "Add as a learner": "先作为学习者加入",
   "System default": "跟随系统",
   "Loading member status…": "正在询问各成员…",
@@ -87,12 +86,8 @@ export const chinese: Readonly<Record<string, string>> = {
     "此浏览器通过 {url} 得不到它的响应。它可能已停止，或只能从别处访问。",
   "The member has not advertised any client URLs.": "它没有公布客户端访问地址。",
   "The retained history has no earlier version of this key.": "在历史所及的范围内，此前没有这个键。",
-  "The cluster has no leader. Authentication and writes require a quorum. ({message})":
-    "集群没有领导者。登录和写入需要多数成员在线。（{message}）",
   "Find earlier versions": "以前存在过吗？",
   "deleted in revision {revision}": "在修订 {revision} 中删除",
-  "The key is deleted only if it has not changed since it was loaded. Its value stays in the history until the next compaction.":
-    "只有当它仍与您看到的一致时才会删除。在下次压缩之前，历史中仍保留其值。",
   "The last member of a cluster cannot be removed.": "它是唯一的成员：移除它，集群也就不存在了。",
   "The member stops permanently and cannot rejoin with its current data. {voters} voting members remain, with a quorum of {majority}.":
     "它将永久停止，且不能带着现有数据重新加入。剩余 {voters} 个投票成员，每次写入需要其中 {majority} 个。",
@@ -101,7 +96,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "Key {key}": "键 {key}",
   Keys: "键",
   "Key prefix": "键的前缀",
-  "Readable keys": "您可读取的键",
   Labels: "标签",
   Language: "语言",
   Leader: "领导者",
@@ -130,8 +124,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "Authentication is disabled.": "目前无需登录。",
   "No member is reachable. Your edits are kept while the console retries.":
     "没有成员响应。内容不会丢失：页面会继续尝试。",
-  "No member has responded for {time}. The data shown is stale. Your edits are kept while the console retries.":
-    "已有 {time} 没有成员响应。您看到的是旧数据；您的修改会保留。页面会继续尝试。",
   "No such request in the last hour.": "过去一小时内没有这样的请求。",
   "No: no role of {user} permits it.": "否：{user} 的角色均不允许。",
   "None yet.": "暂无。",
@@ -140,7 +132,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "Now start {name}": "现在启动 {name}",
   "Older revisions": "更早的版本",
   "Key or prefix": "单个键或多个键",
-  "Only the first folders are shown.": "仅显示前面的目录。",
   "Only users with the role root may change the cluster.": "只有拥有 root 角色的用户才能更改集群。",
   "Reachable among them: {left}. Removing this member would lose the quorum. Recover another member first.":
     "目前其中只有 {left} 个响应：没有该成员将无法写入。请先恢复另一个成员。",
@@ -221,8 +212,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "This console is read-only and cannot change the cluster.": "此控制台设为只读，因此不提供更改集群的操作。",
   "This console is read-only.": "此控制台设为只读。",
   "Your changes compared with the current value:": "您的内容与现有内容的差异：",
-  "This value is written as a new revision if the key has not changed since it was loaded:":
-    "如果此键仍与您看到的一致，将写入以下内容作为新修订：",
   "This key does not exist.": "此键不存在，或已被删除。",
   "This key already exists. Open it to edit it.": "此键已存在。请打开它进行修改。",
   "The value is no longer valid JSON. You can still save it.": "原内容是 JSON，现在不是了。仍然可以保存。",
@@ -254,8 +243,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "You have read-only permission for this key.": "您可以读取此键，但不能写入。",
   "You see your own user only. Users with the role root see all.":
     "您只能看到自己的用户。拥有 root 角色的用户可以看到全部。",
-  "Your browser presents a client certificate with a Common Name, which members reject from web pages while authentication is enabled. Use a certificate without a Common Name, and log in.":
-    "您的浏览器出示了带名称的证书。集群启用用户时，成员不接受网页提供的此类名称：请使用没有 Common Name 的证书并登录。",
   "Your session has expired: log in again. ({message})": "登录已失效：请重新登录。（{message}）",
   "You do not have permission for this request. ({message})": "您的用户没有此权限。（{message}）",
   "all keys": "所有键",
@@ -269,7 +256,6 @@ export const chinese: Readonly<Record<string, string>> = {
   d: "天",
   deleted: "删除",
   h: "小时",
-  "in no folder": "不在任何目录中",
   "keys from": "键，从",
   "keys with prefix": "前缀为以下内容的键：",
   min: "分",
@@ -296,8 +282,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "{found} found so far. {seen} of {total} keys searched.": "目前找到 {found} 个。已检查 {total} 个键中的 {seen} 个。",
   "{from} is not responding. The console switched to {to}.": "{from} 没有响应。页面改为连接 {to}。",
   "{keys} {keys|key|keys}": "{keys} 个键",
-  "{keys} {keys|key|keys}. Counts are exact; sizes are estimated from some values, without older revisions.":
-    "{keys} 个键。数量准确；大小由部分值估算，不含旧修订。",
   "{key} was deleted.": "{key} 已删除。",
   "{key} was saved.": "{key} 已写入。",
   "{lag} {lag|entry|entries}": "{lag} 条",
@@ -412,4 +396,53 @@ export const chinese: Readonly<Record<string, string>> = {
   "The total includes further prefixes.": "合计中还包含其他前缀。",
   "One with up to {size} may be missing.": "可能遗漏不超过 {size} 的前缀。",
   "Largest keys": "最大的键",
+  "The console needs another client certificate": "控制台需要另一个客户端证书",
+  "Your browser presents a client certificate with a common name (CN). While authentication is enabled, members refuse such certificates from web pages.":
+    "你的浏览器出示的客户端证书带有通用名称（CN）。启用认证后，成员会拒绝网页使用这类证书。",
+  "Issue a client certificate without a common name from the same CA, for example with the subject /O=console.":
+    "用同一个 CA 签发不带通用名称的客户端证书，例如使用主题 /O=console。",
+  "Import it into the browser, restart the browser, and select it when the browser asks.":
+    "将证书导入浏览器，重启浏览器，并在浏览器询问时选择该证书。",
+  "Log in with a user name and a password.": "使用用户名和密码登录。",
+  "There is no equivalent command, because a shell cannot pass a zero byte.":
+    "没有等效的命令，因为 shell 无法传递零字节。",
+  "The command is too long to show ({size}).": "命令过长，无法显示（{size}）。",
+  "A member is reachable, but none has answered this request.": "有成员可以访问，但没有成员响应此请求。",
+  "The cluster has no leader. Reads, writes and logins require a quorum. ({message})":
+    "集群没有领导者。读取、写入和登录都需要法定人数。（{message}）",
+  "No member has responded for {time}. The data shown may be stale. Your edits are kept while the console retries.":
+    "已有 {time} 没有成员响应。显示的数据可能已过时。控制台重试期间会保留你的编辑。",
+  "Log in again to continue. A login ends when it expires or a member restarts, and a JWT also when users or roles change.":
+    "请重新登录以继续。登录会在过期或成员重启时失效；使用 JWT 时，用户或角色变更也会使其失效。",
+  "The button disarms this alarm only. The command disarms all alarms.": "此按钮只解除这一个告警。命令会解除所有告警。",
+  "No member has reported its status, so the state of the cluster is unknown.": "没有成员报告状态，因此集群状态未知。",
+  Unreachable: "无法访问",
+  "The member responds, but does not know your login, for example because it has restarted.":
+    "该成员有响应，但不认识你的登录，例如因为它已重启。",
+  "Log in again": "重新登录",
+  "The key is deleted only if it is still at revision {revision}. Its value stays in the history until the next compaction.":
+    "仅当该键仍处于修订版本 {revision} 时才会删除。其值会保留在历史中，直到下一次压缩。",
+  "The key is created with this value and without a lease, if it still does not exist:":
+    "如果该键仍不存在，将以此值创建，且不带租约：",
+  "This value is written as a new revision if the key is still at revision {revision}:":
+    "如果该键仍处于修订版本 {revision}，此值将写入为新的修订版本：",
+  "Searching the history…": "正在搜索历史…",
+  "Only the keys that you may read are included.": "仅包含你有权读取的键。",
+  "Type other bytes as \\x00 to \\xff. Any other backslash stands for itself.":
+    "其他字节可输入为 \\x00 到 \\xff。其余反斜杠表示其本身。",
+  "With its escapes replaced, the key is:": "替换转义序列后，键为：",
+  "Hexadecimal bytes": "十六进制字节",
+  "You may not read this key. If it exists, its value and its lease are replaced.":
+    "你无权读取此键。如果它已存在，其值和租约将被替换。",
+  "The lease was not renewed, because it no longer exists.": "租约已不存在，因此未能续期。",
+  "The lease has expired or was revoked.": "租约已过期或已被撤销。",
+  "Another client has just attached a key to this lease. Review its keys first.":
+    "另一个客户端刚刚将一个键关联到此租约。请先查看它的键。",
+  ended: "已结束",
+  "{keys} {keys|key|keys} that you may read. Only users with the role root may ask for sizes.":
+    "你可以读取 {keys} 个键。只有具有 root 角色的用户才能查询大小。",
+  "{keys} {keys|key|keys}, {size}. Sizes are those of keys and values, uncompressed and without history.":
+    "{keys} 个键，{size}。大小为键和值未压缩时的大小，不含历史。",
+  "All other folders and keys": "其他所有目录和键",
+  "Open the key of this name, even if deleted": "打开此名称的键（即使已删除）",
 };

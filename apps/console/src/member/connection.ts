@@ -1,13 +1,16 @@
 import { signal } from "@preact/signals";
 import {
   callMember,
-  isLeaderless,
+  isTransient,
   MaybeDone,
   NoAnswer,
+  needsToken,
   noLeader,
+  probeMember,
   Refusal,
+  refusesCertificate,
   streamMember,
-  unauthenticated,
+  Unanswered,
   unavailable,
 } from "./gateway.js";
 import { byName } from "./member-order.js";
@@ -26,14 +29,21 @@ export type Member = Readonly<{
 /** How things stand between this page and the cluster. */
 export type Link =
   | Readonly<{ kind: "connected" }>
-  /** The member that was asked so far is gone, and another one has taken its place. */
+  /** The member that was asked so far is gone, and another one has taken its place. Both are origins. */
   | Readonly<{ kind: "moved"; from: string; to: string }>
   | Readonly<{ kind: "lost"; sinceMs: number }>;
 
 /** Whether a request can be sent once more when nobody knows if it was carried out. */
 export type Repeat = "repeatable" | "once";
 
-export type AskOptions = Readonly<{ signal?: AbortSignal; timeoutMs?: number; repeat?: Repeat; isPoll?: boolean }>;
+export type AskOptions = Readonly<{
+  signal?: AbortSignal | undefined;
+  timeoutMs?: number;
+  repeat?: Repeat;
+  isPoll?: boolean;
+  /** Another token than that of the login, or null for none. A refusal then says nothing about the login. */
+  token?: string | null;
+}>;
 
 const ownOrigin = "";
 
@@ -46,7 +56,9 @@ export class Connection {
   readonly home = signal<string | undefined>(undefined);
   /** Set when a member does not take the token any more. */
   readonly needsLogin = signal(false);
-  token: string | undefined;
+  /** Set while the members refuse the browser's client certificate. */
+  readonly needsCertificate = signal(false);
+  readonly token = signal<string | undefined>(undefined);
 
   /** Where a member is asked, or undefined when it has told no URL. */
   originOf(member: Member): string | undefined {
@@ -56,60 +68,77 @@ export class Connection {
 
   /**
    * Asks the present member, and the others when it does not answer. What may be done only once is sent to the present one alone.
-   * @throws Refusal, NoAnswer, MaybeDone
+   * @throws Refusal, NoAnswer, Unanswered, MaybeDone
    */
   async ask<Answer>(path: string, request: unknown, options: AskOptions = {}): Promise<Answer> {
+    // A request stays with the login that has made it, also if it reaches the next member after another login.
+    const token = this.#tokenFor(options);
     let failure: unknown;
     for (const origin of this.#origins()) {
       try {
-        const answer = await this.askAt<Answer>(origin, path, request, options);
+        const answer = await call<Answer>(origin, path, request, { ...options, token });
         this.#answered(origin);
+        this.needsCertificate.value = false;
         return answer;
       } catch (error) {
-        failure = error;
-        const isElsewhere = error instanceof NoAnswer || (error instanceof Refusal && error.code === unavailable);
-        if (!isElsewhere || options.repeat === "once") {
+        if (!(failure instanceof Refusal)) failure = error;
+        if (!isTransient(error) || options.repeat === "once") {
           if (error instanceof Refusal) this.#answered(origin);
-          throw this.#seen(error);
+          if (options.token === undefined) this.#noteRefusal(error, token);
+          throw error;
         }
       }
     }
-    if (failure instanceof NoAnswer && this.link.value.kind !== "lost") {
-      this.link.value = { kind: "lost", sinceMs: Date.now() };
-    }
-    throw failure;
+    throw await this.#causeOf(failure);
   }
 
   /**
-   * Exchanges a password for a token. That needs a quorum, and times out without one.
-   * @throws as `ask`; the refusal "no leader" when /health gives that as the reason for a timeout.
+   * Exchanges a password for a token. That needs a quorum.
+   * @throws as `ask`
    */
   async authenticate(name: string, password: string): Promise<string> {
-    try {
-      return (await this.ask<{ token: string }>("auth/authenticate", { name, password })).token;
-    } catch (error) {
-      if (error instanceof Refusal && error.code !== unavailable) throw error;
-      throw (await isLeaderless(this.origin.value)) ? new Refusal(unavailable, noLeader) : error;
-    }
+    return (await this.ask<{ token: string }>("auth/authenticate", { name, password }, { token: null })).token;
   }
 
-  /** Asks one member and no other. @throws as `ask`. */
+  /**
+   * Asks one member and no other. A member that has restarted refuses a token that the others still accept, so only what the user
+   * has asked for leads to a new login, and a poll does not.
+   * @throws Refusal, NoAnswer, MaybeDone
+   */
   async askAt<Answer>(origin: string, path: string, request: unknown, options: AskOptions = {}): Promise<Answer> {
-    const { repeat, ...rest } = options;
+    const token = this.#tokenFor(options);
     try {
-      return await callMember<Answer>(origin, path, request, { ...rest, token: this.token });
+      return await call<Answer>(origin, path, request, { ...options, token });
     } catch (error) {
-      throw repeat === "once" && error instanceof NoAnswer ? new MaybeDone(error.message) : error;
+      if (options.isPoll !== true) this.#noteRefusal(error, token);
+      throw error;
     }
   }
 
-  /** A stream from the present member. It ends with the member; the caller asks again. */
-  async *stream<Answer>(path: string, request: unknown, stop: AbortSignal): AsyncGenerator<Answer> {
+  /**
+   * A stream from the present member. It fails when the page switches to another member, because a frozen one never closes its
+   * connections. The caller then asks again.
+   */
+  async *stream<Answer>(path: string, requests: readonly unknown[], stop: AbortSignal): AsyncGenerator<Answer> {
+    const [origin, token] = [this.origin.peek(), this.token.peek()];
+    const left = new AbortController();
+    const unsubscribe = this.origin.subscribe((now) => {
+      if (now !== origin) left.abort(new Unanswered("the console has switched to another member"));
+    });
     try {
-      yield* streamMember<Answer>(this.origin.value, path, request, { token: this.token, signal: stop });
+      yield* streamMember<Answer>(origin, path, requests, { token, signal: AbortSignal.any([stop, left.signal]) });
     } catch (error) {
-      throw this.#seen(error);
+      this.#noteRefusal(error, token);
+      throw error;
+    } finally {
+      unsubscribe();
     }
+  }
+
+  /** A member works again, so the page stops saying that it does not. */
+  noteRecovery(origin: string | undefined): void {
+    const link = this.link.value;
+    if (link.kind === "moved" && link.from === origin) this.link.value = { kind: "connected" };
   }
 
   learn(members: readonly WireMember[]): void {
@@ -139,15 +168,41 @@ export class Connection {
   #answered(origin: string): void {
     const before = this.origin.value;
     if (origin !== before) {
-      this.link.value = { kind: "moved", from: this.nameOf(before), to: this.nameOf(origin) };
+      this.link.value = { kind: "moved", from: before, to: origin };
       this.origin.value = origin;
     } else if (this.link.value.kind === "lost") this.link.value = { kind: "connected" };
   }
 
-  #seen(error: unknown): unknown {
-    if (!(error instanceof Refusal)) return error;
-    const isNobody = error.message === "etcdserver: user name is empty";
-    if (isNobody || error.code === unauthenticated) this.needsLogin.value = true;
-    return error;
+  #tokenFor({ token }: AskOptions): string | undefined {
+    return token === undefined ? this.token.peek() : (token ?? undefined);
+  }
+
+  #noteRefusal(error: unknown, token: string | undefined): void {
+    if (refusesCertificate(error)) this.needsCertificate.value = true;
+    // The refusal of an earlier token may arrive after a new login.
+    if (needsToken(error) && token === this.token.peek()) this.needsLogin.value = true;
+  }
+
+  /** Without a quorum a request waits until it times out, which alone looks like a member that is gone. */
+  async #causeOf(failure: unknown): Promise<unknown> {
+    const states = await Promise.all(this.#origins().map(probeMember));
+    if (states.includes("leaderless") && !states.includes("responding")) return new Refusal(unavailable, noLeader);
+    if (failure instanceof Refusal) return failure;
+    if (states.includes("responding")) return new Unanswered();
+    if (this.link.value.kind !== "lost") this.link.value = { kind: "lost", sinceMs: Date.now() };
+    return failure;
+  }
+}
+
+async function call<Answer>(
+  origin: string,
+  path: string,
+  request: unknown,
+  options: Omit<AskOptions, "token"> & { token: string | undefined },
+): Promise<Answer> {
+  try {
+    return await callMember<Answer>(origin, path, request, options);
+  } catch (error) {
+    throw options.repeat === "once" && error instanceof NoAnswer ? new MaybeDone(error.message) : error;
   }
 }

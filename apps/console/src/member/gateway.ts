@@ -15,13 +15,18 @@ export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
 }
 
+/** No member has answered this request, although some of them respond to others. */
+export class Unanswered extends Error {
+  override readonly name = "Unanswered";
+}
+
 /** No answer came to something that may be done only once: it may have been done all the same. */
 export class MaybeDone extends Error {
   override readonly name = "MaybeDone";
 }
 
 export const unavailable = 14;
-export const unauthenticated = 16;
+const unauthenticated = 16;
 export const permissionDenied = 7;
 export const unimplemented = 12;
 const unknown = 2;
@@ -62,15 +67,34 @@ export async function callMember<Answer>(
 
 export const noLeader = "etcdserver: no leader";
 
-/** Whether the member's /health, which needs no authentication, says that it has no leader. */
-export async function isLeaderless(origin: string): Promise<boolean> {
+/** Whether the token is missing, unknown to this member, expired, or a JWT from before a change of users or roles. */
+export function needsToken(error: unknown): boolean {
+  if (!(error instanceof Refusal)) return false;
+  const messages = ["etcdserver: user name is empty", "etcdserver: revision of auth store is old"];
+  return error.code === unauthenticated || messages.includes(error.message);
+}
+
+/** Whether the member refuses the browser's client certificate, because it has a common name. */
+export function refusesCertificate(error: unknown): boolean {
+  return error instanceof Refusal && error.message.startsWith("CommonName of client");
+}
+
+/** Whether another member, or a later attempt, may succeed. */
+export function isTransient(error: unknown): boolean {
+  return (
+    error instanceof NoAnswer || error instanceof Unanswered || (error instanceof Refusal && error.code === unavailable)
+  );
+}
+
+/** What a member's /health says. It needs neither a token nor a quorum. */
+export async function probeMember(origin: string): Promise<"leaderless" | "responding" | "silent"> {
   try {
     const response = await fetch(`${origin}/health?exclude=NOSPACE&exclude=CORRUPT`, {
       signal: AbortSignal.timeout(2000),
     });
-    return ((await response.json()) as { reason?: string }).reason === "RAFT NO LEADER";
+    return ((await response.json()) as { reason?: string }).reason === "RAFT NO LEADER" ? "leaderless" : "responding";
   } catch {
-    return false; // unknown: the caller reports its original error
+    return "silent";
   }
 }
 
@@ -99,18 +123,19 @@ function refusalOf(error: unknown, signal: AbortSignal | undefined): unknown {
 }
 
 /**
- * Calls a method that answers with many messages, one in each line.
+ * Calls a method that takes some messages and answers with many, one in each line.
  * @throws as `callMember`; the time for the first message is not limited, since a watch may wait for it.
  */
 export async function* streamMember<Answer>(
   origin: string,
   path: string,
-  request: unknown,
+  requests: readonly unknown[],
   { token, signal }: CallOptions,
 ): AsyncGenerator<Answer> {
   const headers: Record<string, string> = token === undefined ? {} : { authorization: token };
   try {
-    const sent = { method: "POST", body: JSON.stringify(request), headers, signal: signal ?? null };
+    const body = requests.map((request) => JSON.stringify(request)).join("\n");
+    const sent = { method: "POST", body, headers, signal: signal ?? null };
     const answer = await fetch(addressOf(origin, path), sent);
     if (!answer.ok) throw refusalIn(answer.status, await answer.text());
     if (answer.body === null) return;

@@ -1,17 +1,21 @@
 import { signal } from "@preact/signals";
 import type { AskOptions, Connection, Member } from "./connection.js";
+import { needsToken, Refusal } from "./gateway.js";
 import type { StatusAnswer, WireMember } from "./messages.js";
 import { readHistogram, readRedundancy, readVersion } from "./metrics-text.js";
 
 /** How a member answered at one moment: in milliseconds, or not at all. */
 export type Sample = Readonly<{ atMs: number; tookMs: number | undefined }>;
 
-/** What is known of a member. `status` is its last answer, also when it is silent since. */
+/** What is known of a member. */
 export type MemberHealth = Readonly<{
   member: Member;
   origin: string | undefined;
+  /** Undefined if the member is silent, or has refused the request. */
   status: StatusAnswer | undefined;
+  /** A refusal is a response too. */
   isAnswering: boolean;
+  refusal: Refusal | undefined;
   samples: readonly Sample[];
   /** Quorate's version. etcd and Quorate 0.1.0 report none. */
   version: string | undefined;
@@ -41,23 +45,35 @@ export class Health {
 
   async refresh(stop?: AbortSignal): Promise<void> {
     const connection = this.#connection;
-    const options = stop === undefined ? { isPoll: true } : { isPoll: true, signal: stop };
+    const options = { isPoll: true, signal: stop };
     if (connection.home.value === undefined) {
       const own = await connection.askAt<StatusAnswer>("", "maintenance/status", {}, options).catch(() => undefined);
       if (own?.header.member_id !== undefined) connection.home.value = own.header.member_id;
     }
-    const { members = [] } = await connection.ask<{ members?: readonly WireMember[] }>(
-      "cluster/member/list",
-      // Without a leader the list of this member is better than none.
-      { linearizable: false },
-      options,
-    );
-    connection.learn(members);
+    try {
+      const { members = [] } = await connection.ask<{ members?: readonly WireMember[] }>(
+        "cluster/member/list",
+        // Without a leader the list of this member is better than none.
+        { linearizable: false },
+        options,
+      );
+      connection.learn(members);
+    } finally {
+      // If the list is not available, the members that are known must not keep their last state.
+      await this.#lookAtAll(options);
+    }
+  }
+
+  async #lookAtAll(options: AskOptions): Promise<void> {
+    const connection = this.#connection;
     const withMetrics = this.#turn % turnsPerMetrics === 0;
     this.#turn += 1;
-    this.members.value = await Promise.all(
+    const members = await Promise.all(
       connection.members.value.map((member) => this.#look(member, { ...options, withMetrics })),
     );
+    if (options.signal?.aborted === true) return;
+    this.members.value = members;
+    for (const one of members) if (knowsLeader(one) || needsToken(one.refusal)) connection.noteRecovery(one.origin);
   }
 
   async #look(
@@ -68,18 +84,23 @@ export class Health {
     const before = this.members.value.find((one) => one.member.id === member.id);
     const startMs = performance.now();
     const ask = { ...options, timeoutMs: statusTimeoutMs };
-    const status =
+    const response =
       origin === undefined
         ? undefined
-        : await this.#connection.askAt<StatusAnswer>(origin, "maintenance/status", {}, ask).catch(() => undefined);
-    const tookMs = status === undefined ? undefined : performance.now() - startMs;
-    const metrics = withMetrics && origin !== undefined && status !== undefined ? await readMetrics(origin) : undefined;
-    const lastRoundTrips = (status && before?.roundTripsMs) ?? new Map<string, number>();
+        : await this.#connection
+            .askAt<StatusAnswer>(origin, "maintenance/status", {}, ask)
+            .catch((error: unknown) => (error instanceof Refusal ? error : undefined));
+    const [status, refusal] = response instanceof Refusal ? [undefined, response] : [response, undefined];
+    const isAnswering = response !== undefined;
+    const tookMs = isAnswering ? performance.now() - startMs : undefined;
+    const metrics = withMetrics && origin !== undefined && isAnswering ? await readMetrics(origin) : undefined;
+    const lastRoundTrips = (response && before?.roundTripsMs) ?? new Map<string, number>();
     return {
       member,
       origin,
-      status: status ?? before?.status,
-      isAnswering: status !== undefined,
+      status,
+      isAnswering,
+      refusal,
       samples: [...(before?.samples ?? []), { atMs: Date.now(), tookMs }].slice(-samplesMax),
       version: metrics === undefined ? before?.version : readVersion(metrics),
       isRedundant: metrics === undefined ? before?.isRedundant : readRedundancy(metrics),
@@ -109,10 +130,14 @@ function readMetrics(origin: string): Promise<string | undefined> {
     .catch(() => undefined);
 }
 
+function knowsLeader({ status }: MemberHealth): boolean {
+  return (status?.leader ?? "0") !== "0";
+}
+
 /** The member that leads, as most of those say that answer. */
 export function leaderOf(members: readonly MemberHealth[]): string | undefined {
   const newest = members
-    .filter(({ isAnswering, status }) => isAnswering && (status?.leader ?? "0") !== "0")
+    .filter(knowsLeader)
     .sort((one, other) => Number(other.status?.raftTerm ?? 0) - Number(one.status?.raftTerm ?? 0))[0];
   return newest?.status?.leader;
 }

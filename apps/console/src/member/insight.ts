@@ -200,7 +200,7 @@ export class Insight {
     const first = await connection.ask<Diagnosis>(diagnosisPath, {}, { signal: stop, timeoutMs: diagnosisMs });
     const own = { origin: connection.origin.value, diagnosis: first, heard: heardIn(first) };
     const askAt = async (origin: string, request: unknown) => {
-      const options = { signal: stop, timeoutMs: secondViewMs };
+      const options = { signal: stop, timeoutMs: secondViewMs, isPoll: true };
       const diagnosis = await connection
         .askAt<Diagnosis>(origin, diagnosisPath, request, options)
         .catch(() => undefined);

@@ -1,5 +1,5 @@
 import { type ByteString, fromBase64, noBytes } from "../bytes/byte-string.js";
-import { contains, type KeyRange, nextKey, openEnd, prefixOfRange } from "../bytes/key-range.js";
+import { contains, type KeyRange, nextKey, openEnd, overlap, prefixOfRange } from "../bytes/key-range.js";
 import type { WirePermission } from "./messages.js";
 
 export type Action = "read" | "write";
@@ -63,6 +63,11 @@ export function readableRanges({ permissions }: Rights): readonly KeyRange[] {
       merged[merged.length - 1] = { from: last.from, to: range.to };
   }
   return merged;
+}
+
+/** The parts of a range that somebody may read, in the order of keys. */
+export function readableParts(rights: Rights, range: KeyRange): readonly KeyRange[] {
+  return rights.isRoot ? [range] : readableRanges(rights).flatMap((one) => overlap(one, range) ?? []);
 }
 
 /** What the keys begin with that a screen shows first: everything, or the first of what somebody may read. */

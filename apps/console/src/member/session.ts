@@ -1,12 +1,13 @@
-import { signal } from "@preact/signals";
-import { toBase64 } from "../bytes/byte-string.js";
-import { allKeys } from "../bytes/key-range.js";
-import type { Connection } from "./connection.js";
-import { Refusal } from "./gateway.js";
+import { batch, signal } from "@preact/signals";
+import type { AskOptions, Connection } from "./connection.js";
+import { needsToken } from "./gateway.js";
 import type { WirePermission } from "./messages.js";
 import { everything, nothing, permissionOf, type Rights } from "./rights.js";
 
 const storageName = "quorate-session";
+
+/** Reading permissions needs a quorum, so they are kept too: after a reload, root can still diagnose a cluster without one. */
+type Stored = Readonly<{ user: string; token: string; rights?: Rights }>;
 
 /** Who uses the page. The token is kept as long as the tab, the password not at all. */
 export class Session {
@@ -17,66 +18,87 @@ export class Session {
   constructor(connection: Connection) {
     this.#connection = connection;
     const kept = sessionStorage.getItem(storageName);
-    if (kept === null) return;
-    const { user, token } = JSON.parse(kept) as { user: string; token: string };
-    this.user.value = user;
-    connection.token = token;
+    if (kept !== null) this.#become(JSON.parse(kept) as Stored);
   }
 
   /** @throws Refusal when name and password do not fit. */
-  async logIn(name: string, password: string): Promise<void> {
-    this.#connection.token = undefined;
-    const token = await this.#connection.authenticate(name, password);
-    this.#connection.token = token;
-    sessionStorage.setItem(storageName, JSON.stringify({ user: name, token }));
-    this.user.value = name;
-    await this.readRights();
-    this.#connection.needsLogin.value = false;
+  async logIn(user: string, password: string): Promise<void> {
+    const token = await this.#connection.authenticate(user, password);
+    // The user and the permissions change together, so that no screen sees one without the other.
+    const rights = await this.#readRights(user, { token });
+    batch(() => {
+      this.#become({ user, token, rights });
+      this.#connection.needsLogin.value = false;
+    });
   }
 
   logOut(): void {
-    sessionStorage.removeItem(storageName);
-    this.#connection.token = undefined;
-    this.user.value = undefined;
-    this.rights.value = nothing;
-    this.#connection.needsLogin.value = true;
+    batch(() => {
+      this.#become(undefined);
+      this.#connection.needsLogin.value = true;
+    });
   }
 
-  /** Members forget a token that nobody uses for some minutes; a page that nobody looks at asks for nothing else. */
+  /** Each member forgets a token that it has not seen for some minutes; a page that nobody looks at asks for nothing else. */
   async keepToken(): Promise<void> {
+    const connection = this.#connection;
     if (this.user.value === undefined) return;
-    const anyKey = { key: toBase64(allKeys.from), serializable: true, count_only: true };
-    // Whether the user may read this key does not matter: the token was used.
-    await this.#connection.ask("kv/range", anyKey, { isPoll: true }).catch(() => undefined);
+    const origins = connection.members.value.flatMap((member) => connection.originOf(member) ?? []);
+    await Promise.allSettled(
+      origins.map((origin) => connection.askAt(origin, "maintenance/status", {}, { isPoll: true })),
+    );
   }
 
-  /** Finds out what the user may do: everybody may read about himself and his own roles. */
-  async readRights(): Promise<void> {
-    const name = this.user.value;
-    if (name === undefined) {
-      // Only a cluster without users lets nobody in particular ask this.
-      await this.#connection.ask("auth/status", {});
-      this.rights.value = everything;
-      return;
+  /** Follows what others do: changes of the user's permissions, and the end of authentication. */
+  async refresh(stop?: AbortSignal): Promise<void> {
+    const { needsLogin, token: currentToken } = this.#connection;
+    const [user, token] = [this.user.value, currentToken.value];
+    if (user === undefined && !needsLogin.value) return;
+    const options = { signal: stop, isPoll: true };
+    if (!(await this.#isAuthEnabled(options))) {
+      batch(() => {
+        this.#become(undefined);
+        needsLogin.value = false;
+      });
+    } else if (user !== undefined && token !== undefined && !needsLogin.value) {
+      const rights = await this.#readRights(user, options);
+      const hasChanged = JSON.stringify(rights) !== JSON.stringify(this.rights.value);
+      if (hasChanged && token === currentToken.value) this.#become({ user, token, rights });
     }
-    this.rights.value = await rightsOf(this.#connection, name);
   }
-}
 
-type UserAnswer = { roles?: readonly string[] };
-type RoleAnswer = { perm?: readonly WirePermission[] };
+  #become(login: Stored | undefined): void {
+    if (login === undefined) sessionStorage.removeItem(storageName);
+    else sessionStorage.setItem(storageName, JSON.stringify(login));
+    this.#connection.token.value = login?.token;
+    this.user.value = login?.user;
+    // Without a user, the screens are shown only while authentication is disabled.
+    this.rights.value = login === undefined ? everything : (login.rights ?? nothing);
+  }
 
-/** @throws Refusal when the asking user may not know. */
-export async function rightsOf(connection: Connection, name: string): Promise<Rights> {
-  try {
-    const { roles = [] } = await connection.ask<UserAnswer>("auth/user/get", { name });
+  async #isAuthEnabled(given: AskOptions): Promise<boolean> {
+    const options = { ...given, token: null };
+    try {
+      // The status costs an entry in the log. The list costs none, and its refusal already gives the answer.
+      await this.#connection.ask("cluster/member/list", { linearizable: false }, options);
+      return (await this.#connection.ask<{ enabled?: boolean }>("auth/status", {}, options)).enabled === true;
+    } catch (error) {
+      if (needsToken(error)) return true;
+      throw error;
+    }
+  }
+
+  /** All users may read their own roles, and the permissions of those. */
+  async #readRights(name: string, options: AskOptions): Promise<Rights> {
+    const connection = this.#connection;
+    const { roles = [] } = await connection.ask<{ roles?: string[] }>("auth/user/get", { name }, options);
     if (roles.includes("root")) return everything;
-    const answers = await Promise.all(roles.map((role) => connection.ask<RoleAnswer>("auth/role/get", { role })));
-    const permissions = answers.flatMap(({ perm = [] }, at) => perm.map((one) => permissionOf(roles[at] ?? "", one)));
-    return { isRoot: false, permissions };
-  } catch (error) {
-    // A token from before auth was switched off is worth what no token is.
-    if (error instanceof Refusal && error.message === "etcdserver: authentication is not enabled") return everything;
-    throw error;
+    const permissions = await Promise.all(
+      roles.map(async (role) => {
+        const { perm = [] } = await connection.ask<{ perm?: WirePermission[] }>("auth/role/get", { role }, options);
+        return perm.map((one) => permissionOf(role, one));
+      }),
+    );
+    return { isRoot: false, permissions: permissions.flat() };
   }
 }

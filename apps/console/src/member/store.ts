@@ -1,7 +1,10 @@
+import type { ReadonlySignal } from "@preact/signals";
 import { type ByteString, fromBase64, toBase64 } from "../bytes/byte-string.js";
 import type { KeyRange } from "../bytes/key-range.js";
 import type { AskOptions, Connection } from "./connection.js";
+import { Refusal } from "./gateway.js";
 import type { RangeAnswer, TxnAnswer, WatchAnswer, WireKey } from "./messages.js";
+import { type Rights, readableParts } from "./rights.js";
 
 /** A key with what is known of it at one revision. */
 export type Entry = Readonly<{
@@ -32,34 +35,60 @@ export function entryOf(wire: WireKey): Entry {
   };
 }
 
-/** The keys of a cluster. */
+/** The default of `--max-txn-ops`. */
+const operationsMax = 128;
+
+/** The keys of a cluster. Listings and counts cover the keys that the user may read, since a member refuses any wider range. */
 export class Store {
   readonly #connection: Connection;
+  readonly #rights: ReadonlySignal<Rights>;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, rights: ReadonlySignal<Rights>) {
     this.#connection = connection;
+    this.#rights = rights;
   }
 
   /** The first keys of a range without their values, and how many it has in all. */
   async keys(range: KeyRange, limit: number, options: AskOptions = {}): Promise<Keys> {
-    const request = { ...wireRange(range), limit, keys_only: true };
-    const { kvs = [], count } = await this.#connection.ask<RangeAnswer>("kv/range", request, options);
-    return { keys: kvs.map(({ key }) => fromBase64(key)), count: Number(count ?? 0) };
+    const parts = readableParts(this.#rights.peek(), range);
+    const counts = parts.length > 1 ? await this.#count(parts, options) : [];
+    const keys: ByteString[] = [];
+    let total = 0;
+    for (const [at, part] of parts.entries()) {
+      if (counts[at] === 0 || keys.length >= limit) total += counts[at] ?? 0;
+      else {
+        const request = { ...wireRange(part), limit: limit - keys.length, keys_only: true };
+        const { kvs = [], count } = await this.#connection.ask<RangeAnswer>("kv/range", request, options);
+        keys.push(...kvs.map(({ key }) => fromBase64(key)));
+        total += Number(count ?? 0);
+      }
+    }
+    return { keys, count: total };
   }
 
-  /** How many keys each range has, in one request. */
+  /** How many keys each range has. */
   async counts(ranges: readonly KeyRange[], options: AskOptions = {}): Promise<readonly number[]> {
-    const success = ranges.map((range) => ({ request_range: { ...wireRange(range), count_only: true } }));
-    const { responses = [] } = await this.#connection.ask<TxnAnswer>("kv/txn", { success }, options);
-    return responses.map(({ response_range: answer }) => Number(answer?.count ?? 0));
+    const parts = ranges.map((range) => readableParts(this.#rights.peek(), range));
+    const counts = await this.#count(parts.flat(), options);
+    return parts.map(({ length }) => counts.splice(0, length).reduce((sum, count) => sum + count, 0));
   }
 
-  /** How many bytes a key takes with its value, on average over the first ones of a range. */
-  async meanBytes(range: KeyRange, sampled: number, options: AskOptions = {}): Promise<number> {
-    const request = { ...wireRange(range), limit: sampled };
-    const { kvs = [] } = await this.#connection.ask<RangeAnswer>("kv/range", request, options);
-    const bytes = kvs.reduce((sum, { key = "", value = "" }) => sum + (3 * (key.length + value.length)) / 4, 0);
-    return bytes / Math.max(1, kvs.length);
+  /** Counts in as few transactions as the member allows. */
+  async #count(ranges: readonly KeyRange[], options: AskOptions): Promise<number[]> {
+    const counts: number[] = [];
+    for (let size = operationsMax; counts.length < ranges.length; ) {
+      const success = ranges
+        .slice(counts.length, counts.length + size)
+        .map((range) => ({ request_range: { ...wireRange(range), count_only: true } }));
+      try {
+        const { responses = [] } = await this.#connection.ask<TxnAnswer>("kv/txn", { success }, options);
+        counts.push(...success.map((_, at) => Number(responses[at]?.response_range?.count ?? 0)));
+      } catch (error) {
+        if (size === 1 || !(error instanceof Refusal && error.message.includes("too many operations"))) throw error;
+        size /= 2;
+      }
+    }
+    return counts;
   }
 
   /** @param revision of the store at which the key is read; the present one when absent. */
@@ -69,10 +98,18 @@ export class Store {
     return kvs[0] === undefined ? undefined : entryOf(kvs[0]);
   }
 
-  /** What happens to a key from a revision on, with the value before each change. It never ends by itself. */
+  /**
+   * What has happened to a key from a revision on, with the value before each change. A response without events follows once the
+   * watch has reached the present. It never ends by itself.
+   */
   watch(key: ByteString, from: number, stop: AbortSignal): AsyncIterable<WatchAnswer> {
-    const request = { create_request: { key: toBase64(key), start_revision: from, prev_kv: true } };
-    return this.#connection.stream<WatchAnswer>("watch", request, stop);
+    const create = { create_request: { key: toBase64(key), start_revision: from, prev_kv: true } };
+    return this.#connection.stream<WatchAnswer>("watch", [create, { progress_request: {} }], stop);
+  }
+
+  /** Writes a key whatever it holds. Unlike a comparison, this needs no permission to read it. */
+  async overwrite(key: ByteString, value: ByteString): Promise<void> {
+    await this.#connection.ask("kv/put", { key: toBase64(key), value: toBase64(value) }, { repeat: "once" });
   }
 
   /**

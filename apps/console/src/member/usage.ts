@@ -50,13 +50,13 @@ export function readTop(connection: Connection, agoSeconds: number, stop: AbortS
 
 export async function readDiskUsage(
   connection: Connection,
-  prefix: ByteString,
+  { prefix, limit = 0 }: { prefix: ByteString; limit?: number },
   { stop, onProgress }: { stop: AbortSignal; onProgress(percent: number): void },
 ): Promise<DiskUsage> {
-  const request = { prefix: toBase64(prefix), largest_keys: 5 };
+  const request = { prefix: toBase64(prefix), limit, largest_keys: 5 };
   const responses = connection.stream<{ percent?: number; report?: DiskUsage }>(
     "/quorate/v1/usage/disk",
-    request,
+    [request],
     stop,
   );
   for await (const { percent = 0, report } of responses) {

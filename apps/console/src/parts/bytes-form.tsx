@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import type { ByteString } from "../bytes/byte-string.js";
 import { typedBytes, visibleText } from "../bytes/visible-text.js";
 import { say } from "../language/say.js";
@@ -16,6 +16,8 @@ export function BytesForm(props: {
 }) {
   const { label, value, verb, placeholder, onSend, children } = props;
   const [text, setText] = useState(visibleText(value));
+  // The field follows the address without being replaced, so it keeps the focus.
+  useLayoutEffect(() => setText(visibleText(value)), [value]);
   const submit = (event: Event): void => {
     event.preventDefault();
     onSend(typedBytes(text));

@@ -1,24 +1,43 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../app.js";
 import { type Command, commandText } from "../commands/command.js";
-import { say } from "../language/say.js";
+import { say, sayBytes } from "../language/say.js";
 import { Icon } from "./icon.js";
 
 const shownMs = 1500;
 
+/** A longer command would take the browser long to lay out, and nobody would read it. */
+const shownCharactersMax = 8000;
+
 /** The command that does the same in a terminal, ready to be copied. */
 export function CommandLine({ command }: { command: Command }) {
-  const app = useApp();
-  const text = commandText(command, app.commandSetting);
+  const text = commandText(command, useApp().commandSetting);
+  if (text === undefined)
+    return <p class="faint">{say("There is no equivalent command, because a shell cannot pass a zero byte.")}</p>;
   return (
     <div class="command">
-      <code>
-        {text.split(/(\s+)/).map((part, at) =>
-          // Lines break between words, not after the dashes of a flag.
-          at % 2 === 1 ? part : <span key={`${at}${part}`}>{part}</span>,
-        )}
-      </code>
+      {text.length > shownCharactersMax ? (
+        <p class="faint">{say("The command is too long to show ({size}).", { size: sayBytes(text.length) })}</p>
+      ) : (
+        <code>
+          {text.split(/(\s+)/).map((part, at) =>
+            // Lines break between words, not after the dashes of a flag.
+            at % 2 === 1 ? part : <span key={`${at}${part}`}>{part}</span>,
+          )}
+        </code>
+      )}
       <CopyButton text={text} label={say("Copy the command")} />
+    </div>
+  );
+}
+
+/** Commands that are copied one by one, because each may ask for a password. */
+export function CommandLines({ commands }: { commands: readonly Command[] }) {
+  return (
+    <div class="commands">
+      {commands.map((command) => (
+        <CommandLine key={`${command.words}${command.input}`} command={command} />
+      ))}
     </div>
   );
 }

@@ -19,7 +19,12 @@ export function LinkBanner() {
     <div role="alert">
       {link.kind === "moved" ? (
         <p class="banner">
-          <span>{say("{from} is not responding. The console switched to {to}.", link)}</span>
+          <span>
+            {say("{from} is not responding. The console switched to {to}.", {
+              from: connection.nameOf(link.from),
+              to: connection.nameOf(link.to),
+            })}
+          </span>
           <button type="button" class="link" onClick={close}>
             {say("Close")}
           </button>
@@ -28,7 +33,7 @@ export function LinkBanner() {
       {link.kind === "lost" ? (
         <p class="banner bad">
           {say(
-            "No member has responded for {time}. The data shown is stale. Your edits are kept while the console retries.",
+            "No member has responded for {time}. The data shown may be stale. Your edits are kept while the console retries.",
             {
               time: sayDuration((Date.now() - link.sinceMs) / 1000),
             },

@@ -5,7 +5,7 @@ import { useAttempt } from "./attempt.js";
 import { Dialog } from "./dialog.js";
 import { Problem } from "./problem.js";
 
-/** Asks who one is. What lies below it stays as it is, edits included. */
+/** Asks who one is. The screen below it is hidden meanwhile, and returns with its edits if the same user logs in again. */
 export function LoginDialog() {
   const { session } = useApp();
   const [name, setName] = useState(session.user.value ?? "");
@@ -18,7 +18,13 @@ export function LoginDialog() {
   return (
     <Dialog title={say("Log in")}>
       <form onSubmit={submit}>
-        <p>{say("Authentication is enabled. The console acts with your permissions.")}</p>
+        <p>
+          {session.user.value === undefined
+            ? say("Authentication is enabled. The console acts with your permissions.")
+            : say(
+                "Log in again to continue. A login ends when it expires or a member restarts, and a JWT also when users or roles change.",
+              )}
+        </p>
         <label class="field">
           {say("User")}
           <input

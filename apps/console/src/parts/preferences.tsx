@@ -11,7 +11,7 @@ const theme = signal(localStorage.getItem(themeStorage) ?? themes[0]);
 export function Preferences() {
   const { session, isReadOnly } = useApp();
   useEffect(() => {
-    document.documentElement.style.colorScheme = theme.value;
+    document.documentElement.dataset.theme = theme.value;
     localStorage.setItem(themeStorage, theme.value);
   }, [theme.value]);
   const names = { "light dark": say("System default"), light: say("Light"), dark: say("Dark") };

@@ -1,12 +1,12 @@
 import { signal } from "@preact/signals";
-import { toBase64 } from "../bytes/byte-string.js";
-import type { KeyRange } from "../bytes/key-range.js";
+import { type ByteString, toBase64 } from "../bytes/byte-string.js";
+import { type KeyRange, rangeOfPrefix } from "../bytes/key-range.js";
 import type { Connection } from "../member/connection.js";
-import { Refusal } from "../member/gateway.js";
-import type { WatchAnswer } from "../member/messages.js";
+import { isTransient, Refusal } from "../member/gateway.js";
+import type { RangeAnswer, WatchAnswer } from "../member/messages.js";
 import { type Entry, entryOf } from "../member/store.js";
 
-/** Something that happened to a key. `number` counts the events of this watch. */
+/** Something that happened to a key, with the beginning of its value. `number` counts the events of this watch. */
 export type SeenEvent = Readonly<{ number: number; atMs: number; isDelete: boolean; entry: Entry }>;
 
 export type Watching = Readonly<{
@@ -14,22 +14,54 @@ export type Watching = Readonly<{
   events: readonly SeenEvent[];
   /** Events so far, those included that are forgotten. */
   count: number;
-  /** Why there will be no more. */
+  /** Why there are no events at present. */
   error: unknown;
+  /** The next events have been compacted, so the watch cannot go on without a gap. */
+  hasEnded: boolean;
   isConnected: boolean;
 }>;
 
 /** So many events are kept; older ones are forgotten. */
 export const eventsMax = 2000;
+/** Of a value in base64, which makes 201 bytes. Whole values could take gigabytes. */
+const previewCharacters = 268;
 const shownEveryMs = 200;
 const againAfterMs = 1000;
+const probeEveryMs = 3000;
+const outOfRange = 11;
+
+/** The one watch of a login. It outlives its screen, so that its events are still there after a look at one of their keys. */
+export class CurrentWatch {
+  readonly #connection: Connection;
+  #watch: LiveWatch | undefined;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** The running watch if it has this prefix, and else a new one. */
+  of(prefix: ByteString): LiveWatch {
+    if (this.#watch?.prefix === prefix) return this.#watch;
+    this.end();
+    this.#watch = new LiveWatch(this.#connection, prefix);
+    return this.#watch;
+  }
+
+  end(): void {
+    this.#watch?.end();
+    this.#watch = undefined;
+  }
+}
 
 /**
- * Follows the keys of a range. When the member goes away, another one is asked for all that has happened since the last event,
- * so that none is missed. The page is told at most some times a second, however much happens.
+ * Follows the keys with a prefix. When the member goes away or refuses the token, the watch continues after its last event as
+ * soon as it can, so that none is missed. The page is told at most some times a second, however much happens.
  */
-export class LiveWatch {
-  readonly state = signal<Watching>({ events: [], count: 0, error: undefined, isConnected: false });
+class LiveWatch {
+  readonly state = signal<Watching>({ events: [], count: 0, error: undefined, hasEnded: false, isConnected: false });
+  /** What is shown during a pause. */
+  readonly paused = signal<Watching | undefined>(undefined);
+  readonly prefix: ByteString;
   readonly #connection: Connection;
   readonly #range: KeyRange;
   readonly #stop = new AbortController();
@@ -38,11 +70,10 @@ export class LiveWatch {
   #next: number | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @param from revision to begin at; only what happens from now on when absent. */
-  constructor(connection: Connection, range: KeyRange, from: number | undefined) {
+  constructor(connection: Connection, prefix: ByteString) {
     this.#connection = connection;
-    this.#range = range;
-    this.#next = from;
+    this.prefix = prefix;
+    this.#range = rangeOfPrefix(prefix);
     void this.#run();
   }
 
@@ -52,36 +83,51 @@ export class LiveWatch {
   }
 
   async #run(): Promise<void> {
-    const { signal: stop } = this.#stop;
-    while (!stop.aborted) {
+    const { signal: ended } = this.#stop;
+    while (!ended.aborted && !this.state.peek().hasEnded) {
+      const attempt = new AbortController();
+      const stop = AbortSignal.any([ended, attempt.signal]);
       try {
-        await this.#follow(stop);
+        await this.#probe(stop);
+        // A broken stream is no error yet: the next probe finds another member, or says why there is none.
+        const followed = this.#follow(stop).catch((error: unknown) => {
+          if (!isTransient(error)) throw error;
+        });
+        await Promise.race([followed, this.#keepProbing(stop)]);
+        this.#update({ isConnected: false });
       } catch (error) {
-        if (stop.aborted) return;
-        if (error instanceof Refusal) {
-          this.state.value = { ...this.state.value, error, isConnected: false };
-          return;
-        }
+        this.#update({ error, isConnected: false });
       }
-      this.state.value = { ...this.state.value, isConnected: false };
-      await new Promise((resolve) => setTimeout(resolve, againAfterMs));
-      // This question finds the member that answers now.
-      await this.#connection
-        .ask("cluster/member/list", { linearizable: false }, { signal: stop })
-        .catch(() => undefined);
+      attempt.abort();
+      await sleep(againAfterMs);
     }
+  }
+
+  /**
+   * A watch at a member that is frozen or cut off from the quorum is merely silent. A linearizable read fails there, which makes
+   * the page switch to another member.
+   */
+  async #probe(stop: AbortSignal): Promise<void> {
+    const request = { key: toBase64(this.#range.from), count_only: true };
+    const { header } = await this.#connection.ask<RangeAnswer>("kv/range", request, { signal: stop, isPoll: true });
+    this.#next ??= Number(header.revision ?? 0) + 1;
+  }
+
+  async #keepProbing(stop: AbortSignal): Promise<void> {
+    for (await sleep(probeEveryMs); !stop.aborted; await sleep(probeEveryMs)) await this.#probe(stop);
   }
 
   async #follow(stop: AbortSignal): Promise<void> {
     const { from, to } = this.#range;
-    const start = this.#next === undefined ? {} : { start_revision: this.#next };
-    const request = { create_request: { key: toBase64(from), range_end: toBase64(to), ...start } };
-    for await (const answer of this.#connection.stream<WatchAnswer>("watch", request, stop)) {
-      if (answer.canceled === true) throw new Refusal(11, canceledBecause(answer));
-      if (answer.created === true) {
-        this.#next ??= Number(answer.header?.revision ?? 0) + 1;
-        this.state.value = { ...this.state.value, isConnected: true };
+    const request = { create_request: { key: toBase64(from), range_end: toBase64(to), start_revision: this.#next } };
+    for await (const answer of this.#connection.stream<WatchAnswer>("watch", [request], stop)) {
+      const { canceled, created, compact_revision: compacted = "0", cancel_reason: reason = "" } = answer;
+      if (compacted !== "0") {
+        this.#update({ hasEnded: true });
+        throw new Refusal(outOfRange, `etcdserver: mvcc: required revision has been compacted (${compacted})`);
       }
+      if (canceled === true) throw new Refusal(outOfRange, reason);
+      if (created === true) this.#update({ error: undefined, isConnected: true });
       this.#add(answer);
     }
   }
@@ -89,7 +135,7 @@ export class LiveWatch {
   #add({ events = [] }: WatchAnswer): void {
     const atMs = Date.now();
     for (const { type, kv } of events) {
-      const entry = entryOf(kv ?? {});
+      const entry = entryOf({ ...kv, value: kv?.value?.slice(0, previewCharacters) ?? "" });
       this.#next = Number(entry.modRevision) + 1;
       this.#count += 1;
       this.#events.push({ number: this.#count, atMs, isDelete: type === "DELETE", entry });
@@ -100,11 +146,14 @@ export class LiveWatch {
 
   #show(): void {
     this.#timer = undefined;
-    const events = this.#events.slice(-eventsMax).reverse();
-    this.state.value = { ...this.state.value, events, count: this.#count };
+    this.#update({ events: this.#events.slice(-eventsMax).reverse(), count: this.#count });
+  }
+
+  #update(change: Partial<Watching>): void {
+    this.state.value = { ...this.state.peek(), ...change };
   }
 }
 
-function canceledBecause({ compact_revision: compacted = "0", cancel_reason: reason }: WatchAnswer): string {
-  return compacted === "0" ? (reason ?? "") : `etcdserver: mvcc: required revision has been compacted (${compacted})`;
+function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -4,7 +4,7 @@ import { useApp } from "../../app.js";
 import { toBase64 } from "../../bytes/byte-string.js";
 import { nextKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { typedBytes } from "../../bytes/visible-text.js";
-import { type Command, plainCommand, rangeWords } from "../../commands/command.js";
+import { type Command, namingCommand, permissionCommand, plainCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
 import type { Permission } from "../../member/rights.js";
 import { ActionDialog } from "../../parts/dialog.js";
@@ -59,7 +59,7 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
           isDangerous
           path="auth/user/delete"
           request={{ name }}
-          command={plainCommand("user", "delete", name)}
+          command={namingCommand(["user", "delete"], name)}
           onClose={onClose}
         />
       );
@@ -74,7 +74,7 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
           verb={say("Revoke")}
           path="auth/user/revoke"
           request={{ name: user.name, role }}
-          command={plainCommand("user", "revoke-role", user.name, role)}
+          command={namingCommand(["user", "revoke-role"], user.name, role)}
           onClose={onClose}
         />
       );
@@ -90,7 +90,7 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
           isDangerous
           path="auth/role/delete"
           request={{ role: name }}
-          command={plainCommand("role", "delete", name)}
+          command={namingCommand(["role", "delete"], name)}
           onClose={onClose}
         />
       );
@@ -101,14 +101,13 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
       const { role, permission } = action;
       const { from, to } = permission.range;
       const end = to === nextKey(from) ? {} : { range_end: toBase64(to) };
-      const command = plainCommand("role", "revoke-permission", role.name);
       return (
         <Simple
           title={say("Revoke a permission of the role {name}?", { name: role.name })}
           verb={say("Revoke")}
           path="auth/role/revoke"
           request={{ role: role.name, key: toBase64(from), ...end }}
-          command={{ words: [...command.words, ...rangeWords(permission.range)] }}
+          command={permissionCommand("revoke-permission", [role.name], permission.range)}
           onClose={onClose}
         >
           <p>
@@ -145,7 +144,7 @@ function Credentials({ user, onClose }: { user?: string; onClose: () => void }) 
   const [name, setName] = useState(user ?? "");
   const [password, setPassword] = useState("");
   const isNew = user === undefined;
-  const command = isNew ? plainCommand("user", "add", name) : plainCommand("user", "passwd", name);
+  const command = isNew ? namingCommand(["user", "add"], name) : namingCommand(["user", "passwd"], name);
   return (
     <Simple
       title={isNew ? say("New user") : say("New password for {user}", { user })}
@@ -190,7 +189,7 @@ function GiveRole({ user, roles, onClose }: { user: User; roles: readonly Role[]
       verb={say("Grant")}
       path="auth/user/grant"
       request={{ user: user.name, role }}
-      command={role === "" ? undefined : plainCommand("user", "grant-role", user.name, role)}
+      command={role === "" ? undefined : namingCommand(["user", "grant-role"], user.name, role)}
       onClose={onClose}
     >
       {missing.length === 0 ? (
@@ -219,7 +218,7 @@ function AddRole({ onClose }: { onClose: () => void }) {
       verb={say("Save")}
       path="auth/role/add"
       request={{ name }}
-      command={name === "" ? undefined : plainCommand("role", "add", name)}
+      command={name === "" ? undefined : namingCommand(["role", "add"], name)}
       onClose={onClose}
     >
       <label class="field">
@@ -252,11 +251,7 @@ function Permit({ role, onClose }: { role: Role; onClose: () => void }) {
       verb={say("Grant")}
       path="auth/role/grant"
       request={{ name: role.name, perm: permission }}
-      command={
-        isComplete
-          ? { words: [...plainCommand("role", "grant-permission", role.name, kinds[kind]).words, ...rangeWords(range)] }
-          : undefined
-      }
+      command={isComplete ? permissionCommand("grant-permission", [role.name, kinds[kind]], range) : undefined}
       onClose={onClose}
     >
       <label class="field">

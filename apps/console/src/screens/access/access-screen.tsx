@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { plainCommand } from "../../commands/command.js";
+import { namingCommand, plainCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { Problem } from "../../parts/problem.js";
@@ -16,11 +16,9 @@ import { type Role, readAccess, type User } from "./read-access.js";
 export function AccessScreen() {
   const { connection, session, isReadOnly } = useApp();
   const [asked, setAsked] = useState<AccessAction>();
-  const { value, error, askAgain } = usePolled(
-    () => readAccess(connection.ask.bind(connection), session.user.value),
-    undefined,
-    [session.user.value],
-  );
+  const { value, error, askAgain } = usePolled(() => readAccess(connection.ask.bind(connection), session.user.value), {
+    againOn: [session.rights.value],
+  });
   const mayChange = !isReadOnly.value && session.rights.value.isRoot && value?.isWhole === true;
   return (
     <>
@@ -78,11 +76,17 @@ export function AccessScreen() {
           </div>
         </>
       )}
-      <CommandLine command={plainCommand("user", "list")} />
-      {asked === undefined || value === undefined ? undefined : (
+      <CommandLine
+        command={
+          value?.isWhole === false
+            ? namingCommand(["user", "get", "--detail"], session.user.value ?? "")
+            : plainCommand("user", "list")
+        }
+      />
+      {asked === undefined ? undefined : (
         <AccessDialog
           action={asked}
-          roles={value.roles}
+          roles={value?.roles ?? []}
           onClose={() => {
             setAsked(undefined);
             askAgain();

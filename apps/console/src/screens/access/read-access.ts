@@ -1,4 +1,4 @@
-import { Refusal } from "../../member/gateway.js";
+import { permissionDenied, Refusal } from "../../member/gateway.js";
 import type { WirePermission } from "../../member/messages.js";
 import { type Permission, permissionOf } from "../../member/rights.js";
 
@@ -19,9 +19,7 @@ type RoleAnswer = { perm?: readonly WirePermission[] };
 
 /** Reads all users and roles, or those of the one who asks when he may not see the others. */
 export async function readAccess(ask: Ask, self: string | undefined): Promise<Access> {
-  const { enabled: isOn = false } = await ask<{ enabled?: boolean }>("auth/status", {}).catch(() => ({
-    enabled: true,
-  }));
+  const { enabled: isOn = false } = await ask<{ enabled?: boolean }>("auth/status", {}).catch(ifDenied);
   const rolesNamed = (names: readonly string[]): Promise<Role[]> =>
     Promise.all(
       names.map(async (name) => {
@@ -38,8 +36,14 @@ export async function readAccess(ask: Ask, self: string | undefined): Promise<Ac
     const { roles = [] } = await ask<{ roles?: string[] }>("auth/role/list", {});
     return { isOn, users: await Promise.all(users.map(userNamed)), roles: await rolesNamed(roles), isWhole: true };
   } catch (error) {
-    if (!(error instanceof Refusal) || self === undefined) throw error;
+    if (!(error instanceof Refusal && error.code === permissionDenied) || self === undefined) throw error;
     const user = await userNamed(self);
     return { isOn, users: [user], roles: await rolesNamed(user.roles), isWhole: false };
   }
+}
+
+/** Older members tell only root whether authentication is enabled, and refuse others only if it is. */
+function ifDenied(error: unknown): { enabled: true } {
+  if (error instanceof Refusal && error.code === permissionDenied) return { enabled: true };
+  throw error;
 }

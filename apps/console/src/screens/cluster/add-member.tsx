@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { plainCommand } from "../../commands/command.js";
+import { namingCommand } from "../../commands/command.js";
 import { quoteWord } from "../../commands/quote.js";
 import { fromText } from "../../bytes/byte-string.js";
 import { say } from "../../language/say.js";
@@ -28,7 +28,7 @@ export function AddMember({ onClose }: { onClose: () => void }) {
   };
   if (added !== undefined) return <StartCommand {...{ added, name, url, onClose }} />;
   const flags = isLearner ? ["--learner"] : [];
-  const command = isComplete ? plainCommand("member", "add", name, `--peer-urls=${url}`, ...flags) : undefined;
+  const command = isComplete ? namingCommand(["member", "add", `--peer-urls=${url}`, ...flags], name) : undefined;
   return (
     <ActionDialog title={say("Add a member")} verb={say("Add")} command={command} act={act} onClose={onClose}>
       <label class="field">

@@ -25,8 +25,7 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
       );
       return answer.alarms ?? [];
     },
-    isRaised ? alarmsEveryMs : undefined,
-    [isRaised],
+    { everyMs: isRaised ? alarmsEveryMs : undefined, about: [isRaised] },
   );
   const nameOf = (id: string | undefined): string =>
     connection.members.value.find((member) => member.id === id)?.name ?? BigInt(id ?? 0).toString(16);
@@ -66,6 +65,9 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
           onClose={() => setAsked(undefined)}
         >
           <p>{say("If the cause persists, the next write raises the alarm again.")}</p>
+          {alarms.length > 1 ? (
+            <p>{say("The button disarms this alarm only. The command disarms all alarms.")}</p>
+          ) : undefined}
         </ActionDialog>
       )}
     </>

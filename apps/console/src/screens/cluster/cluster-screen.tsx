@@ -1,11 +1,13 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
+import { needsToken } from "../../member/gateway.js";
 import type { MemberHealth } from "../../member/health.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { Icon } from "../../parts/icon.js";
 import { usePolled } from "../../parts/polled.js";
+import { Problem } from "../../parts/problem.js";
 import { ScreenHead } from "../../parts/screen-head.js";
 import { AlarmList } from "./alarm-list.js";
 import { AnswerTimes } from "./answer-times.js";
@@ -24,6 +26,8 @@ import { WitnessPanel } from "./witness-panel.js";
 type Asked = Readonly<{ action: MemberAction; health: MemberHealth }>;
 
 const diagnosisEveryMs = 15_000;
+/** While the diagnosis misses a member, so that the warning goes soon after the member has returned. */
+const silenceEveryMs = 4000;
 
 /** Who is in the cluster, how each member is, and what can be done about it. */
 export function ClusterScreen() {
@@ -34,12 +38,17 @@ export function ClusterScreen() {
   const { leader } = quorumOf(members);
   const mayChange = !isReadOnly.value && session.rights.value.isRoot;
   const mayDiagnose = insight.isOffered.value && session.rights.value.isRoot;
-  const { value: diagnosis } = usePolled(
-    async (stop) => (mayDiagnose ? insight.diagnosis(stop) : undefined),
-    diagnosisEveryMs,
-    [mayDiagnose, leader],
-  );
+  const [hasSilent, setSilent] = useState(false);
+  const { value: diagnosis } = usePolled(async (stop) => (mayDiagnose ? insight.diagnosis(stop) : undefined), {
+    everyMs: hasSilent ? silenceEveryMs : diagnosisEveryMs,
+    // A diagnosis from before a member has gone or returned would contradict the member's card.
+    about: [mayDiagnose, members.map(({ isAnswering }) => isAnswering).join()],
+    againOn: [leader],
+  });
   const conditions = diagnosis?.members ?? [];
+  useEffect(() => {
+    if (diagnosis !== undefined) setSilent(conditions.some(({ silent }) => silent === true));
+  }, [diagnosis]);
   const links = diagnosis?.network?.links ?? [];
   const causes = diagnosis?.analysis?.causes ?? diagnosis?.findings?.map((finding) => ({ finding })) ?? [];
   const hasProblem = causes[0]?.finding.severity !== undefined;
@@ -94,7 +103,9 @@ export function ClusterScreen() {
       <LeaderChanges changes={diagnosis?.network?.leader_changes ?? []} members={conditions} />
       <WitnessPanel members={conditions} />
       <BackupPanel members={conditions} />
-      <CommandLine command={plainCommand("endpoint", "status", "--cluster", "-w", "table")} />
+      <CommandLine
+        command={{ ...plainCommand("endpoint", "status", "--cluster", "-w", "table"), visitsMembers: true }}
+      />
       {asked === undefined ? undefined : <MemberActionDialog {...asked} onClose={() => setAsked(undefined)} />}
       {isAdding ? <AddMember onClose={() => setAdding(false)} /> : undefined}
     </>
@@ -105,15 +116,26 @@ type VerdictProps = Readonly<{ members: readonly MemberHealth[]; hasProblem: boo
 
 /** The state of the cluster in a sentence or two. It is the headline unless the diagnosis has found a problem. */
 function Verdict({ members, hasProblem, risk }: VerdictProps) {
-  const { voters, answering, majority, leader, hasWitness, spare } = quorumOf(members);
+  const { voters, answering, majority, leader, hasStatus, hasWitness, spare } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";
-  const isWorking = leader !== undefined && spare >= 0;
-  const state = !isWorking ? "bad" : hasProblem ? "note" : answering < voters ? "careful" : "good";
+  // A leader steps down without a quorum, so it shows that there is one, however few members this browser reaches.
+  const isWorking = leader !== undefined;
+  const state = !isWorking
+    ? hasStatus
+      ? "bad"
+      : "careful"
+    : hasProblem
+      ? "note"
+      : answering < voters
+        ? "careful"
+        : "good";
   return (
     <p class={`verdict ${state}`}>
       <strong>
         {!isWorking
-          ? say("The reachable members have no leader: writes are unavailable.")
+          ? hasStatus
+            ? say("The reachable members have no leader: writes are unavailable.")
+            : say("No member has reported its status, so the state of the cluster is unknown.")
           : answering < voters
             ? say("{answering} of {voters} voting members are reachable from this browser.", { answering, voters })
             : hasProblem
@@ -126,11 +148,13 @@ function Verdict({ members, hasProblem, risk }: VerdictProps) {
       {!isWorking
         ? ""
         : (risk ??
-          (spare > 0
-            ? say("Further member failures tolerated: {spare}.", { spare })
-            : hasWitness
-              ? say("One more failure can stop writes.")
-              : say("One more failure loses the quorum and stops writes.")))}
+          (spare < 0
+            ? say("The leader is {name}.", { name })
+            : spare > 0
+              ? say("Further member failures tolerated: {spare}.", { spare })
+              : hasWitness
+                ? say("One more failure can stop writes.")
+                : say("One more failure loses the quorum and stops writes.")))}
     </p>
   );
 }
@@ -143,11 +167,15 @@ type CardProps = Readonly<{
 
 function MemberCard({ health, version, ask }: CardProps) {
   const app = useApp();
-  const { member, status, isAnswering, origin } = health;
+  const { member, status, isAnswering, refusal, origin } = health;
   const members = app.health.members.value;
-  const { leader } = quorumOf(members);
+  const { leader, hasStatus } = quorumOf(members);
   const isLeader = leader === member.id;
-  const role = isLeader ? say("Leader") : member.isLearner ? say("Learner") : say("Follower");
+  const voterRole = !isAnswering ? say("Unreachable") : hasStatus ? say("Follower") : say("Unknown");
+  const role = isLeader ? say("Leader") : member.isLearner ? say("Learner") : voterRole;
+  const logInAgain = (): void => {
+    app.connection.needsLogin.value = true;
+  };
   const figures = figuresOf(health, members);
   const unknown = say("Unknown");
   return (
@@ -170,6 +198,16 @@ function MemberCard({ health, version, ask }: CardProps) {
                 },
               )}
         </p>
+      )}
+      {needsToken(refusal) ? (
+        <p class="faint">
+          {say("The member responds, but does not know your login, for example because it has restarted.")}{" "}
+          <button type="button" class="link" onClick={logInAgain}>
+            {say("Log in again")}
+          </button>
+        </p>
+      ) : (
+        <Problem error={refusal} />
       )}
       <AnswerTimes samples={health.samples} />
       <dl>
@@ -200,14 +238,16 @@ function MemberCard({ health, version, ask }: CardProps) {
             <button type="button" onClick={() => ask("promote")}>
               {say("Promote")}
             </button>
-          ) : isLeader ? undefined : (
+          ) : isLeader || !isAnswering || leader === undefined ? undefined : (
             <button type="button" onClick={() => ask("lead")}>
               {say("Make leader")}
             </button>
           )}
-          <button type="button" onClick={() => ask("defragment")}>
-            {say("Defragment")}
-          </button>
+          {isAnswering ? (
+            <button type="button" onClick={() => ask("defragment")}>
+              {say("Defragment")}
+            </button>
+          ) : undefined}
           <button type="button" onClick={() => ask("remove")}>
             {say("Remove")}
           </button>

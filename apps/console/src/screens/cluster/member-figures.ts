@@ -4,12 +4,9 @@ import { percentOf } from "./percent.js";
 
 export type Figures = Readonly<Record<"lag" | "size" | "inUse" | "quota" | "position", string>>;
 
-/** The figures on a member's card. A silent member has none, because it may have gone on since its last response. */
-export function figuresOf(
-  { status, isAnswering }: MemberHealth,
-  members: readonly MemberHealth[],
-): Figures | undefined {
-  if (!isAnswering || status === undefined) return undefined;
+/** The figures on a member's card. A member that is silent or refuses the token has none. */
+export function figuresOf({ status }: MemberHealth, members: readonly MemberHealth[]): Figures | undefined {
+  if (status === undefined) return undefined;
   const newest = Math.max(...members.map((one) => Number(one.status?.raftIndex ?? 0)));
   const lag = newest - Number(status.raftAppliedIndex ?? 0);
   const [size, quota] = [Number(status.dbSize ?? 0), Number(status.dbSizeQuota ?? 0)];

@@ -11,7 +11,7 @@ const askEveryMs = 5000;
 /** Who runs what during a migration from etcd, whether the hashes agree, and the next step. */
 export function Migration() {
   const { insight } = useApp();
-  const { value: status } = usePolled((stop) => insight.migration(stop), askEveryMs);
+  const { value: status } = usePolled((stop) => insight.migration(stop), { everyMs: askEveryMs });
   if (status?.phase !== "MIGRATING") return undefined;
   const { members = [], next_step: nextStep = "" } = status;
   const differs = members.some(({ hash }) => hash === "DIFFERENT");

@@ -7,9 +7,11 @@ export type Quorum = Readonly<{
   /** So many have to work together for anything to be written. */
   majority: number;
   leader: string | undefined;
+  /** Whether any member has reported its status. If none has, nothing is known about the leader. */
+  hasStatus: boolean;
   /** With a witness, one of two voters can be a quorum. */
   hasWitness: boolean;
-  /** Further failures that the cluster tolerates; negative if it is not working. */
+  /** Further failures that the cluster tolerates; negative if this browser reaches no quorum. */
   spare: number;
 }>;
 
@@ -24,6 +26,7 @@ export function quorumOf(members: readonly MemberHealth[]): Quorum {
     answering: answering.length,
     majority,
     leader: leaderOf(members),
+    hasStatus: members.some(({ status }) => status !== undefined),
     hasWitness,
     spare: hasWitness ? Number(isRedundant) : answering.length - majority,
   };

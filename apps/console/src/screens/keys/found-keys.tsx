@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import type { ByteString } from "../../bytes/byte-string.js";
 import type { KeyRange } from "../../bytes/key-range.js";
@@ -6,11 +6,14 @@ import { type Found, findInKeys, foundMax } from "../../keys/find-in-keys.js";
 import { say } from "../../language/say.js";
 import { Problem } from "../../parts/problem.js";
 import { LongList } from "../../parts/long-list.js";
+import { usePolled } from "../../parts/polled.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
 
 type FoundKeysProps = Readonly<{
   range: KeyRange;
   part: ByteString;
+  /** The search is repeated when one of these changes. */
+  againOn: readonly unknown[];
   chosen: ByteString | undefined;
   choose: (key: ByteString) => void;
 }>;
@@ -18,22 +21,21 @@ type FoundKeysProps = Readonly<{
 const rowHeight = 32;
 
 /** Keys that hold a text somewhere, as they are found. */
-export function FoundKeys({ range, part, chosen, choose }: FoundKeysProps) {
+export function FoundKeys({ range, part, againOn, chosen, choose }: FoundKeysProps) {
   const { store } = useApp();
-  const [found, setFound] = useState<Found>({ keys: [], seen: 0, total: 0, isDone: false });
-  const [error, setError] = useState<unknown>();
-  useEffect(() => {
-    const stop = new AbortController();
-    const search = async (): Promise<void> => {
-      const read = (asked: KeyRange, limit: number) => store.keys(asked, limit, { signal: stop.signal });
-      for await (const now of findInKeys(read, range, part)) if (!stop.signal.aborted) setFound(now);
-    };
-    search().catch((reason: unknown) => {
-      if (!stop.signal.aborted) setError(reason);
-    });
-    return () => stop.abort();
-  }, [store, range.from, range.to, part]);
-  const { keys, seen, total, isDone } = found;
+  const [progress, setProgress] = useState<Found>({ keys: [], seen: 0, total: 0, isDone: false });
+  const { value, error } = usePolled(
+    async (signal) => {
+      let found: Found | undefined;
+      const read = (asked: KeyRange, limit: number) => store.keys(asked, limit, { signal });
+      for await (found of findInKeys(read, range, part)) if (!signal.aborted) setProgress(found);
+      return found;
+    },
+    { againOn },
+  );
+  if (error !== undefined) return <Problem error={error} />;
+  // A repeated search leaves the last result in place, and so the scroll position, until it is complete.
+  const { keys, seen, total, isDone } = value ?? progress;
   return (
     <>
       <p class="faint" role="status">
@@ -43,7 +45,6 @@ export function FoundKeys({ range, part, chosen, choose }: FoundKeysProps) {
             ? say("{found} found among {seen} {seen|key|keys}.", { found: keys.length, seen })
             : say("{found} found so far. {seen} of {total} keys searched.", { found: keys.length, seen, total })}
       </p>
-      <Problem error={error} />
       <LongList
         class="found"
         count={keys.length}

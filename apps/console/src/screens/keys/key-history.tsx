@@ -1,70 +1,81 @@
 import { useRef, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, noBytes } from "../../bytes/byte-string.js";
-import { getCommand, putIfSame } from "../../commands/command.js";
+import type { ByteString } from "../../bytes/byte-string.js";
+import { rangeOfKey } from "../../bytes/key-range.js";
+import { getCommand } from "../../commands/command.js";
 import { type PastEntry, readBeforeCreation, readPast } from "../../keys/read-history.js";
 import { say, sayBytes, sayTime } from "../../language/say.js";
 import type { ChangeNote } from "../../member/insight.js";
 import type { Entry } from "../../member/store.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { DiffView } from "../../parts/diff-view.js";
-import { ActionDialog } from "../../parts/dialog.js";
 import { usePolled } from "../../parts/polled.js";
 import { Problem } from "../../parts/problem.js";
+import { ValueView } from "./value-view.js";
 
 const stepsAtOnce = 20;
 
+type KeyHistoryProps = Readonly<{
+  name: ByteString;
+  /** Undefined for a key that does not exist. */
+  entry: Entry | undefined;
+  /** Undefined for a user who may not write the key. */
+  restore: ((old: Entry) => void) | undefined;
+}>;
+
 /**
- * What a key was since the last compaction: any two revisions side by side, and the way back to one of them. A key that was
+ * What a key was since the last compaction: each value, its difference to any other, and the way back to it. A key that was
  * created again has a history of its own.
  */
-export function KeyHistory({
-  entry,
-  mayWrite,
-  onRestored,
-}: {
-  entry: Entry;
-  mayWrite: boolean;
-  onRestored: () => void;
-}) {
+export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
   const { store, insight } = useApp();
   const [steps, setSteps] = useState(stepsAtOnce);
-  const [isBeforeWanted, setBeforeWanted] = useState(false);
+  const [isBeforeWanted, setBeforeWanted] = useState(entry === undefined);
   // Revisions and not places in the list: those move when somebody writes the key.
   const [chosen, setChosen] = useState<string>();
   const [compared, setCompared] = useState<string>();
-  const [restored, setRestored] = useState<Entry>();
   /** What a key was at a revision stays as it is, so that it is read once. */
   const known = useRef(new Map<number, Entry>()).current;
   const past = usePolled(
-    (signal) => {
+    async (signal) => {
+      if (entry === undefined) return undefined;
       const read = async (key: ByteString, revision: number): Promise<Entry | undefined> => {
         const found = known.get(revision) ?? (await store.read(key, revision, { signal }));
         if (found !== undefined) known.set(revision, found);
         return found;
       };
-      return readPast(read, entry, steps);
+      const { entries, end } = await readPast(read, entry, steps);
+      return { entries: [entry, ...entries], end };
     },
-    undefined,
-    [entry.modRevision, steps],
+    { againOn: [entry?.modRevision, steps] },
   );
   const before = usePolled(
-    async () =>
-      isBeforeWanted
-        ? readBeforeCreation((from, stop) => store.watch(entry.key, from, stop), entry.createRevision)
-        : undefined,
-    undefined,
-    [isBeforeWanted],
+    async (signal) => {
+      const watch = (from: number, stop: AbortSignal) => store.watch(name, from, AbortSignal.any([stop, signal]));
+      return isBeforeWanted ? readBeforeCreation(watch, entry?.createRevision) : undefined;
+    },
+    { about: [isBeforeWanted] },
   );
-  const all: readonly PastEntry[] = [entry, ...(past.value?.entries ?? []), ...(before.value ?? [])];
+  const all: readonly PastEntry[] = [...(past.value?.entries ?? (entry ? [entry] : [])), ...(before.value ?? [])];
   const revisions = all.map(({ modRevision }) => modRevision);
-  const notes = usePolled(() => insight.changes(revisions), undefined, [revisions.join()]);
+  const notes = usePolled(() => insight.changes(revisions), { againOn: [revisions.join()] });
   const at = Math.max(0, revisions.indexOf(chosen ?? ""));
-  const shown = all[at] ?? entry;
+  const shown = all[at];
   const other = all.find(({ modRevision }) => modRevision === compared) ?? all[at + 1];
+  const error = past.error ?? before.error;
+  if (shown === undefined) {
+    if (error !== undefined) return <Problem error={error} />;
+    return (
+      <p class="faint">
+        {before.value === undefined
+          ? say("Searching the history…")
+          : say("The retained history has no earlier version of this key.")}
+      </p>
+    );
+  }
   return (
     <div class="history">
-      <Problem error={past.error ?? before.error} />
+      <Problem error={error} />
       <ol aria-label={say("Revisions")}>
         {all.map((one) => (
           <li key={one.modRevision}>
@@ -102,7 +113,15 @@ export function KeyHistory({
         </li>
       </ol>
       <div>
-        <div class="buttons">
+        {restore === undefined || shown.modRevision === entry?.modRevision ? undefined : (
+          <div class="buttons">
+            <button type="button" onClick={() => restore(shown)}>
+              {say("Restore revision {revision}", { revision: shown.modRevision })}
+            </button>
+          </div>
+        )}
+        <ValueView value={shown.value} />
+        {all.length === 1 ? undefined : (
           <label>
             {say("Compared with revision")}{" "}
             <select value={other?.modRevision ?? ""} onChange={({ currentTarget }) => setCompared(currentTarget.value)}>
@@ -113,27 +132,14 @@ export function KeyHistory({
               ))}
             </select>
           </label>
-          {mayWrite && shown !== entry ? (
-            <button type="button" onClick={() => setRestored(shown)}>
-              {say("Restore revision {revision}", { revision: shown.modRevision })}
-            </button>
-          ) : undefined}
-        </div>
-        {other === undefined ? <p class="faint">{say("There is nothing older to compare it with.")}</p> : undefined}
-        <DiffView before={other?.value ?? noBytes} after={shown.value} />
-        <CommandLine command={getCommand(entry.key, `--rev=${shown.modRevision}`)} />
+        )}
+        {other === undefined ? (
+          <p class="faint">{say("There is nothing older to compare it with.")}</p>
+        ) : (
+          <DiffView before={other.value} after={shown.value} />
+        )}
+        <CommandLine command={getCommand(rangeOfKey(name), `--rev=${shown.modRevision}`)} />
       </div>
-      {restored === undefined ? undefined : (
-        <Restore
-          entry={entry}
-          old={restored}
-          onClose={() => setRestored(undefined)}
-          onRestored={() => {
-            setChosen(undefined);
-            onRestored();
-          }}
-        />
-      )}
     </div>
   );
 }
@@ -144,33 +150,4 @@ function Authorship({ note }: { note: ChangeNote | undefined }) {
   const { user, address, program } = note;
   const who = [user, address, program].filter((word) => word !== undefined && word !== "");
   return <span class="faint">{[sayTime(Number(note.time_us) / 1000), ...who].join(" · ")}</span>;
-}
-
-type RestoreProps = Readonly<{ entry: Entry; old: Entry; onClose: () => void; onRestored: () => void }>;
-
-function Restore({ entry, old, onClose, onRestored }: RestoreProps) {
-  const { store } = useApp();
-  const { key, modRevision, lease } = entry;
-  const { value } = old;
-  const keepsLease = lease !== undefined;
-  const act = async (): Promise<string> => {
-    const change = await store.put({ key, value, lease: keepsLease ? "keep" : "none" }, modRevision);
-    if (change.kind === "overtaken")
-      throw new Error(say("Another client has just modified this key. Review the current value first."));
-    onRestored();
-    return say("The value of revision {revision} was restored.", { revision: old.modRevision });
-  };
-  return (
-    <ActionDialog
-      title={say("Restore revision {revision}", { revision: old.modRevision })}
-      verb={say("Restore")}
-      command={putIfSame({ key, value, keepsLease }, { modRevision })}
-      act={act}
-      onClose={onClose}
-      isWide
-    >
-      <p>{say("This value is written as a new revision if the key has not changed since it was loaded:")}</p>
-      <DiffView before={entry.value} after={value} />
-    </ActionDialog>
-  );
 }

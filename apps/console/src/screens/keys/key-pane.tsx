@@ -1,17 +1,18 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import type { ByteString } from "../../bytes/byte-string.js";
+import { rangeOfKey } from "../../bytes/key-range.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { editingOf } from "../../bytes/value-forms.js";
-import { deleteIfSame, getCommand } from "../../commands/command.js";
+import { getCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
 import type { Entry } from "../../member/store.js";
 import { CommandLine, CopyButton } from "../../parts/command-line.js";
-import { ActionDialog } from "../../parts/dialog.js";
 import { Problem } from "../../parts/problem.js";
 import { Icon } from "../../parts/icon.js";
 import { usePolled } from "../../parts/polled.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
+import { DeleteDialog, RestoreDialog, type Restoring } from "./change-dialogs.js";
 import { KeyHistory } from "./key-history.js";
 import { ValueEditor } from "./value-editor.js";
 import { ValueView } from "./value-view.js";
@@ -21,6 +22,7 @@ const entryEveryMs = 4000;
 type KeyPaneProps = Readonly<{
   name: ByteString;
   mayWrite: boolean;
+  /** The key was created or deleted. */
   onChanged: () => void;
   onClose: () => void;
 }>;
@@ -29,20 +31,24 @@ type KeyPaneProps = Readonly<{
 export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
   const { store, drafts, isReadOnly } = useApp();
   const draft = drafts.of(name);
-  const [isDeleting, setDeleting] = useState(false);
+  const [deleting, setDeleting] = useState<Entry>();
+  const [restoring, setRestoring] = useState<Restoring>();
   const [tab, setTab] = useState<"value" | "history">("value");
-  const asked = usePolled(
-    async (signal) => ({ entry: await store.read(name, undefined, { signal, isPoll: true }) }),
-    entryEveryMs,
-    [name],
-  );
+  const asked = usePolled(async (signal) => ({ entry: await store.read(name, undefined, { signal, isPoll: true }) }), {
+    everyMs: entryEveryMs,
+    about: [name],
+  });
   const entry = asked.value?.entry;
+  const written = (before: Entry | undefined): void => {
+    asked.askAgain();
+    if (before === undefined) onChanged();
+  };
   const edit = (): void => {
     if (entry !== undefined)
       drafts.keep({ key: name, seen: entry.modRevision, lineEnd: "\n", ...editingOf(entry.value) });
   };
   return (
-    <section class="key-pane" aria-label={say("Key {key}", { key: visibleText(name) })}>
+    <section class="key-pane" tabIndex={-1} aria-label={say("Key {key}", { key: visibleText(name) })}>
       <header>
         <button
           type="button"
@@ -62,16 +68,8 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
       {asked.value !== undefined && entry === undefined ? <p>{say("This key does not exist.")}</p> : undefined}
       {entry === undefined ? undefined : <Facts entry={entry} />}
       {draft !== undefined ? (
-        <ValueEditor
-          draft={draft}
-          isRead={asked.value !== undefined}
-          entry={entry}
-          onSaved={() => {
-            asked.askAgain();
-            onChanged();
-          }}
-        />
-      ) : entry === undefined ? undefined : (
+        <ValueEditor draft={draft} isRead={asked.value !== undefined} entry={entry} onSaved={() => written(entry)} />
+      ) : asked.value === undefined ? undefined : (
         <>
           <div class="buttons">
             <button type="button" aria-pressed={tab === "value"} onClick={() => setTab("value")}>
@@ -81,12 +79,12 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
               {say("History")}
             </button>
             <span class="space" />
-            {mayWrite ? (
+            {entry === undefined ? undefined : mayWrite ? (
               <>
                 <button type="button" class="main" onClick={edit}>
                   {say("Edit")}
                 </button>
-                <button type="button" onClick={() => setDeleting(true)}>
+                <button type="button" onClick={() => setDeleting(entry)}>
                   {say("Delete")}
                 </button>
               </>
@@ -98,24 +96,37 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
               </span>
             )}
           </div>
-          {tab === "value" ? (
-            <ValueView value={entry.value} />
+          {tab === "history" ? (
+            <KeyHistory
+              key={entry?.createRevision}
+              {...{ name, entry }}
+              restore={mayWrite ? (old) => setRestoring({ old, current: entry }) : undefined}
+            />
           ) : (
-            <KeyHistory key={entry.createRevision} entry={entry} mayWrite={mayWrite} onRestored={asked.askAgain} />
+            <>
+              {entry === undefined ? undefined : <ValueView value={entry.value} />}
+              <CommandLine command={getCommand(rangeOfKey(name))} />
+            </>
           )}
-          {tab === "value" ? <CommandLine command={getCommand(name)} /> : undefined}
         </>
       )}
-      {isDeleting && entry !== undefined ? (
-        <DeleteKey
-          entry={entry}
-          onClose={() => setDeleting(false)}
-          onDeleted={() => {
+      {deleting === undefined ? undefined : (
+        <DeleteDialog
+          entry={deleting}
+          onClose={() => setDeleting(undefined)}
+          onDone={() => {
+            asked.askAgain();
             onChanged();
-            onClose();
           }}
         />
-      ) : undefined}
+      )}
+      {restoring === undefined ? undefined : (
+        <RestoreDialog
+          {...restoring}
+          onClose={() => setRestoring(undefined)}
+          onDone={() => written(restoring.current)}
+        />
+      )}
     </section>
   );
 }
@@ -133,36 +144,5 @@ function Facts({ entry }: { entry: Entry }) {
       <dt>{say("Lease")}</dt>
       <dd>{lease === undefined ? say("none") : BigInt(lease).toString(16)}</dd>
     </dl>
-  );
-}
-
-function DeleteKey({ entry, onClose, onDeleted }: { entry: Entry; onClose: () => void; onDeleted: () => void }) {
-  const { store } = useApp();
-  const { key, modRevision } = entry;
-  const act = async (): Promise<string> => {
-    const change = await store.delete(key, modRevision);
-    if (change.kind === "overtaken")
-      throw new Error(say("Another client has just modified this key. Review the current value first."));
-    onDeleted();
-    return say("{key} was deleted.", { key: visibleText(key) });
-  };
-  return (
-    <ActionDialog
-      title={say("Delete this key?")}
-      verb={say("Delete")}
-      isDangerous
-      command={deleteIfSame(key, { modRevision })}
-      act={act}
-      onClose={onClose}
-    >
-      <p class="mono">
-        <ShownBytes bytes={key} />
-      </p>
-      <p>
-        {say(
-          "The key is deleted only if it has not changed since it was loaded. Its value stays in the history until the next compaction.",
-        )}
-      </p>
-    </ActionDialog>
   );
 }

@@ -14,6 +14,8 @@ type KeyRowsProps = Readonly<{
   range: KeyRange;
   prefix: ByteString;
   separator: ByteString;
+  /** The keys are read again when one of these changes. */
+  againOn: readonly unknown[];
   chosen: ByteString | undefined;
   choose: (key: ByteString) => void;
 }>;
@@ -23,7 +25,7 @@ const countedMax = 100;
 const pageStep = 15;
 
 /** The tree. Arrow keys walk through it as in every tree of a desktop. */
-export function KeyRows({ range, prefix, separator, chosen, choose }: KeyRowsProps) {
+export function KeyRows({ range, prefix, separator, againOn, chosen, choose }: KeyRowsProps) {
   const { store } = useApp();
   const tree = useMemo(
     () => new KeyTree((asked, limit) => store.keys(asked, limit), { separator, prefix, range }),
@@ -33,7 +35,7 @@ export function KeyRows({ range, prefix, separator, chosen, choose }: KeyRowsPro
   const [error, setError] = useState<unknown>();
   const [active, setActive] = useState(0);
   const counts = useFolderCounts(range);
-  const seen = useRef({ first: 0, count: 0, isBusy: false, hasChanged: false });
+  const seen = useRef({ first: 0, count: 0, isBusy: false, hasChanged: false, isStale: false });
   const height = matchMedia("(pointer: coarse)").matches ? touchRowHeight : rowHeight;
 
   const read = useCallback(async (): Promise<void> => {
@@ -45,12 +47,18 @@ export function KeyRows({ range, prefix, separator, chosen, choose }: KeyRowsPro
     try {
       while (now.hasChanged) {
         now.hasChanged = false;
+        if (now.isStale) {
+          now.isStale = false;
+          await tree.reload();
+          counts.forget();
+        }
         while (await tree.fill(now.first, now.count)) setTurn((one) => one + 1);
         setError(undefined);
         await counts.read(tree.rows(now.first, now.count));
         setTurn((one) => one + 1);
       }
     } catch (reason) {
+      now.isStale = true;
       setError(reason);
     } finally {
       now.isBusy = false;
@@ -64,6 +72,10 @@ export function KeyRows({ range, prefix, separator, chosen, choose }: KeyRowsPro
     },
     [read],
   );
+  useEffect(() => {
+    seen.current.isStale = true;
+    void read();
+  }, againOn);
   useEffect(() => {
     if (error === undefined) return;
     const timer = setTimeout(read, 2000);
@@ -103,8 +115,8 @@ export function KeyRows({ range, prefix, separator, chosen, choose }: KeyRowsPro
         row={row}
         height={height}
         isActive={first + at === active}
-        isChosen={row.kind === "item" && row.item.key === chosen}
-        keys={row.kind === "item" ? counts.of(row.item.key) : undefined}
+        isChosen={row.kind === "item" && row.item.kind === "key" && row.item.key === chosen}
+        keys={row.kind === "item" && row.item.kind === "folder" ? counts.of(row.item.key) : undefined}
         onClick={() => {
           setActive(first + at);
           open(row);
@@ -161,6 +173,8 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
   }
   const { item, prefix, isOpen, level } = row;
   const isFolder = item.kind === "folder";
+  // No folder above a top row shows the searched prefix, and a key that is named like its folder has nothing after it.
+  const isWhole = level === 1 || item.key === prefix;
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: the tree around it has the focus and hears the keys
     <div
@@ -176,7 +190,7 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
     >
       <span class={`arrow ${isOpen ? "open" : ""}`}>{isFolder ? <Icon name="folder" size={14} /> : undefined}</span>
       <span class="name">
-        <ShownBytes bytes={item.key.slice(prefix.length) as ByteString} />
+        <ShownBytes bytes={isWhole ? item.key : (item.key.slice(prefix.length) as ByteString)} />
       </span>
       {keys === undefined ? undefined : <span class="count">{sayNumber(keys)}</span>}
     </div>
@@ -190,6 +204,7 @@ function useFolderCounts(range: KeyRange) {
     const known = new Map<ByteString, number>();
     return {
       of: (folder: ByteString): number | undefined => known.get(folder),
+      forget: (): void => known.clear(),
       read: async (rows: readonly Row[]): Promise<void> => {
         const folders = rows
           .flatMap((row) => (row.kind === "item" && row.item.kind === "folder" ? [row.item.key] : []))

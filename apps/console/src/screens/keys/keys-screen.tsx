@@ -1,13 +1,13 @@
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { type ByteString, noBytes } from "../../bytes/byte-string.js";
-import { allKeys, type KeyRange, overlap, prefixOfRange, rangeOfPrefix } from "../../bytes/key-range.js";
+import { rangeOfKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { getCommand } from "../../commands/command.js";
 import { say } from "../../language/say.js";
-import { may, readableRanges } from "../../member/rights.js";
+import { may, readableParts, readableRanges } from "../../member/rights.js";
 import { BytesForm } from "../../parts/bytes-form.js";
-import { CommandLine } from "../../parts/command-line.js";
+import { CommandLines } from "../../parts/command-line.js";
 import { Icon } from "../../parts/icon.js";
 import { ScreenHead } from "../../parts/screen-head.js";
 import { addressOfKey, bytesInRoute, go, route } from "../../route.js";
@@ -29,9 +29,16 @@ export function KeysScreen() {
   const [isAdding, setAdding] = useState(false);
   const [turn, setTurn] = useState(0);
   const rights = app.session.rights.value;
-  const ranges = rights.isRoot ? [allKeys] : readableRanges(rights);
-  const [chosen, setChosen] = useState(0);
-  const range = overlap(ranges[chosen] ?? ranges[0] ?? { from: noBytes, to: noBytes }, rangeOfPrefix(prefix));
+  const range = rangeOfPrefix(prefix);
+  const searched = part ?? prefix;
+  const readable = readableParts(rights, range);
+  const reload = (): void => setTurn((one) => one + 1);
+  const refresh = (): void => {
+    reload();
+    // The listing reports it if no member responds.
+    app.session.refresh().catch(() => undefined);
+  };
+  const listing = { range, againOn: [turn, rights], chosen: key };
   const choose = (next: ByteString): void => go("keys", { key: next, prefix, part });
   const mayAdd = !app.isReadOnly.value && (rights.isRoot || rights.permissions.some(({ writes }) => writes));
   return (
@@ -43,11 +50,11 @@ export function KeysScreen() {
               <Icon name="plus" size={16} /> {say("New key")}
             </button>
           ) : undefined}
-          <button type="button" onClick={() => setTurn(turn + 1)} aria-label={say("Refresh")} title={say("Refresh")}>
+          <button type="button" onClick={refresh} aria-label={say("Refresh")} title={say("Refresh")}>
             <Icon name="again" size={16} />
           </button>
         </ScreenHead>
-        <SearchBar key={`${prefix}\0${part}`} prefix={prefix} part={part} />
+        <SearchBar prefix={prefix} part={part} />
         <div class="options">
           <label>
             {say("Separator")}{" "}
@@ -65,63 +72,60 @@ export function KeysScreen() {
               ))}
             </select>
           </label>
-          {ranges.length > 1 ? (
-            <label>
-              {say("Readable keys")}{" "}
-              <select value={chosen} onChange={({ currentTarget }) => setChosen(Number(currentTarget.value))}>
-                {ranges.map((one, at) => (
-                  <option key={one.from} value={at}>
-                    {rangeName(one)}
-                  </option>
-                ))}
-              </select>
-            </label>
-          ) : undefined}
+          {searched === "" || !may(rights, "read", rangeOfKey(searched)) ? undefined : (
+            <button type="button" class="link" onClick={() => choose(searched)}>
+              {say("Open the key of this name, even if deleted")}
+            </button>
+          )}
+          {readable.length === 0 || may(rights, "read", range) ? undefined : (
+            <span>{say("Only the keys that you may read are included.")}</span>
+          )}
         </div>
         <UnsavedEdits current={key} />
-        {range === undefined ? (
+        {readable.length === 0 ? (
           <p class="faint">
-            {ranges.length === 0
+            {readableRanges(rights).length === 0
               ? say("You have no read permission for any key.")
               : say("You have no read permission for this prefix.")}
           </p>
         ) : part === undefined ? (
           <KeyRows
-            key={`${turn}\0${separator}\0${range.from}\0${range.to}`}
-            {...{ range, prefix, choose }}
+            key={`${separator}\0${prefix}`}
+            {...{ ...listing, prefix, choose }}
             separator={separator as ByteString}
-            chosen={key}
           />
         ) : (
-          <FoundKeys key={`${turn}\0${part}\0${range.from}`} {...{ range, part, choose }} chosen={key} />
+          <FoundKeys key={JSON.stringify([prefix, part])} {...{ ...listing, part, choose }} />
         )}
-        {range === undefined ? undefined : <CommandLine command={getCommand(range, "--keys-only")} />}
+        <CommandLines commands={readable.map((one) => getCommand(one, "--keys-only"))} />
       </div>
       {key === undefined ? undefined : (
         <KeyPane
           key={key}
           name={key}
-          mayWrite={!app.isReadOnly.value && may(rights, "write", { from: key, to: `${key}\0` as ByteString })}
-          onChanged={() => setTurn(turn + 1)}
+          mayWrite={!app.isReadOnly.value && may(rights, "write", rangeOfKey(key))}
+          onChanged={reload}
           onClose={() => go("keys", { prefix, part })}
         />
       )}
       {isAdding ? (
-        <NewKey beginning={prefix} onClose={() => setAdding(false)} onAdded={() => setTurn(turn + 1)} />
+        <NewKey
+          beginning={prefix}
+          onClose={() => setAdding(false)}
+          onAdded={(added) => {
+            reload();
+            choose(added);
+          }}
+        />
       ) : undefined}
     </div>
   );
 }
 
-function rangeName(range: KeyRange): string {
-  const prefix = prefixOfRange(range);
-  if (prefix !== undefined) return `${visibleText(prefix)}…`;
-  if (range.to === `${range.from}\0`) return visibleText(range.from);
-  return `${visibleText(range.from)} – ${visibleText(range.to)}`;
-}
-
 function SearchBar({ prefix, part }: { prefix: ByteString; part: ByteString | undefined }) {
-  const [kind, setKind] = useState(part === undefined ? "prefix" : "part");
+  const kindInAddress = part === undefined ? "prefix" : "part";
+  const [kind, setKind] = useState(kindInAddress);
+  useLayoutEffect(() => setKind(kindInAddress), [kindInAddress]);
   return (
     <BytesForm
       label={say("Text in the key")}

@@ -1,13 +1,15 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, fromText } from "../../bytes/byte-string.js";
+import { type ByteString, fromHex, fromText } from "../../bytes/byte-string.js";
+import { rangeOfKey } from "../../bytes/key-range.js";
 import { typedBytes, visibleText } from "../../bytes/visible-text.js";
-import { putIfSame } from "../../commands/command.js";
+import { putCommand, putIfSame } from "../../commands/command.js";
 import { say } from "../../language/say.js";
+import { may } from "../../member/rights.js";
 import { ActionDialog } from "../../parts/dialog.js";
-import { addressOfKey } from "../../route.js";
+import { ShownBytes } from "../../parts/shown-bytes.js";
 
-/** Writes a key that was not there. One that is there stays as it is. */
+/** Writes a key that was not there. One that is there stays as it is, if the user may read it and so can find out. */
 export function NewKey({
   beginning,
   onClose,
@@ -15,21 +17,33 @@ export function NewKey({
 }: {
   beginning: ByteString;
   onClose: () => void;
-  onAdded: () => void;
+  /** Called for a key that the user may read. */
+  onAdded: (key: ByteString) => void;
 }) {
-  const { store } = useApp();
+  const { store, session } = useApp();
   const [name, setName] = useState(visibleText(beginning));
   const [text, setText] = useState("");
+  const [isHex, setHex] = useState(false);
   const key = typedBytes(name);
-  const value = fromText(text);
-  const act = async (): Promise<string> => {
-    const change = await store.put({ key, value }, "0");
-    if (change.kind === "overtaken") throw new Error(say("This key already exists. Open it to edit it."));
-    onAdded();
-    location.hash = addressOfKey(key);
+  const value = isHex ? fromHex(text) : fromText(text);
+  const rights = session.rights.value;
+  const isWriteOnly = key !== "" && may(rights, "write", rangeOfKey(key)) && !may(rights, "read", rangeOfKey(key));
+  const act = async (): Promise<string | undefined> => {
+    if (value === undefined) return undefined;
+    if (isWriteOnly) await store.overwrite(key, value);
+    else {
+      const change = await store.put({ key, value }, "0");
+      if (change.kind === "overtaken") throw new Error(say("This key already exists. Open it to edit it."));
+      onAdded(key);
+    }
     return say("{key} was saved.", { key: visibleText(key) });
   };
-  const command = key === "" ? undefined : putIfSame({ key, value, keepsLease: false }, { modRevision: "0" });
+  const command =
+    key === "" || value === undefined
+      ? undefined
+      : isWriteOnly
+        ? putCommand(key, value)
+        : putIfSame({ key, value, keepsLease: false }, { modRevision: "0" });
   return (
     <ActionDialog title={say("New key")} verb={say("Write")} command={command} act={act} onClose={onClose} isWide>
       <label class="field">
@@ -43,6 +57,16 @@ export function NewKey({
           onInput={({ currentTarget }) => setName(currentTarget.value)}
         />
       </label>
+      {key === fromText(name) ? (
+        <p class="faint">{say("Type other bytes as \\x00 to \\xff. Any other backslash stands for itself.")}</p>
+      ) : (
+        <p class="faint">
+          {say("With its escapes replaced, the key is:")}{" "}
+          <code>
+            <ShownBytes bytes={key} />
+          </code>
+        </p>
+      )}
       <label class="field">
         {say("Value")}
         <textarea
@@ -53,7 +77,16 @@ export function NewKey({
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
       </label>
-      <p class="faint">{say("Keys can contain any byte: \\x00 to \\xff, \\n, \\t.")}</p>
+      <label class="check">
+        <input type="checkbox" checked={isHex} onChange={({ currentTarget }) => setHex(currentTarget.checked)} />
+        {say("Hexadecimal bytes")}
+      </label>
+      {value === undefined ? (
+        <p class="problem">{say("Enter each byte as two hexadecimal digits: 00 ff 41.")}</p>
+      ) : undefined}
+      {isWriteOnly ? (
+        <p class="problem">{say("You may not read this key. If it exists, its value and its lease are replaced.")}</p>
+      ) : undefined}
     </ActionDialog>
   );
 }

@@ -1,3 +1,4 @@
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { type ByteString, fromHex } from "../../bytes/byte-string.js";
 import { editedBytes, isJson, layOutJson } from "../../bytes/value-forms.js";
@@ -35,6 +36,8 @@ export function ValueEditor({
   const wasJson = entry !== undefined && isJson(entry.value) && /^\s*[[{]/.test(entry.value);
   const isBroken = wasJson && kind === "text" && !isJson(text);
   const keepsLease = entry?.lease !== undefined;
+  const field = useRef<HTMLTextAreaElement>(null);
+  useLayoutEffect(() => field.current?.focus({ preventScroll: true }), []);
   const change = (next: Partial<Draft>): void => drafts.keep({ ...draft, ...next });
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -72,6 +75,7 @@ export function ValueEditor({
       <label class="field">
         {kind === "hex" ? say("Value, as bytes") : say("Value")}
         <textarea
+          ref={field}
           class="mono"
           rows={18}
           spellcheck={false}

@@ -9,7 +9,7 @@ import { Problem } from "../../parts/problem.js";
 import { usePolled } from "../../parts/polled.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
 import { addressOfKey } from "../../route.js";
-import { leaseOf } from "./lease.js";
+import { type Lease, readLease } from "./lease.js";
 
 const askEveryMs = 1000;
 /** Nobody reads a longer list, and `quoratectl` prints it. */
@@ -19,43 +19,30 @@ const shownMax = 500;
 export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }) {
   const { connection, isReadOnly, notice } = useApp();
   const hex = BigInt(id).toString(16);
-  const [isRevoking, setRevoking] = useState(false);
+  const [revoking, setRevoking] = useState<Lease>();
   const { error, attempt } = useAttempt();
-  const { value: lease, error: problem } = usePolled(
-    async (signal) =>
-      leaseOf(id, await connection.ask("lease/timetolive", { ID: id, keys: true }, { signal, isPoll: true })),
-    askEveryMs,
-  );
+  const { value: lease, error: problem } = usePolled((signal) => readLease(connection, id, { signal, isPoll: true }), {
+    everyMs: askEveryMs,
+    about: [id],
+  });
   const prolong = (): Promise<void> =>
     attempt(async () => {
-      await connection.ask("lease/keepalive", { ID: id });
+      // The renewal of an unknown lease is not refused. It succeeds with a TTL of zero.
+      const { result } = await connection.ask<{ result?: { TTL?: string } }>("lease/keepalive", { ID: id });
+      if (Number(result?.TTL ?? 0) <= 0)
+        throw new Error(say("The lease was not renewed, because it no longer exists."));
       notice.value = say("The lease is renewed.");
     });
-  const revoke = async (): Promise<string> => {
-    await connection.ask("lease/revoke", { ID: id });
-    onClose();
-    return say("The lease was revoked and its keys were deleted.");
-  };
   const keys = lease?.keys ?? [];
   const fault = error ?? problem;
-  if (isRevoking) {
-    return (
-      <ActionDialog
-        title={say("Revoke lease {id}?", { id: hex })}
-        verb={say("Revoke")}
-        isDangerous
-        command={plainCommand("lease", "revoke", hex)}
-        act={revoke}
-        onClose={() => setRevoking(false)}
-      >
-        <p>{say("{count} {count|key|keys} will be deleted immediately.", { count: keys.length })}</p>
-      </ActionDialog>
-    );
-  }
+  if (revoking !== undefined)
+    return <Revoke lease={revoking} onClose={() => setRevoking(undefined)} onDone={onClose} />;
   return (
     <Dialog title={say("Lease {id}", { id: hex })} onClose={onClose}>
       <Problem error={fault} />
-      {lease === undefined ? undefined : (
+      {lease === undefined ? undefined : lease.isGone ? (
+        <p>{say("The lease has expired or was revoked.")}</p>
+      ) : (
         <p>
           {say("{left} left of {granted}.", {
             left: sayDuration((lease.endsMs - Date.now()) / 1000),
@@ -79,7 +66,7 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
         </button>
         {isReadOnly.value ? undefined : (
           <>
-            <button type="button" onClick={() => setRevoking(true)}>
+            <button type="button" disabled={lease?.isGone !== false} onClick={() => setRevoking(lease)}>
               {say("Revoke now")}
             </button>
             <button type="button" onClick={prolong}>
@@ -90,5 +77,32 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
       </div>
       {isReadOnly.value ? undefined : <CommandLine command={plainCommand("lease", "keep-alive", "--once", hex)} />}
     </Dialog>
+  );
+}
+
+/** @param lease as it was when the dialog was opened. */
+function Revoke({ lease: { id, keys }, onClose, onDone }: { lease: Lease; onClose: () => void; onDone: () => void }) {
+  const { connection } = useApp();
+  const hex = BigInt(id).toString(16);
+  const revoke = async (): Promise<string> => {
+    // The API has no conditional revocation, so this is the latest moment at which the keys can be compared.
+    const shown = new Set(keys);
+    if ((await readLease(connection, id)).keys.some((key) => !shown.has(key)))
+      throw new Error(say("Another client has just attached a key to this lease. Review its keys first."));
+    await connection.ask("lease/revoke", { ID: id });
+    onDone();
+    return say("The lease was revoked and its keys were deleted.");
+  };
+  return (
+    <ActionDialog
+      title={say("Revoke lease {id}?", { id: hex })}
+      verb={say("Revoke")}
+      isDangerous
+      command={plainCommand("lease", "revoke", hex)}
+      act={revoke}
+      onClose={onClose}
+    >
+      <p>{say("{count} {count|key|keys} will be deleted immediately.", { count: keys.length })}</p>
+    </ActionDialog>
   );
 }

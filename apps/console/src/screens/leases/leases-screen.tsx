@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useMemo, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import type { ByteString } from "../../bytes/byte-string.js";
 import { plainCommand } from "../../commands/command.js";
@@ -10,7 +10,7 @@ import { usePolled } from "../../parts/polled.js";
 import { ScreenHead } from "../../parts/screen-head.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
 import { addressOf, go, route } from "../../route.js";
-import { type Lease, type LeaseAnswer, leaseOf } from "./lease.js";
+import { type Lease, readLease } from "./lease.js";
 import { LeaseDialog } from "./lease-dialog.js";
 
 const rowHeight = 44;
@@ -23,10 +23,18 @@ export function LeasesScreen() {
   const listed = usePolled(
     async (signal) =>
       (await connection.ask<{ leases?: { ID: string }[] }>("lease/leases", {}, { signal, isPoll: true })).leases ?? [],
-    listEveryMs,
+    { everyMs: listEveryMs },
   );
   const ids = useMemo(() => (listed.value ?? []).map(({ ID }) => ID), [listed.value]);
-  const [leases, look] = useLeases(ids);
+  // Only the leases on the screen are asked about.
+  const [seen, setSeen] = useState({ first: 0, count: 0 });
+  const look = useCallback((first: number, count: number) => setSeen({ first, count }), []);
+  const shown = ids.slice(seen.first, seen.first + seen.count);
+  const details = usePolled(
+    (signal) => Promise.all(shown.map((id) => readLease(connection, id, { signal, isPoll: true }))),
+    { everyMs: detailsEveryMs, againOn: [shown.join()] },
+  );
+  const leases = new Map(details.value?.map((lease) => [lease.id, lease]));
   const chosen = route.value.values.get("lease") ?? "";
   const [, setTurn] = useState(0);
   useEffect(() => {
@@ -36,7 +44,7 @@ export function LeasesScreen() {
   return (
     <>
       <ScreenHead title={say("Leases")} />
-      <Problem error={listed.error} />
+      <Problem error={listed.error ?? details.error} />
       <p class="faint">
         {listed.value === undefined
           ? ""
@@ -61,39 +69,9 @@ export function LeasesScreen() {
         }
       />
       <CommandLine command={plainCommand("lease", "list")} />
-      {/^\d+$/.test(chosen) ? <LeaseDialog id={chosen} onClose={() => go("leases")} /> : undefined}
+      {/^\d+$/.test(chosen) ? <LeaseDialog key={chosen} id={chosen} onClose={() => go("leases")} /> : undefined}
     </>
   );
-}
-
-/** Asks again and again about the leases on the screen, and no others. */
-function useLeases(ids: readonly string[]): [ReadonlyMap<string, Lease>, (first: number, count: number) => void] {
-  const { connection } = useApp();
-  const seen = useRef({ first: 0, count: 0 });
-  const [leases, setLeases] = useState<ReadonlyMap<string, Lease>>(new Map());
-  const polled = usePolled(
-    async (signal) => {
-      const { first, count } = seen.current;
-      const found = await Promise.all(
-        ids.slice(first, first + count).map(async (id) => {
-          const answer = await connection.ask<LeaseAnswer>(
-            "lease/timetolive",
-            { ID: id, keys: true },
-            { signal, isPoll: true },
-          );
-          return [id, leaseOf(id, answer)] as const;
-        }),
-      );
-      setLeases(new Map(found));
-    },
-    detailsEveryMs,
-    [ids.length, ids[0]],
-  );
-  const look = useRef((first: number, count: number) => {
-    seen.current = { first, count };
-    polled.askAgain();
-  });
-  return [leases, look.current];
 }
 
 const urgentShare = 0.25;
@@ -105,7 +83,7 @@ function LeaseRow({ id, lease }: { id: string; lease: Lease | undefined }) {
     <a class="lease" href={addressOf("leases", { lease: id })} style={{ height: `${rowHeight}px` }}>
       <code class="id">{BigInt(id).toString(16)}</code>
       <span class="left">
-        {lease === undefined ? "…" : sayDuration(left)}
+        {lease === undefined ? "…" : lease.isGone ? say("ended") : sayDuration(left)}
         <span class={`bar ${share < urgentShare ? "urgent" : ""}`}>
           <span style={{ width: `${share * 100}%` }} />
         </span>

@@ -29,8 +29,7 @@ export function RequestsScreen() {
         { limit, order: choice === "slowest" ? "SLOWEST" : "NEWEST", ...(choice === "failed" ? { failed: true } : {}) },
         stop,
       ),
-    askEveryMs,
-    [choice, limit],
+    { everyMs: askEveryMs, about: [choice], againOn: [limit] },
   );
   if (id !== null) return <Waterfall id={id} />;
   const traces = value?.traces ?? [];

@@ -1,5 +1,5 @@
 import { useApp } from "../../app.js";
-import { plainCommand } from "../../commands/command.js";
+import { namingCommand } from "../../commands/command.js";
 import { say, sayTime } from "../../language/say.js";
 import type { TraceSpan } from "../../member/insight.js";
 import { CommandLine } from "../../parts/command-line.js";
@@ -16,7 +16,7 @@ const colours = 5;
 /** One request, piece by piece, through all members that worked for it. */
 export function Waterfall({ id }: { id: string }) {
   const { insight } = useApp();
-  const { value, error } = usePolled((stop) => insight.trace(id, stop), undefined, [id]);
+  const { value, error } = usePolled((stop) => insight.trace(id, stop), { about: [id] });
   const { trace, spans = [], silent_members: silent = [] } = value ?? {};
   const depths = depthsOf(spans);
   const end = Math.max(
@@ -63,7 +63,9 @@ export function Waterfall({ id }: { id: string }) {
               const facts = (span.attributes ?? []).map(({ name, value: text }) => `${name} = ${text}`).join("\n");
               return (
                 <tr key={span.id} title={facts}>
-                  <td style={{ paddingInlineStart: `${(depths.get(span.id) ?? 0) * 14}px` }}>{span.name}</td>
+                  <td class="span" style={{ "--depth": depths.get(span.id) ?? 0 }}>
+                    {span.name}
+                  </td>
                   <td>{span.member_name}</td>
                   <td class="number">{span.open === true ? say("in progress") : sayMicroseconds(took)}</td>
                   <td class="times">
@@ -81,7 +83,7 @@ export function Waterfall({ id }: { id: string }) {
           </tbody>
         </table>
       )}
-      <CommandLine command={plainCommand("trace", id)} />
+      <CommandLine command={namingCommand(["trace"], id)} />
     </>
   );
 }

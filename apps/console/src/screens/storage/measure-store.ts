@@ -1,41 +1,60 @@
-import type { ByteString } from "../../bytes/byte-string.js";
-import { type KeyRange, rangeOfPrefix } from "../../bytes/key-range.js";
+import { type ByteString, fromBase64, fromText } from "../../bytes/byte-string.js";
+import { type KeyRange, rangeOfKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { readListing } from "../../keys/read-listing.js";
 import type { Store } from "../../member/store.js";
+import type { DiskUsage, PrefixUsage } from "../../member/usage.js";
 
-/** How much is under a prefix. Bytes are estimated from some of its values. */
-export type Share = Readonly<{ folder: ByteString | undefined; keys: number; bytes: number }>;
-export type Measured = Readonly<{ shares: readonly Share[]; keys: number; isWhole: boolean }>;
+/** Live keys, and the uncompressed size of them and their values. Only root may ask for sizes. */
+export type Amount = Readonly<{ keys: number; bytes?: number }>;
+export type Share = Amount & Readonly<{ name: ByteString; isFolder: boolean }>;
+/** The next level below a prefix, the largest first. `rest` is what the total has beyond the listed shares. */
+export type Measured = Readonly<{ total: Amount; shares: readonly Share[]; rest: Amount | undefined }>;
 
-const foldersMax = 100;
-const sampledKeys = 8;
+/** The most that `du` lists. */
+export const sharesMax = 1000;
+const separator = fromText("/");
+/** `du` cuts longer names, and counts them together. */
+const nameBytesMax = 1024;
 
-/**
- * Finds out what lies in the folders directly under a prefix: counts are exact, sizes come from the first keys of each.
- * What is in no folder is one share without a name.
- */
-export async function measureStore(
-  store: Store,
-  { prefix, separator, stop }: { prefix: ByteString; separator: ByteString; stop: AbortSignal },
-): Promise<Measured> {
+/** The exact sizes in a report of `du`, without the prefixes that have only history. */
+export function sizesOf({ total = {}, prefixes = [] }: DiskUsage, prefix: ByteString): Measured {
+  const amountOf = ({ keys = "0", live_bytes: bytes = "0" }: PrefixUsage) => ({
+    keys: Number(keys),
+    bytes: Number(bytes),
+  });
+  const shares = prefixes.map((one) => {
+    const name = fromBase64(one.prefix);
+    const isFolder = name !== prefix && (name.endsWith(separator) || name.length >= nameBytesMax);
+    return { name, isFolder, ...amountOf(one) };
+  });
+  return measured(amountOf(total), shares);
+}
+
+/** Counts the keys that the user may read in each folder directly under a prefix. */
+export async function countKeys(store: Store, prefix: ByteString, stop: AbortSignal): Promise<Measured> {
   const options = { signal: stop };
   const range = rangeOfPrefix(prefix);
   const read = (asked: KeyRange, limit: number) => store.keys(asked, limit, options);
-  const { items, left } = await readListing(read, { prefix, separator, range, wanted: foldersMax });
-  const folders = items.filter(({ kind }) => kind === "folder").map(({ key }) => key);
-  const [keys = 0, ...counts] = await store.counts([range, ...folders.map(rangeOfPrefix)], options);
-  const shares: Share[] = [];
-  for (const [at, folder] of folders.entries()) {
-    const inFolder = counts[at] ?? 0;
-    const mean = await store.meanBytes(rangeOfPrefix(folder), sampledKeys, options);
-    shares.push({ folder, keys: inFolder, bytes: mean * inFolder });
-  }
-  const others = keys - counts.reduce((sum, count) => sum + count, 0);
-  if (others > 0) {
-    const loose = items.find(({ kind }) => kind === "key")?.key;
-    const mean =
-      loose === undefined ? 0 : await store.meanBytes({ from: loose, to: `${loose}\0` as ByteString }, 1, options);
-    shares.push({ folder: undefined, keys: others, bytes: mean * others });
-  }
-  return { shares: shares.sort((one, other) => other.bytes - one.bytes), keys, isWhole: left === 0 };
+  const { items, left } = await readListing(read, { prefix, separator, range, wanted: sharesMax });
+  const ranges = items.map(({ kind, key }) => (kind === "folder" ? rangeOfPrefix(key) : rangeOfKey(key)));
+  const [all = 0, ...counts] = await store.counts([range, ...ranges], options);
+  const shares = items.map(({ kind, key }, at) => ({ name: key, isFolder: kind === "folder", keys: counts[at] ?? 0 }));
+  // The counts may be of different revisions. If the list is complete, their sum is the total that fits them.
+  return measured({ keys: left === 0 ? sum(counts) : all }, shares);
+}
+
+function measured(total: Amount, all: readonly Share[]): Measured {
+  const shares = all.filter(({ keys }) => keys > 0).sort((one, other) => weightOf(other) - weightOf(one));
+  const keys = total.keys - sum(shares.map((one) => one.keys));
+  const bytes = total.bytes === undefined ? {} : { bytes: total.bytes - sum(shares.map(weightOf)) };
+  return { total, shares, rest: keys > 0 ? { keys, ...bytes } : undefined };
+}
+
+/** What shares are ranked by. */
+export function weightOf({ keys, bytes }: Amount): number {
+  return bytes ?? keys;
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, one) => total + one, 0);
 }

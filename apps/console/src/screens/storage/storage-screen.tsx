@@ -1,71 +1,104 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, fromText, toBase64 } from "../../bytes/byte-string.js";
+import { type ByteString, noBytes, toBase64 } from "../../bytes/byte-string.js";
 import { rangeOfPrefix } from "../../bytes/key-range.js";
-import { getCommand } from "../../commands/command.js";
+import { countCommand, duCommand } from "../../commands/command.js";
 import { say, sayBytes } from "../../language/say.js";
-import { firstPrefix } from "../../member/rights.js";
+import { readableParts } from "../../member/rights.js";
+import { readDiskUsage } from "../../member/usage.js";
 import { BytesForm } from "../../parts/bytes-form.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { Problem } from "../../parts/problem.js";
+import { CommandLines } from "../../parts/command-line.js";
 import { usePolled } from "../../parts/polled.js";
+import { Problem } from "../../parts/problem.js";
 import { ScreenHead } from "../../parts/screen-head.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
-import { addressOf, bytesInRoute, go, route } from "../../route.js";
-import { measureStore } from "./measure-store.js";
+import { addressOf, addressOfKey, bytesInRoute, go, route } from "../../route.js";
+import { type Amount, countKeys, type Measured, sharesMax, sizesOf, weightOf } from "./measure-store.js";
 
-const separator = fromText("/");
-
-/** What fills the store: the folders under a prefix, the largest first. */
+/** What fills the store: the folders and keys under a prefix, the largest first. */
 export function StorageScreen() {
-  const { store, session } = useApp();
-  const prefix = bytesInRoute(route.value, "prefix") ?? firstPrefix(session.rights.value);
-  const { value, error } = usePolled((stop) => measureStore(store, { prefix, separator, stop }), undefined, [prefix]);
-  const most = Math.max(1, ...(value?.shares ?? []).map(({ bytes }) => bytes));
-  const address = (to: ByteString): string => addressOf("storage", { prefix: toBase64(to) });
+  const { connection, store, session } = useApp();
+  const rights = session.rights.value;
+  const prefix = bytesInRoute(route.value, "prefix") ?? noBytes;
+  const readable = readableParts(rights, rangeOfPrefix(prefix));
+  const [percent, onProgress] = useState(0);
+  const [repeats, setRepeats] = useState(0);
+  const { value, error } = usePolled(
+    async (stop) =>
+      rights.isRoot
+        ? sizesOf(await readDiskUsage(connection, { prefix, limit: sharesMax }, { stop, onProgress }), prefix)
+        : countKeys(store, prefix, stop),
+    { about: [prefix, rights, repeats] },
+  );
+  const show = (next: ByteString): void =>
+    next === prefix ? setRepeats(repeats + 1) : go("storage", { prefix: next });
   return (
     <>
       <ScreenHead title={say("Storage usage")} />
-      <BytesForm
-        key={prefix}
-        label={say("Key prefix")}
-        value={prefix}
-        verb={say("Show")}
-        onSend={(next) => go("storage", { prefix: next })}
-      />
-      <Problem error={error} />
-      {value === undefined && error === undefined ? <p class="faint">{say("Counting…")}</p> : undefined}
-      {value === undefined ? undefined : (
-        <>
-          <p class="faint">
-            {say(
-              "{keys} {keys|key|keys}. Counts are exact; sizes are estimated from some values, without older revisions.",
-              { keys: value.keys },
-            )}{" "}
-            {value.isWhole ? "" : say("Only the first folders are shown.")}
-          </p>
-          <ul class="shares">
-            {value.shares.map(({ folder, keys, bytes }) => (
-              <li key={folder ?? ""}>
-                <span class="name">
-                  {folder === undefined ? (
-                    say("in no folder")
-                  ) : (
-                    <a href={address(folder)}>
-                      <ShownBytes bytes={folder} />
-                    </a>
-                  )}
-                </span>
-                <span class="number">{say("{keys} {keys|key|keys}", { keys })}</span>
-                <span class="number">≈ {sayBytes(bytes)}</span>
-                <span class="bar">
-                  <span style={{ width: `${(100 * bytes) / most}%` }} />
-                </span>
-              </li>
-            ))}
-          </ul>
-        </>
+      <BytesForm label={say("Key prefix")} value={prefix} verb={say("Show")} onSend={show} />
+      {readable.length === 0 ? (
+        <p class="faint">{say("You have no read permission for this prefix.")}</p>
+      ) : value !== undefined ? (
+        <Shares {...value} />
+      ) : error !== undefined ? (
+        <Problem error={error} />
+      ) : (
+        <p class="faint">
+          {say("Counting…")} {rights.isRoot ? `${percent} %` : ""}
+        </p>
       )}
-      <CommandLine command={getCommand(rangeOfPrefix(prefix), "--count-only", "-w", "fields")} />
+      <CommandLines
+        commands={rights.isRoot ? [duCommand(prefix, `--limit=${sharesMax}`)] : readable.map(countCommand)}
+      />
     </>
+  );
+}
+
+function Shares({ total: { keys, bytes }, shares, rest }: Measured) {
+  const most = Math.max(1, ...shares.map(weightOf), rest === undefined ? 0 : weightOf(rest));
+  return (
+    <>
+      <p class="faint">
+        {bytes === undefined
+          ? say("{keys} {keys|key|keys} that you may read. Only users with the role root may ask for sizes.", { keys })
+          : say(
+              "{keys} {keys|key|keys}, {size}. Sizes are those of keys and values, uncompressed and without history.",
+              {
+                keys,
+                size: sayBytes(bytes),
+              },
+            )}
+      </p>
+      <ul class="shares">
+        {shares.map((share) => (
+          <ShareRow key={`${share.isFolder}${share.name}`} amount={share} most={most}>
+            <a
+              href={share.isFolder ? addressOf("storage", { prefix: toBase64(share.name) }) : addressOfKey(share.name)}
+            >
+              <ShownBytes bytes={share.name} />
+            </a>
+          </ShareRow>
+        ))}
+        {rest === undefined ? undefined : (
+          <ShareRow amount={rest} most={most}>
+            {say("All other folders and keys")}
+          </ShareRow>
+        )}
+      </ul>
+    </>
+  );
+}
+
+function ShareRow({ amount, most, children }: { amount: Amount; most: number; children: ComponentChildren }) {
+  return (
+    <li>
+      <span class="name">{children}</span>
+      <span class="number">{say("{keys} {keys|key|keys}", { keys: amount.keys })}</span>
+      {amount.bytes === undefined ? undefined : <span class="number">{sayBytes(amount.bytes)}</span>}
+      <span class="bar">
+        <span style={{ width: `${(100 * weightOf(amount)) / most}%` }} />
+      </span>
+    </li>
   );
 }

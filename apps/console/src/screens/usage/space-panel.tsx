@@ -27,7 +27,7 @@ export function SpacePanel() {
   return (
     <>
       <h2>{say("Space by prefix")}</h2>
-      <BytesForm key={prefix} label={say("Key prefix")} value={prefix ?? noBytes} verb={say("Scan")} onSend={scan} />
+      <BytesForm label={say("Key prefix")} value={prefix ?? noBytes} verb={say("Scan")} onSend={scan} />
       {prefix === undefined ? undefined : <Scan key={`${repeats} ${prefix}`} prefix={prefix} />}
       <CommandLine command={duCommand(prefix ?? noBytes)} />
     </>
@@ -37,7 +37,7 @@ export function SpacePanel() {
 function Scan({ prefix }: { prefix: ByteString }) {
   const { connection } = useApp();
   const [percent, onProgress] = useState(0);
-  const { value, error } = usePolled((stop) => readDiskUsage(connection, prefix, { stop, onProgress }), undefined);
+  const { value, error } = usePolled((stop) => readDiskUsage(connection, { prefix }, { stop, onProgress }));
   if (value !== undefined) return <Report report={value} />;
   return error === undefined ? (
     <progress aria-label={say("Scan")} max={100} value={percent} />

@@ -17,39 +17,44 @@ const refreshMs = 3000;
 export function UsageScreen() {
   const { connection, session } = useApp();
   const [agoSeconds, setAgoSeconds] = useState(0);
-  const isLive = agoSeconds === 0;
-  // A minute in the past is not refreshed, since it would move while it is being read.
-  const { value, error } = usePolled((stop) => readTop(connection, agoSeconds, stop), isLive ? refreshMs : undefined, [
-    agoSeconds,
-    session.user.value,
-  ]);
-  const period = isLive
-    ? say("The last minute")
-    : say("The minute until {time} ago", { time: sayDuration(agoSeconds) });
+  const { value, error } = usePolled(
+    async (stop) => ({ top: await readTop(connection, agoSeconds, stop), agoSeconds }),
+    // A minute in the past is not refreshed, since it would move while it is being read. While the slider moves, the last
+    // report stays, under the name of its own period.
+    { everyMs: agoSeconds === 0 ? refreshMs : undefined, againOn: [agoSeconds] },
+  );
   return (
     <>
       <ScreenHead title={say("Usage")} />
       <Problem error={error} />
       {value === undefined ? undefined : (
         <>
-          <LoadChart members={value.members ?? []} agoSeconds={agoSeconds} />
+          <LoadChart members={value.top.members ?? []} agoSeconds={value.agoSeconds} />
           <input
             class="period"
             type="range"
             aria-label={say("Period")}
-            aria-valuetext={period}
+            aria-valuetext={sayPeriod(agoSeconds)}
             min={-agoSecondsMax}
             max={0}
             step={10}
             value={-agoSeconds}
             onInput={({ currentTarget }) => setAgoSeconds(Math.abs(currentTarget.valueAsNumber))}
           />
-          <h2>{period}</h2>
-          <LoadTables top={value} />
-          <CommandLine command={plainCommand("top", ...(isLive ? [] : [`--ago=${agoSeconds}s`]))} />
-          <SpacePanel />
+          <h2>{sayPeriod(value.agoSeconds)}</h2>
+          <LoadTables top={value.top} />
+          <CommandLine
+            command={plainCommand("top", ...(value.agoSeconds === 0 ? [] : [`--ago=${value.agoSeconds}s`]))}
+          />
         </>
       )}
+      {session.rights.value.isRoot ? <SpacePanel /> : undefined}
     </>
   );
+}
+
+function sayPeriod(agoSeconds: number): string {
+  return agoSeconds === 0
+    ? say("The last minute")
+    : say("The minute until {time} ago", { time: sayDuration(agoSeconds) });
 }

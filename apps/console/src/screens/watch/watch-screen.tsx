@@ -1,6 +1,5 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import type { ByteString } from "../../bytes/byte-string.js";
 import { rangeOfPrefix } from "../../bytes/key-range.js";
 import { watchCommand } from "../../commands/command.js";
 import { say, sayClock } from "../../language/say.js";
@@ -13,49 +12,42 @@ import { LongList } from "../../parts/long-list.js";
 import { ScreenHead } from "../../parts/screen-head.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
 import { addressOfKey, bytesInRoute, go, route } from "../../route.js";
-import { eventsMax, LiveWatch, type SeenEvent, type Watching } from "../../watching/live-watch.js";
+import { eventsMax, type SeenEvent, type Watching } from "../../watching/live-watch.js";
 
 const rowHeight = 34;
-/** Of a value in a row. */
-const previewBytes = 200;
 
 /** What happens to keys, while it happens. */
 export function WatchScreen() {
-  const { connection, session } = useApp();
+  const { session, watch: current } = useApp();
   const rights = session.rights.value;
   const prefix = bytesInRoute(route.value, "prefix") ?? firstPrefix(rights);
-  const range = rangeOfPrefix(prefix);
-  const mayWatch = may(rights, "read", range);
-  const [turn, setTurn] = useState(0);
-  const watch = useMemo(
-    () => (mayWatch ? new LiveWatch(connection, range, undefined) : undefined),
-    [connection, prefix, mayWatch, turn, session.user.value],
-  );
-  useEffect(() => () => watch?.end(), [watch]);
-  const [paused, setPaused] = useState<Watching>();
+  const mayWatch = may(rights, "read", rangeOfPrefix(prefix));
+  const [, setTurn] = useState(0);
+  if (!mayWatch) current.end();
+  const watch = mayWatch ? current.of(prefix) : undefined;
+  const paused = watch?.paused.value;
   const live = watch?.state.value;
+  const togglePause = (): void => {
+    if (watch !== undefined) watch.paused.value = paused === undefined ? live : undefined;
+  };
+  const restart = (): void => {
+    current.end();
+    setTurn((one) => one + 1);
+  };
   const shown = paused ?? live;
   return (
     <>
       <ScreenHead title={say("Watch")}>
-        <button
-          type="button"
-          aria-pressed={paused !== undefined}
-          onClick={() => setPaused(paused === undefined ? live : undefined)}
-        >
+        <button type="button" aria-pressed={paused !== undefined} onClick={togglePause}>
           <Icon name={paused === undefined ? "pause" : "play"} size={16} />
           {paused === undefined ? say("Pause") : say("Resume")}
         </button>
       </ScreenHead>
       <BytesForm
-        key={prefix}
         label={say("Key prefix")}
         value={prefix}
         verb={say("Watch")}
-        onSend={(next) => {
-          setPaused(undefined);
-          go("watch", { prefix: next });
-        }}
+        onSend={(next) => go("watch", { prefix: next })}
       />
       {mayWatch ? undefined : (
         <p class="faint">{say("Watching this prefix requires read permission for all of its keys.")}</p>
@@ -63,9 +55,11 @@ export function WatchScreen() {
       {live?.error === undefined ? undefined : (
         <p class="problem" role="alert">
           {explain(live.error)}{" "}
-          <button type="button" onClick={() => setTurn(turn + 1)}>
-            {say("Watch again")}
-          </button>
+          {live.hasEnded ? (
+            <button type="button" onClick={restart}>
+              {say("Watch again")}
+            </button>
+          ) : undefined}
         </p>
       )}
       <p class="faint" role="status">
@@ -84,7 +78,7 @@ export function WatchScreen() {
         rowHeight={rowHeight}
         render={(first, count) => rows(shown, first, count)}
       />
-      <CommandLine command={watchCommand(range)} />
+      <CommandLine command={watchCommand(prefix)} />
     </>
   );
 }
@@ -115,9 +109,7 @@ function EventRow({ event: { atMs, isDelete, entry } }: { event: SeenEvent }) {
       <span class="name">
         <ShownBytes bytes={entry.key} />
       </span>
-      <span class="preview">
-        {isDelete ? "" : <ShownBytes bytes={entry.value.slice(0, previewBytes) as ByteString} />}
-      </span>
+      <span class="preview">{isDelete ? "" : <ShownBytes bytes={entry.value} />}</span>
     </a>
   );
 }

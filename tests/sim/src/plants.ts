@@ -175,7 +175,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "!hasAsked && !expectsProgress(watches, stream.hasRequestedProgress)",
     to: "false",
     why: "a watch is moved although it cannot be told where to resume",
-    firstSeed: 9,
+    firstSeed: 17,
     needsComparison: true,
   },
   "move-watch-with-token": {
@@ -183,7 +183,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     from: "hasToken(call) ||",
     to: "",
     why: "a watch is moved although its client has to log in before it can resume",
-    firstSeed: 17,
+    firstSeed: 3,
     needsComparison: true,
   },
   "append-in-another-term": {

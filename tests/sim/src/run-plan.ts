@@ -69,6 +69,8 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     clientsCrowdedOut?: number;
     /** Clients that were worse off with such a link and no healthy quorum. */
     clientsWithoutQuorum?: number;
+    /** Watches that must not be moved, and whose responses were compared. */
+    plainWatches?: number;
     /** Clients that were worse off only by writes in flight at a member that needed a snapshot from a new leader. */
     clientsBehindSnapshot?: number;
     /** Clients that were worse off in one pair of runs, and not in all its repetitions. */

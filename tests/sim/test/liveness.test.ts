@@ -9,8 +9,9 @@ it("serves clients while faults last, by sending them to other members", async (
   expect(counts.redirects).toBeGreaterThan(0);
 });
 
-it("leaves no drawn client worse off than without masking", async () => {
+it("leaves no drawn client worse off than without masking, and gives plain watches the same responses", async () => {
   const { failure, counts } = await compareMasking(22);
   expect(failure).toBeUndefined();
+  expect(counts.plainWatches).toBeGreaterThan(0);
   expect(counts.redirects).toBeGreaterThan(0);
 });

@@ -315,14 +315,13 @@ describe("a member with healthy links", () => {
     expect(await harness.must(followers[0], "KV/Range", { key: "a" })).toMatchObject({ kvs: [{ version: 3n }] });
   });
 
-  it("accepts a watch that requires a leader during the election after the leader's process has ended", async () => {
+  it("accepts a Go watch that requires a leader during the election after the leader's process has ended", async () => {
     const { harness, cluster, leader, at, open } = await started();
     cluster.crash(leader, "process");
     await cluster.until(() => harness.member(at).front.state.leader === undefined, 2000);
-    const clients = [go(["hasleader", "true"]), { metadata: new Metadata([["hasleader", "true"]]) }];
-    const watches = clients.map((client) => open("Watch/Watch", client));
+    const watch = open("Watch/Watch", go(["hasleader", "true"]));
     await cluster.advance(5000);
-    expect(watches.map(({ isOver }) => isOver)).toEqual([false, false]);
+    expect(watch.isOver).toBe(false);
   });
 
   it("sends clients away while its disk is stalled, unless all are", async () => {

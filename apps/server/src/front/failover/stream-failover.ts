@@ -68,7 +68,7 @@ export class StreamFailover {
     const { nowMs, service, isImpaired } = this.#refusals;
     if (!streamLevels.has(call.path) || service.endsLeaderStreams) return false;
     const isElecting = nowMs - this.#leaderLostAtMs < thresholds.periodMsMin;
-    return isElecting || isImpaired || (this.#hasMovedLeaderStream && mayBeRefused(call));
+    return isImpaired || ((isElecting || this.#hasMovedLeaderStream) && mayBeRefused(call));
   }
 
   /**

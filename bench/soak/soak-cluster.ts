@@ -182,7 +182,7 @@ export class SoakCluster {
     await backup("verify");
     const member = cleanup.use(await MemberProcess.prepare());
     const peers = [`--initial-cluster=default=${member.peerUrl}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
-    await backup("restore", `--data-dir=${member.directory}/data`, ...peers);
+    await backup("restore", "--bump-revision=0", `--data-dir=${member.directory}/data`, ...peers);
     member.start();
     await member.waitForPort(member.clientPort);
     return cleanup.use(createClient({ endpoints: member.clientUrl, timeoutMs: 60_000 }));

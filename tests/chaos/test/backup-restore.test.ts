@@ -11,6 +11,7 @@ import { hashOfDirectory, type Listing, programPath, quorateutl, type Restored, 
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-restore-"));
 const url = `file://${directory}/archive`;
+const keepRevision = "--bump-revision=0";
 let samples: Sample[] = [];
 const sample = (what: string) => samples.find((one) => one.what === what) as Sample;
 
@@ -43,7 +44,8 @@ describe("an archive of a real member", { timeout: 180_000 }, () => {
 
   it("restores a cluster with its keys, leases, users and roles", async () => {
     const { point } = await quorateutl<Restored>(["backup", "restore", url, `--data-dir=${directory}/first`]);
-    await using cluster = await restoreCluster([[], point.split(" "), point.split(" ")]);
+    const points = [[], point.split(" "), point.split(" ")];
+    await using cluster = await restoreCluster(points.map((flags) => [...flags, keepRevision]));
     for (const member of cluster.members) {
       await member.waitForPort(member.clientPort, 60_000);
       await using client = createClient({
@@ -71,7 +73,7 @@ describe("an archive of a real member", { timeout: 180_000 }, () => {
     "leaves no member after %s, and restores at the next attempt",
     async (signal) => {
       const dataDir = join(directory, signal);
-      const words = ["backup", "restore", url, `--data-dir=${dataDir}`, "--to-revision=3"];
+      const words = ["backup", "restore", url, `--data-dir=${dataDir}`, "--to-revision=3", keepRevision];
       const child = spawn(programPath("quorateutl"), words, { stdio: ["ignore", "ignore", "pipe"] });
       child.stderr.on("data", (chunk) => String(chunk).includes("reading a base") && child.kill(signal));
       const [code] = await once(child, "exit");
@@ -107,38 +109,26 @@ describe("an archive of a real member", { timeout: 180_000 }, () => {
     expect(await client.auth.users()).toEqual(["alice"]);
   });
 
-  it("takes the backup of a cluster that was restored from it as a new timeline", async () => {
+  it("gives each restored cluster a timeline with new revisions, also after a second restore of one point", async () => {
     const [original] = (await quorateutl<Listing>(["backup", "list", url])).timelines;
-    await using cluster = await restoreCluster([["--to-revision=3"]], [`--backup-url=${url}`]);
-    const [member] = cluster.members as [MemberProcess];
-    await until(
-      "a second timeline",
-      async () => (await quorateutl<Listing>(["backup", "list", url])).timelines[1]?.ranges[0],
-    );
-    await using client = createClient({ endpoints: [member.clientUrl] });
-    await client.text.put("another", "history");
-    const { hash } = await client.maintenance.hashKv();
-    await member.stop("SIGTERM", 60_000);
-
-    const ambiguous = await run(programPath("quorateutl"), [
-      "backup",
-      "restore",
-      url,
-      `--data-dir=${directory}/none`,
-      "--to-revision=4",
-    ]);
-    expect(ambiguous.stderr).toContain("revision 4 is in 2 timelines");
-    await quorateutl(["backup", "restore", url, `--data-dir=${directory}/new`]);
-    expect(await hashOfDirectory(`${directory}/new`)).toMatchObject({ hash, hashRevision: 4 });
-    await quorateutl([
-      "backup",
-      "restore",
-      url,
-      `--data-dir=${directory}/old`,
-      "--to-revision=4",
-      `--timeline=${original?.id}`,
-    ]);
+    for (const start of [2_000_000_000, 4_000_000_000]) {
+      await using cluster = await restoreCluster([["--to-revision=3"]], [`--backup-url=${url}`]);
+      const [member] = cluster.members as [MemberProcess];
+      const status = () => run(programPath("quoratectl"), ["backup", "status", `--endpoints=${member.clientUrl}`]);
+      await until("a good status", async () => (await status()).code === 0);
+      await using client = createClient({ endpoints: [member.clientUrl] });
+      await client.text.put("another", "history");
+      const { hash } = await client.maintenance.hashKv();
+      await quorateutl(["backup", "verify", url]);
+      await until("the result of the verification", async () =>
+        /^Verified: .*, passed$/m.test((await status()).stdout),
+      );
+      await member.stop("SIGTERM", 60_000);
+      await quorateutl(["backup", "restore", url, `--data-dir=${directory}/${start}`, keepRevision]);
+      expect(await hashOfDirectory(`${directory}/${start}`)).toMatchObject({ hash, hashRevision: start + 1 });
+    }
+    const old = ["--to-revision=4", `--timeline=${original?.id}`, keepRevision];
+    await quorateutl(["backup", "restore", url, `--data-dir=${directory}/old`, ...old]);
     expect(sample("a key with a lease")).toMatchObject(await hashOfDirectory(`${directory}/old`));
-    await quorateutl(["backup", "verify", url]);
   });
 });

@@ -183,6 +183,7 @@ test("a new cluster is restored to a time on a timeline, with a separate log dir
   const timeline = /^timeline ([0-9a-f-]+)/m.exec(list)?.[1] ?? assert.fail(list);
   await startPod({ ...restore, CLUSTER_RESTORE_TIMELINE: timeline }).script.printed(ready);
   assert.equal(await ctl(podUrl, "get", "greeting"), "greeting\nhello\n");
+  assert.match(await ctl(podUrl, "get", "greeting", "-w", "fields"), /"Revision" : 2000000000/);
 });
 
 test("a pod that restores the backup again does not vote under its old ID, and rejoins", {

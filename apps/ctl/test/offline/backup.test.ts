@@ -89,7 +89,7 @@ describe("backup restore", { timeout: 60_000 }, () => {
     const first = await runOffline("backup", "restore", plain, "--to-revision=5", ...member("a", 1), "-w", "json");
     const { point, revision, startRevision } = JSON.parse(first.stdout);
     expect([revision, startRevision]).toEqual([5, 2_000_000_000]);
-    expect(point).toMatch(/ --to-revision=5 --bump-revision=1999999995 --mark-compacted$/);
+    expect(point).toMatch(/ --to-revision=5 --start-revision=2000000000$/);
     await runOffline("backup", "restore", plain, ...point.split(" "), ...member("b", 2));
     const [a, b] = [await hashOf(join(scratch, "a/member/snap/db")), await hashOf(join(scratch, "b/member/snap/db"))];
     expect(a).toMatchObject({ hashRevision: 2_000_000_000, compactRevision: 2_000_000_000 });
@@ -120,6 +120,8 @@ describe("backup restore", { timeout: 60_000 }, () => {
     [[plain, "--to-revision=2", "--to-index=9"], "only one of"],
     [[plain, "--timeline=1"], "the archive has no timeline 1"],
     [[plain, "--bump-revision=1"], "--mark-compacted required"],
+    [[plain, "--start-revision=14"], "must be above the restored revision, 14"],
+    [[plain, "--start-revision=99", "--bump-revision=0"], "only one of"],
     [[plain, "--etcd-version=3.6"], "needs --output"],
     [[plain, "--output=file"], "pass --data-dir to"],
     [encrypted.slice(0, 1), "is encrypted, and no key file was given"],

@@ -33,21 +33,33 @@ may_create_cluster() {
   [ "$CLUSTER_MAY_BOOTSTRAP" = true ] && [ ! -e "$joiner" ] || return 1
   # A database without its log shows that there has been a cluster.
   is_half_restored || [ ! -e "$ETCD_DATA_DIR/member/snap/db" ] || return 1
+  ! finds_cluster || return 1
+  is_restore || return 0
+  # All pods need the same start revision, and it changes once the restored cluster writes to the archive.
+  # A pod that has read the changed one therefore finds that cluster now, and joins it.
+  listing=$(archive list -w json) || exit 1
+  start=$(echo "$listing" | sed -n 's/.*"restartRevision":\([0-9]*\).*/\1/p')
   ! finds_cluster
 }
 
-create_cluster() {
-  set --
-  [ "$CLUSTER_RESTORE_REVISION" = 0 ] || set -- "$@" --to-revision="$CLUSTER_RESTORE_REVISION"
-  [ -z "${CLUSTER_RESTORE_TIME:-}" ] || set -- "$@" --to-time="$CLUSTER_RESTORE_TIME"
-  [ -z "${CLUSTER_RESTORE_TIMELINE:-}" ] || set -- "$@" --timeline="$CLUSTER_RESTORE_TIMELINE"
-  [ $# -gt 0 ] || return 0
+is_restore() { [ "$CLUSTER_RESTORE_REVISION${CLUSTER_RESTORE_TIME:-}${CLUSTER_RESTORE_TIMELINE:-}" != 0 ]; }
+
+archive() {
   [ -z "${ETCD_BACKUP_KEY_FILE:-}" ] || set -- "$@" --key-file="$ETCD_BACKUP_KEY_FILE"
   [ -z "${ETCD_BACKUP_S3_ENDPOINT:-}" ] || set -- "$@" --s3-endpoint="$ETCD_BACKUP_S3_ENDPOINT"
   [ -z "${ETCD_BACKUP_S3_REGION:-}" ] || set -- "$@" --s3-region="$ETCD_BACKUP_S3_REGION"
   [ -z "${ETCD_BACKUP_S3_ADDRESSING:-}" ] || set -- "$@" --s3-addressing="$ETCD_BACKUP_S3_ADDRESSING"
+  quorateutl backup "$@" "$ETCD_BACKUP_URL"
+}
+
+create_cluster() {
+  is_restore || return 0
+  set --
+  [ "$CLUSTER_RESTORE_REVISION" = 0 ] || set -- "$@" --to-revision="$CLUSTER_RESTORE_REVISION"
+  [ -z "${CLUSTER_RESTORE_TIME:-}" ] || set -- "$@" --to-time="$CLUSTER_RESTORE_TIME"
+  [ -z "${CLUSTER_RESTORE_TIMELINE:-}" ] || set -- "$@" --timeline="$CLUSTER_RESTORE_TIMELINE"
   [ -z "${ETCD_WAL_DIR:-}" ] || set -- "$@" --wal-dir="$ETCD_WAL_DIR"
-  quorateutl backup restore "$ETCD_BACKUP_URL" "$@" --bump-revision=1000000000 --mark-compacted \
+  archive restore "$@" --start-revision="$start" \
     --data-dir="$ETCD_DATA_DIR" --name="$ETCD_NAME" --initial-advertise-peer-urls="$ETCD_INITIAL_ADVERTISE_PEER_URLS" \
     --initial-cluster="$ETCD_INITIAL_CLUSTER" --initial-cluster-token="$ETCD_INITIAL_CLUSTER_TOKEN"
 }

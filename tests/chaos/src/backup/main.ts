@@ -170,6 +170,7 @@ async function runChaos(directory: string): Promise<void> {
       ...archive,
       `--data-dir=${dataDir}`,
       `--to-revision=${expected.hashRevision}`,
+      "--bump-revision=0",
     ]);
     assert.deepEqual(await hashOfDirectory(dataDir), expected);
   }

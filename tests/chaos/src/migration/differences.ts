@@ -255,7 +255,14 @@ async function assertRestorable(cluster: MixedCluster, archive: string, dataDir:
     [1],
   );
   await quorateutl(["backup", "verify", archive]);
-  await quorateutl(["backup", "restore", archive, `--to-revision=${revision}`, `--data-dir=${dataDir}`]);
+  await quorateutl([
+    "backup",
+    "restore",
+    archive,
+    "--bump-revision=0",
+    `--to-revision=${revision}`,
+    `--data-dir=${dataDir}`,
+  ]);
   equal((await hashOfDirectory(dataDir)).hash, hash);
 }
 

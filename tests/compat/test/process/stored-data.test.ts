@@ -97,7 +97,7 @@ describe("a continuous backup that a released version has written", () => {
       `--initial-cluster=default=${peerUrl}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
     ];
-    execFileSync(offlineCommand, ["backup", "restore", ...source, ...target], { stdio: "pipe" });
+    execFileSync(offlineCommand, ["backup", "restore", "--bump-revision=0", ...source, ...target], { stdio: "pipe" });
     member.start();
     await member.waitForPort(member.clientPort);
     expect(withoutIds(answersOf(member, recorded["expected.txt"] as string))).toEqual(withoutIds(recorded));

@@ -59,7 +59,7 @@ export const restoreBackup: Step = async (context) => {
     }
     return false;
   });
-  await recreate(context, withQuorateutl(["backup", "restore", pair.quorate.backupUrl]));
+  await recreate(context, withQuorateutl(["backup", "restore", pair.quorate.backupUrl, "--bump-revision=0"]));
 };
 
 /** Revisions at which an encoding grows, and which no run could reach by writing. */

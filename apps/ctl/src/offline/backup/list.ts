@@ -5,6 +5,7 @@ import {
   isCandidate,
   readHead,
   type RestoreRange,
+  restartRevision,
   selectTimelines,
   type Timeline,
 } from "@quorate/backup";
@@ -32,6 +33,7 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
           for (const line of lines) page.line(line);
         },
         json: () => ({
+          restartRevision: restartRevision(catalog),
           timelines: timelines.map((timeline) => ({
             id: timeline.id,
             cluster: timeline.cluster,

@@ -4,7 +4,6 @@ import {
   type Plan,
   planRestore,
   restoredFromKey,
-  restartRevision,
   restorePoint,
   timelineNameOf,
 } from "@quorate/backup";
@@ -16,18 +15,16 @@ import { type CommandContext, defineCommand } from "../../frame/command.js";
 import type { Forms } from "../../output/forms.js";
 import { clockOf, consoleLog } from "../console-log.js";
 import { parseEtcdVersion } from "../etcd-version-flag.js";
-import { bumpOf, identify, recordOf, targetOf } from "../new-member.js";
+import { identify, recordOf, targetOf } from "../new-member.js";
 import { archiveFlags, loadReplica, markJson, type OpenArchive, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
 import { writeSnapshotFile } from "./snapshot-file.js";
+import { type RevisionRule, revisionFlags, revisionRuleOf } from "./start-revision.js";
 import { pointOf, targetFlags } from "./target.js";
 
 const flags = {
   ...restoreSpec.flags,
-  "bump-revision": {
-    kind: "uint",
-    help: "increase the revision by this amount; 0 keeps it (default: far above every revision in the archive, and marked compacted)",
-  },
+  ...revisionFlags,
   "skip-hash-check": { kind: "bool", help: "ignored: the checksums of an archive are always checked" },
   ...archiveFlags,
   ...targetFlags,
@@ -53,24 +50,21 @@ The directory must be empty or absent. Nothing is overwritten. After an interrup
   flags,
   async run(context) {
     const target = pointOf(context);
-    const memberFlag = Object.keys(restoreSpec.flags).find((name) => context.isGiven(name));
+    const memberFlag = Object.keys({ ...restoreSpec.flags, ...revisionFlags }).find((name) => context.isGiven(name));
     if (context.isGiven("output") && context.flags.output === "") throw badArguments("--output needs a file name");
     if (context.isGiven("output") && memberFlag !== undefined) {
       throw badArguments(
         `--output writes a snapshot, not a member: pass --${memberFlag} to "snapshot restore" afterwards`,
       );
     }
-    givenBump(context);
     etcdMinorOf(context);
     return withArchive(context, async (opened) => {
+      const rule = revisionRuleOf(context, opened.catalog);
       const plan = await planRestore(opened.archive, opened.catalog, target, opened.timelineId);
-      return restorePlan(context, opened, plan);
+      return restorePlan(context, opened, plan, rule);
     });
   },
 });
-
-const givenBump = (context: Context): number | undefined =>
-  context.isGiven("bump-revision") ? bumpOf(context.flags) : undefined;
 
 function etcdMinorOf(context: Context): number | undefined {
   if (!context.isGiven("etcd-version")) return undefined;
@@ -78,7 +72,12 @@ function etcdMinorOf(context: Context): number | undefined {
   return parseEtcdVersion(context.flags["etcd-version"]);
 }
 
-async function restorePlan(context: Context, { archive, catalog, confirm }: OpenArchive, plan: Plan): Promise<Forms> {
+async function restorePlan(
+  context: Context,
+  { archive, confirm }: OpenArchive,
+  plan: Plan,
+  rule: RevisionRule,
+): Promise<Forms> {
   const { flags, world } = context;
   const progress = new StepProgress(world);
   const clock = clockOf(world);
@@ -113,7 +112,7 @@ async function restorePlan(context: Context, { archive, catalog, confirm }: Open
     const logger = consoleLog(world);
     const { member, cluster, members } = await identify(flags, logger);
     checkTarget(directories);
-    const bumpRevision = () => (givenBump(context) ?? restartRevision(catalog) - reached.revision) || undefined;
+    const bumpRevision = () => rule.bumpFrom(reached.revision) || undefined;
     const options = {
       ...directories,
       snapshot: `the backup of timeline ${plan.timeline.id}`,
@@ -125,14 +124,11 @@ async function restorePlan(context: Context, { archive, catalog, confirm }: Open
     };
     const { revision } = await restoreBuiltDatabase(options, { build, bumpRevision, confirm }, { clock, logger });
     const hasPeers = members.length > 1;
-    const bumped = revision - reached.revision;
-    // The default bump changes once the restored cluster has written to the archive, so the other members are given this one.
-    const memberFlags = bumped === 0 ? ["--bump-revision=0"] : [`--bump-revision=${bumped}`, "--mark-compacted"];
     return report(plan, reached, {
       path: directories.dataDir,
       revision,
       hasPeers,
-      memberFlags: hasPeers ? memberFlags : [],
+      memberFlags: hasPeers ? rule.flags : [],
     });
   } finally {
     progress.end();

@@ -1,0 +1,37 @@
+import { restartRevision, type Timeline } from "@quorate/backup";
+import { badArguments } from "../../commands/message-forms.js";
+import type { CommandContext } from "../../frame/command.js";
+import type { FlagTable } from "../../frame/flag-table.js";
+import { bumpOf, type MemberFlags } from "../new-member.js";
+
+export const revisionFlags = {
+  "bump-revision": {
+    kind: "uint",
+    help: "increase the revision by this amount instead; 0 keeps the revision and the history",
+  },
+  "start-revision": {
+    kind: "uint",
+    help: "start at this revision, marked as compacted (default: far above every revision in the archive)",
+  },
+} as const satisfies FlagTable;
+
+type Context = Pick<CommandContext<typeof revisionFlags>, "flags" | "isGiven"> & Readonly<{ flags: MemberFlags }>;
+
+/** How a restored member's revision is chosen. `flags` give the other members the same one. */
+export type RevisionRule = Readonly<{ bumpFrom(revision: number): number; flags: readonly string[] }>;
+
+/** @throws CommandFailure, also from `bumpFrom`. */
+export function revisionRuleOf({ flags, isGiven }: Context, catalog: readonly Timeline[]): RevisionRule {
+  if (isGiven("bump-revision")) {
+    if (isGiven("start-revision")) throw badArguments("only one of --bump-revision and --start-revision can be given");
+    const bump = bumpOf(flags);
+    return { bumpFrom: () => bump, flags: [`--bump-revision=${bump}`, ...(bump > 0 ? ["--mark-compacted"] : [])] };
+  }
+  // The default changes once the restored cluster has written to the archive, so it is passed on as a number.
+  const start = isGiven("start-revision") ? Number(flags["start-revision"]) : restartRevision(catalog);
+  const bumpFrom = (revision: number): number => {
+    if (start <= revision) throw badArguments(`--start-revision must be above the restored revision, ${revision}`);
+    return start - revision;
+  };
+  return { bumpFrom, flags: [`--start-revision=${start}`] };
+}

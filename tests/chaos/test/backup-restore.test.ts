@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "@quorate/client";
@@ -107,6 +107,22 @@ describe("an archive of a real member", { timeout: 180_000 }, () => {
     const { header, hash } = await until("etcd", () => client.maintenance.hashKv());
     expect([Number(header.revision), hash]).toEqual([known.hashRevision, known.hash]);
     expect(await client.auth.users()).toEqual(["alice"]);
+  });
+
+  it("fails the status of a member that lacks archived writes, but not its uploads, until the operator has chosen", async () => {
+    const copy = join(directory, "copy");
+    cpSync(join(directory, "archive"), copy, { recursive: true });
+    await using cluster = await restoreCluster([["--to-revision=3", keepRevision]], [`--backup-url=file://${copy}`]);
+    const [member] = cluster.members as [MemberProcess];
+    const backup = (command: string) =>
+      run(programPath("quoratectl"), ["backup", command, `--endpoints=${member.clientUrl}`]);
+    await until("a base", async () => (await backup("now")).code === 0);
+    expect((await backup("now")).code).toBe(0);
+    const { code, stdout } = await backup("status");
+    const [, timeline = ""] = /"quorateutl backup set-default (--timeline=\w+)"/.exec(stdout) ?? [];
+    expect([code, timeline]).toEqual([1, expect.stringContaining("--timeline=")]);
+    await quorateutl(["backup", "set-default", `file://${copy}`, timeline]);
+    await until("a good status", async () => (await backup("status")).code === 0);
   });
 
   it("gives each restored cluster a timeline with new revisions, also after a second restore of one point", async () => {

@@ -48,9 +48,10 @@ const now = defineCommand({
           "the uploading member has changed before the base snapshot was complete; try again",
         );
       }
-      const { basePending, error } = uploader.backup;
+      const { basePending, error, uploadsDespiteError } = uploader.backup;
       if (!basePending) return formsOf(answer);
-      if (error !== "") throw new CommandFailure(ExitCode.Error, `the backup fails: ${harmless(error)}`);
+      if (error !== "" && !uploadsDespiteError)
+        throw new CommandFailure(ExitCode.Error, `the backup fails: ${harmless(error)}`);
       await delay(pollMs);
       answer = await session.call(rpcs.backupStatus, {}, options);
     }

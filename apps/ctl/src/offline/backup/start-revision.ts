@@ -21,14 +21,16 @@ type Context = Pick<CommandContext<typeof revisionFlags>, "flags" | "isGiven"> &
 export type RevisionRule = Readonly<{ bumpFrom(revision: number): number; flags: readonly string[] }>;
 
 /** @throws CommandFailure, also from `bumpFrom`. */
-export function revisionRuleOf({ flags, isGiven }: Context, catalog: readonly Timeline[]): RevisionRule {
-  if (isGiven("bump-revision")) {
-    if (isGiven("start-revision")) throw badArguments("only one of --bump-revision and --start-revision can be given");
+export function revisionRuleOf(context: Context, catalog: readonly Timeline[]): RevisionRule {
+  const { flags } = context;
+  if (context.isGiven("bump-revision")) {
+    if (context.isGiven("start-revision"))
+      throw badArguments("only one of --bump-revision and --start-revision can be given");
     const bump = bumpOf(flags);
     return { bumpFrom: () => bump, flags: [`--bump-revision=${bump}`, ...(bump > 0 ? ["--mark-compacted"] : [])] };
   }
   // The default changes once the restored cluster has written to the archive, so it is passed on as a number.
-  const start = isGiven("start-revision") ? Number(flags["start-revision"]) : restartRevision(catalog);
+  const start = context.isGiven("start-revision") ? Number(flags["start-revision"]) : restartRevision(catalog);
   const bumpFrom = (revision: number): number => {
     if (start <= revision) throw badArguments(`--start-revision must be above the restored revision, ${revision}`);
     return start - revision;

@@ -101,14 +101,14 @@ export class Uploader {
     const waiting = journal.firstChangeAfter(known.restorable);
     const { verification } = this.#check;
     const competitor = writer?.competitor && competitorMessage(writer.timeline, writer.competitor);
+    const uploadError = this.#logJob.error ?? this.#baseJob.error;
     const archiveError =
       this.#pruneJob.error ?? this.#check.error ?? competitor ?? (this.#hasLost ? lossMessage : undefined);
-    // Whoever has requested a base waits for its outcome, so only the uploads can fail that request.
-    const isBaseRequested = this.#basesRequested > this.#basesServed;
     const us = (ms = 0): bigint => BigInt(Math.round(ms * 1000));
     return {
       uploader: true,
-      error: this.#logJob.error ?? this.#baseJob.error ?? (isBaseRequested ? undefined : archiveError) ?? "",
+      error: uploadError ?? archiveError ?? "",
+      uploadsDespiteError: uploadError === undefined && archiveError !== undefined,
       timeline: writer?.timeline ?? "",
       lagUs: us(waiting && this.#nowMs() - waiting.monotonicMs),
       archivedRevision: BigInt(Math.max(last?.revision ?? 0, base?.revision ?? 0)),

@@ -1,5 +1,4 @@
-import { Cluster, type MemberProcess } from "@quorate/tests-harness";
-import { expect } from "vitest";
+import { Cluster, type MemberProcess, until } from "@quorate/tests-harness";
 
 type Permission = "READ" | "WRITE" | "READWRITE";
 
@@ -59,7 +58,7 @@ export class ConsoleCluster extends Cluster {
   async revive(member: MemberProcess): Promise<void> {
     member.start();
     await member.waitForPort(member.clientPort);
-    await expect.poll(async () => (await fetch(`${member.clientUrl}/health`)).ok).toBe(true);
+    await until(`${member.name} to be healthy`, async () => (await fetch(`${member.clientUrl}/health`)).ok);
   }
 
   async get(key: string | Buffer): Promise<string | undefined> {

@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { chromiumPath } from "../src/chromium.js";
 import { base64, passwordOf, quickLogins } from "../src/cluster.js";
 import { fillNewKey, logIn, open, press, see } from "../src/steps.js";
-import { useConsole } from "../src/suite.js";
+import { useConsole } from "./use-console.js";
 import { paste } from "../src/terminal.js";
 
 const awkward = `-it's "$HOME" !! \`id\` \\ 键\t`;
@@ -200,6 +200,7 @@ for (const hasAuth of [false, true]) {
   });
 }
 
+// Without a browser there is nothing to use the page with.
 describe.skipIf(chromiumPath === undefined)("the shown commands of other users", () => {
   const { cluster, newTab } = useConsole({ size: 1, flags: quickLogins });
 

@@ -6,7 +6,7 @@ import { chromiumPath } from "../src/chromium.js";
 import { base64 } from "../src/cluster.js";
 import { putMany } from "../src/many-keys.js";
 import { fillNewKey, find, open, press, see, storageRows } from "../src/steps.js";
-import { useConsole } from "../src/suite.js";
+import { useConsole } from "./use-console.js";
 
 const noise = (bytes: number): Buffer => createHash("shake256", { outputLength: bytes }).digest();
 const focusOf = (page: Page): Promise<string> =>

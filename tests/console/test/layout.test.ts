@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, findBarriers, takePicture } from "../src/chromium.js";
 import { base64, passwordOf, quickLogins } from "../src/cluster.js";
 import { fillNewKey, logIn, open, press, see } from "../src/steps.js";
-import { useConsole } from "../src/suite.js";
+import { useConsole } from "./use-console.js";
 
 const folder = `/registry/${"customresourcedefinitions".repeat(4)}/`;
 const key = `${folder}${"0123456789abcdef".repeat(8)}`;

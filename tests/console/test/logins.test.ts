@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath } from "../src/chromium.js";
 import { base64, quickLogins } from "../src/cluster.js";
 import { fillNewKey, find, logIn, open, press, see, storageRows } from "../src/steps.js";
-import { useConsole } from "../src/suite.js";
+import { useConsole } from "./use-console.js";
 
 /** Everything that the tab holds: its markup, its fields, its address and its storage. */
 const contentOf = (page: Page): Promise<string> =>
@@ -143,6 +143,7 @@ describe.skipIf(chromiumPath === undefined)("logins in the console", () => {
   });
 });
 
+// Without a browser there is nothing to use the page with.
 describe.skipIf(chromiumPath === undefined)("JWTs in the console", () => {
   const keyFile = join(tmpdir(), `quorate-console-jwt-${process.pid}.key`);
   beforeAll(() => {

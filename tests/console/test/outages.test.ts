@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, takePicture } from "../src/chromium.js";
 import { base64, quickLogins } from "../src/cluster.js";
 import { logIn, open, press, see } from "../src/steps.js";
-import { useConsole } from "../src/suite.js";
+import { useConsole } from "./use-console.js";
 
 // Without a browser there is nothing to use the page with.
 describe.skipIf(chromiumPath === undefined)("the console while members fail", () => {

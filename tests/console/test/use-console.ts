@@ -1,8 +1,8 @@
 import type { ClusterOptions } from "@quorate/tests-harness";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished } from "vitest";
-import { openBrowser, visit } from "./chromium.js";
-import { ConsoleCluster } from "./cluster.js";
+import { openBrowser, visit } from "../src/chromium.js";
+import { ConsoleCluster } from "../src/cluster.js";
 
 /** One browser and one cluster for the tests of a `describe`. */
 export function useConsole(options: ClusterOptions): {

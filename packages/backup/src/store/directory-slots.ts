@@ -5,6 +5,7 @@ import type { StorePurpose } from "./object-store.js";
 
 const callsMax = { backup: 2, witness: 1 };
 const mountsAgeMaxMs = 1000;
+const slowCallMs = 250;
 const shareTypes = /^(nfs4?|cifs|smb3|fuse.*|ceph|9p|virtiofs|lustre)$/;
 
 export type Mount = Readonly<{ id: string; path: string; isShare: boolean }>;
@@ -12,27 +13,63 @@ export type Mount = Readonly<{ id: string; path: string; isShare: boolean }>;
 /** Runs a call when it is its turn. */
 export type RunInSlot = <T>(call: () => Promise<T>, signal?: AbortSignal) => Promise<T>;
 
-const inUse = new Map<string, { slots: CallSlots; calls: number; directory: string; mount: Mount | undefined }>();
-let known = { mounts: [] as readonly Mount[], atMs: Number.NEGATIVE_INFINITY };
+type Shared = { slots: CallSlots; calls: number; directory: string; mount: Mount | undefined };
 
-/**
- * The slots for one operation. All directories of one share have the same. Another mount at the same place has new ones,
- * because calls may hang for ever in the one that it has replaced.
- */
-export function slotsOf(directory: string, purpose: StorePurpose): RunInSlot {
-  const mount = mountOf(directory, currentMounts());
-  const key = [purpose, mount?.id, mount?.isShare === true ? "" : directory].join(" ");
-  return async (call, signal) => {
-    const shared = inUse.get(key) ?? { slots: new CallSlots(callsMax[purpose]), calls: 0, directory, mount };
-    inUse.set(key, shared);
-    shared.calls++;
+export class DirectorySlots {
+  readonly #readMountinfo: () => string;
+  readonly #inUse = new Map<string, Shared>();
+  #mounts: readonly Mount[] = [];
+  #readAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(readMountinfo: () => string) {
+    this.#readMountinfo = readMountinfo;
+  }
+
+  /**
+   * The slots for one operation. All directories of one share have the same. Another mount at the same place has new
+   * ones, because calls may hang for ever in the one that it has replaced.
+   */
+  of(directory: string, purpose: StorePurpose): RunInSlot {
+    if (performance.now() - this.#readAtMs >= mountsAgeMaxMs) this.#readMounts();
+    const mount = mountOf(directory, this.#mounts);
+    const key = [purpose, mount?.id, mount?.isShare === true ? "" : directory].join(" ");
+    return async (call, signal) => {
+      const shared = this.#inUse.get(key) ?? { slots: new CallSlots(callsMax[purpose]), calls: 0, directory, mount };
+      this.#inUse.set(key, shared);
+      shared.calls++;
+      try {
+        return await shared.slots.run(() => this.#watch(call), signal);
+      } finally {
+        if (--shared.calls === 0 && this.#inUse.get(key) === shared) this.#inUse.delete(key);
+      }
+    };
+  }
+
+  /** A call may hang in a new mount, which can be detached again before the next operation would notice it. */
+  async #watch<T>(call: () => Promise<T>): Promise<T> {
+    const timer = setTimeout(() => this.#readMounts(), slowCallMs).unref();
     try {
-      return await shared.slots.run(call, signal);
+      return await call();
     } finally {
-      if (--shared.calls === 0 && inUse.get(key) === shared) inUse.delete(key);
+      clearTimeout(timer);
     }
-  };
+  }
+
+  #readMounts(): void {
+    this.#readAtMs = performance.now();
+    try {
+      this.#mounts = parseMounts(this.#readMountinfo());
+    } catch {
+      return; // On other systems each directory keeps its slots.
+    }
+    // These calls may have entered a mount that was made after the last look, and must not block the one beneath it.
+    for (const [key, { directory, mount }] of this.#inUse)
+      if (mountOf(directory, this.#mounts)?.id !== mount?.id) this.#inUse.delete(key);
+  }
 }
+
+/** The slots of this process. The kernel lists its mounts without asking any file system. */
+export const directorySlots: DirectorySlots = new DirectorySlots(() => readFileSync("/proc/self/mountinfo", "utf8"));
 
 /** Parses Linux's `mountinfo`. */
 export function parseMounts(text: string): Mount[] {
@@ -49,20 +86,4 @@ export function mountOf(directory: string, mounts: readonly Mount[]): Mount | un
     .filter(({ path }) => path === "/" || `${directory}/`.startsWith(`${path}/`))
     .sort((a, b) => a.path.length - b.path.length)
     .at(-1);
-}
-
-function currentMounts(): readonly Mount[] {
-  const atMs = performance.now();
-  if (atMs - known.atMs < mountsAgeMaxMs) return known.mounts;
-  try {
-    // The kernel answers without asking any file system.
-    known = { mounts: parseMounts(readFileSync("/proc/self/mountinfo", "utf8")), atMs };
-  } catch {
-    // On other systems each directory keeps its slots.
-    known = { ...known, atMs };
-  }
-  // These calls may have entered a mount that was made after the last look, and must not block the one beneath it.
-  for (const [key, { directory, mount }] of inUse)
-    if (mountOf(directory, known.mounts)?.id !== mount?.id) inUse.delete(key);
-  return known.mounts;
 }

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { invalidArgument } from "@quorate/common";
 import { inheritOwnerInBackground } from "@quorate/common/internal";
 import { CallSlots } from "./call-slots.js";
-import { slotsOf } from "./directory-slots.js";
+import { directorySlots } from "./directory-slots.js";
 import { type FileCall, fileCalls } from "./file-calls.js";
 import { holds } from "./holds.js";
 import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
@@ -113,6 +113,14 @@ export class DirectoryStore implements ObjectStore {
     const path = join(this.#root, name);
     const looking = this.#caller("read", path, signal)((file) => file("stat", path).catch(unlessMissing));
     return (await untilAborted(looking, signal))?.size;
+  }
+
+  /** Either mark is enough: a new owner or label changes the time, and some shares number files anew at each mount. */
+  async identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
+    const path = join(this.#root, name);
+    const looking = this.#caller("read", path, signal)((file) => file("stat", path).catch(unlessMissing));
+    const found = await untilAborted(looking, signal);
+    return found === undefined ? [] : [`inode ${found.ino}`, `changed ${found.ctimeMs}`];
   }
 
   list(prefix: string, signal?: AbortSignal, after = ""): AsyncGenerator<ObjectInfo> {
@@ -267,7 +275,7 @@ export class DirectoryStore implements ObjectStore {
       const reason = error.message.replace(/, \w+( '.*)?$/s, "");
       throw new StoreError({ code: "store/failed", operation, name, reason });
     };
-    const inSlot = slotsOf(this.#realRoot ?? this.#root, this.#purpose);
+    const inSlot = directorySlots.of(this.#realRoot ?? this.#root, this.#purpose);
     const call = <T>(work: (file: FileCall) => Promise<T>): Promise<T> =>
       inSlot(async () => {
         const file = fileCalls(signal);

@@ -29,6 +29,11 @@ export interface ObjectStore {
   /** The size of an object, or undefined if it is missing. Without this method, a listing tells. */
   sizeOf?(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /**
+   * Marks that tell this store from a copy of it, as far as the adapter can. Two results for one store share a mark.
+   * @param name an object that is never replaced. If it is missing, there may be no marks.
+   */
+  identify?(name: string, signal?: AbortSignal): Promise<readonly string[]>;
+  /**
    * The objects whose names begin with `prefix`. Those of one folder come in ascending order of their names.
    * A listing has every object that exists throughout it, or it fails. Its memory does not grow with its length.
    * @param after a store may leave out the names up to this one.

@@ -147,6 +147,15 @@ export class S3Store implements ObjectStore {
     return (await this.#send("read", name, head, signal)) ?? this.#send("read", name, get, signal);
   }
 
+  /** The mark is the endpoint, from the options or the SDK's settings. No request is sent. */
+  async identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
+    const find = async ({ config }: S3) => this.#options.endpoint ?? config.serviceConfiguredEndpoint?.();
+    const endpoint = await this.#send("read", name, find, signal);
+    if (endpoint === undefined) return ["AWS"];
+    const { origin, pathname } = new URL(endpoint);
+    return [origin + pathname.replace(/\/$/, "")];
+  }
+
   async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncGenerator<ObjectInfo> {
     const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
     // Servers that keep objects in folders differ in what they skip for a name in another folder.

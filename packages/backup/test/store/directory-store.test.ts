@@ -22,9 +22,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ObjectStore, openObjectStore, type StorePurpose } from "../../src/index.js";
-import { mountOf, parseMounts } from "../../src/store/directory-slots.js";
+import { DirectorySlots, mountOf, parseMounts } from "../../src/store/directory-slots.js";
 import { batchNamesMax } from "../../src/store/folder-calls.js";
 import { names, objectStoreConformance, read } from "./conformance.js";
 
@@ -62,6 +62,24 @@ describe("DirectoryStore while more directories hang than Node's pool has thread
     writeFileSync(root, "");
     await expect(store.put("a/b", Buffer.from("x"))).rejects.toThrow(/b: ENOTDIR: not a directory$/);
   });
+});
+
+it("is not blocked by a call that hangs in a mount which was made and detached between two operations", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const share = "31 20 0:40 / /share rw - nfs4 nas:/export rw";
+  let mountinfo = share;
+  const slots = new DirectorySlots(() => mountinfo);
+  const run = <T>(call: () => Promise<T>) => slots.of("/share/witness", "witness")(call);
+  await run(async () => {});
+  mountinfo = `${share}\n32 31 0:41 / /share rw - fuse hung rw`;
+  void run(() => new Promise(() => {}));
+  await vi.advanceTimersByTimeAsync(2000);
+  mountinfo = share;
+  const call = vi.fn(async () => {});
+  void run(call);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(call).toHaveBeenCalled();
 });
 
 describe("mountOf", () => {

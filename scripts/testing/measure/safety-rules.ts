@@ -220,7 +220,13 @@ export const safetyRules: readonly SafetyRule[] = [
   {
     rule: "A member that is known to see another store than its peer does not claim.",
     file: "apps/server/src/core/witness/claim-keeper.ts",
-    breach: ["raft.isActingAlone || this.#differs", "raft.isActingAlone"],
+    breach: ['if (this.#differs) return "different-stores";', ""],
+    test: "core/witness/store-check",
+  },
+  {
+    rule: "A member claims only at a store that it has verified with its peer.",
+    file: "apps/server/src/core/witness/store-check.ts",
+    breach: ["this.#verified.is(client.marks)", "true"],
     test: "core/witness/store-check",
   },
   {

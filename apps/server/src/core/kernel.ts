@@ -191,7 +191,7 @@ export function openKernel(
   const claimed = (term: number): void => conditions.leaders.claimed(term);
   const releasing = (): void => leaderLease.forgetConfirmation();
   const claims = new ClaimKeeper(
-    { state, raft, log, inbox, progress, voteDelay, machine, others, capabilities, questions, claimed, releasing },
+    { ...given, inbox, progress, voteDelay, machine, others, capabilities, questions, claimed, releasing },
     timingOf(options),
     ports,
   );

@@ -19,6 +19,7 @@ export function lazyWitnessStore(url: string, s3: S3Settings): WitnessStore {
     read: async (name, signal) => (await open()).read(name, signal),
     create: async (name, bytes, signal) => (await open()).create(name, bytes, signal),
     replace: async (name, bytes, signal) => (await open()).replace(name, bytes, signal),
+    identify: async (name, signal) => (await open()).identify(name, signal),
     close: () => {
       isClosed = true;
       store?.close();

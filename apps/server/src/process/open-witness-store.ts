@@ -12,6 +12,7 @@ export function openWitnessStore(url: string, s3: S3Settings): WitnessStore {
 
 export function witnessStoreIn(store: ObjectStore): WitnessStore {
   assert(store.create !== undefined, "both kinds of store create conditionally");
+  assert(store.identify !== undefined, "both kinds of store identify themselves");
   return {
     async read(name, signal) {
       let bytes = Buffer.alloc(0);
@@ -30,6 +31,7 @@ export function witnessStoreIn(store: ObjectStore): WitnessStore {
     },
     create: store.create.bind(store),
     replace: (name, bytes, signal) => store.put(name, bytes, signal),
+    identify: store.identify.bind(store),
     close: () => store.close?.(),
   };
 }

@@ -21,3 +21,22 @@ it.each([false, true])("encrypts the witness's objects, at an endpoint of its ow
   const asked = [backup, own].map(({ uploads }) => uploads.map((headers) => headers["x-amz-server-side-encryption"]));
   expect(asked).toEqual(hasOwn ? [[], ["AES256"]] : [["AES256"], []]);
 });
+
+it("identifies the witness's server, whichever setting names it", async () => {
+  vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true").stubEnv("AWS_CONFIG_FILE", "/dev/null");
+  vi.stubEnv("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
+  const [first, second] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
+  const marksOf = async (endpoint?: string, witnessEndpoint?: string) => {
+    const store = lazyWitnessStores({ endpoint, witnessEndpoint, region: "us-east-1", usesPathStyle: undefined })(
+      "s3://bucket/site",
+    );
+    return store.identify("a/1", new AbortController().signal).finally(() => store.close());
+  };
+  expect([await marksOf(`${first}/`), await marksOf(second, first), await marksOf(second)]).toEqual([
+    [first],
+    [first],
+    [second],
+  ]);
+  vi.stubEnv("AWS_ENDPOINT_URL_S3", second);
+  expect(await marksOf()).toEqual([second]);
+});

@@ -1,6 +1,7 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { lazyWitnessStore } from "../../src/process/lazy-witness-store.js";
 
@@ -23,6 +24,22 @@ describe("lazyWitnessStore", () => {
     expect(String(await store.read(name, signal))).toBe("first");
     store.close();
     await expect(store.read(name, signal)).rejects.toThrow("closed");
+  });
+
+  it("identifies a directory also after a change of its permissions, and tells it from a copy", async () => {
+    const [root, copy] = [directory(), directory()];
+    const marksOf = (path: string) => lazyWitnessStore(`file://${path}`, s3).identify(name, signal);
+    expect(await marksOf(root)).toEqual([]);
+    await lazyWitnessStore(`file://${root}`, s3).create(name, Buffer.from("x"), signal);
+    const marks = await marksOf(root);
+    const shared = async (path: string) => (await marksOf(path)).filter((mark) => marks.includes(mark));
+    // The file system's clock is coarse.
+    await until("a copy with a later time", async () => {
+      cpSync(root, copy, { recursive: true, preserveTimestamps: true });
+      return (await shared(copy)).length === 0;
+    });
+    chmodSync(join(root, name), 0o640);
+    expect(await shared(root)).toHaveLength(1);
   });
 
   it("reads at most 4 KiB", async () => {

@@ -9,6 +9,8 @@ class ShortError extends StoreError {
   override message = this.fault.code === "store/failed" ? this.fault.reason : "the object is missing";
 }
 
+let stores = 0;
+
 /** The model store as a witness. The client of a request is the member. Setting `fault` replaces the three switches. */
 export class MemoryWitness extends ModelStore {
   /** The members that cannot reach it, and those that may only read. */
@@ -16,6 +18,7 @@ export class MemoryWitness extends ModelStore {
   readonly readOnly = new Set<MemberId>();
   overwrites = false;
   reads = 0;
+  marks: readonly string[] = [`store ${++stores}`];
 
   override fault: ModelStore["fault"] = (request: ModelRequest) => {
     if (request.operation === "get") this.reads++;
@@ -32,6 +35,7 @@ export class MemoryWitness extends ModelStore {
   }
 
   open(member: MemberId): WitnessStore {
-    return witnessStoreIn(openModelStore(this, ShortError, member));
+    const identify = async () => this.marks;
+    return witnessStoreIn(Object.assign(openModelStore(this, ShortError, member), { identify }));
   }
 }

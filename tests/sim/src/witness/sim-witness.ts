@@ -59,6 +59,7 @@ export class SimWitness {
         read: (name) => call(() => this.#objects.get(name)),
         create: (name, bytes) => call((isLate) => this.#create(name, bytes, isLate)),
         replace: (name, bytes) => call(() => void this.#objects.set(name, bytes)),
+        identify: async () => ["the only store"],
         close: () => {},
       }),
     };

@@ -9,5 +9,7 @@ export interface WitnessStore {
   create(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean>;
   /** Creates or overwrites an object. It is never used for a record. */
   replace(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<void>;
+  /** Marks that tell this store from a copy: two results for one store share a mark. None if the record `name` is missing. */
+  identify(name: string, signal: AbortSignal): Promise<readonly string[]>;
   close(): void;
 }

@@ -1,4 +1,5 @@
 import type { MemberId, Span, Term } from "@quorate/common";
+import type { MemberFiles } from "@quorate/datadir";
 import type { RaftEvent, RaftInput } from "@quorate/raft";
 import type { CorePorts } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
@@ -21,6 +22,7 @@ import { fromJson, toJson } from "./read-back.js";
 import type { StoredRecord } from "./record-format.js";
 import { Retirement } from "./retirement.js";
 import { type CheckParts, differentStores, StoreCheck } from "./store-check.js";
+import { VerifiedStore } from "./verified-store.js";
 import { WitnessClient } from "./witness-client.js";
 import { WitnessLink } from "./witness-link.js";
 
@@ -28,6 +30,9 @@ import { WitnessLink } from "./witness-link.js";
 const renewEvery = 3600;
 /** In periods: the longest that a stop waits for a release. */
 const stopWaitMax = 3;
+
+/** Why a claim at the store that this member sees might not exclude one of its peer. */
+type StoreObstacle = "different-stores" | "unverified-store";
 
 export type WitnessReport = Readonly<{
   url: string;
@@ -39,7 +44,7 @@ export type WitnessReport = Readonly<{
   checkedAgoMs: number | undefined;
   /** This member is a quorum by itself. */
   isAlone: boolean;
-  obstacle: ClaimObstacle | "different-stores" | undefined;
+  obstacle: ClaimObstacle | StoreObstacle | undefined;
   /** Why the other voter has not recently read back what this one has stored. */
   unverified: string | undefined;
   lastIndex: number;
@@ -48,6 +53,7 @@ export type WitnessReport = Readonly<{
 type Parts = FactParts &
   CheckParts &
   Readonly<{
+    files: Pick<MemberFiles, "read" | "write">;
     questions: Pick<PeerQuestions, "register">;
     inbox: Pick<Inbox, "push" | "stepNow">;
     /** What the availability machine has decided and observed at its last tick. */
@@ -123,7 +129,7 @@ export class ClaimKeeper {
       isAlone: raft.isActingAlone,
       obstacle: this.#differs
         ? "different-stores"
-        : client.latest && findObstacle(client.latest, claimFactsOf(this.#parts)),
+        : client.latest && (findObstacle(client.latest, claimFactsOf(this.#parts)) ?? this.#storeObstacle),
       unverified: this.#peer === undefined ? undefined : this.#check?.unverified,
       lastIndex: log.lastIndex,
     };
@@ -131,7 +137,7 @@ export class ClaimKeeper {
 
   /** A change of the members or a snapshot has been applied. */
   membersChanged(): void {
-    const { state, inbox } = this.#parts;
+    const { state, inbox, files } = this.#parts;
     const { witness } = state.membership;
     if (witness?.id === this.#link?.client.address.id) return;
     if (this.#link !== undefined) {
@@ -145,7 +151,8 @@ export class ClaimKeeper {
     const failed = (): void => void this.totals.failures++;
     const ports = { ...this.#ports, failed };
     this.#link = client && new WitnessLink(client, state.member, periodMs, ports);
-    this.#check = this.#link && new StoreCheck(this.#link, state.member, this.#parts, ports);
+    const verified = witness && new VerifiedStore(witness.id, files, ports.logger);
+    this.#check = this.#link && verified && new StoreCheck(this.#link, verified, state.member, this.#parts, ports);
     this.#seen = { number: -1, atMs: 0 };
   }
 
@@ -212,6 +219,11 @@ export class ClaimKeeper {
     return this.#link?.mismatch.isKnown(this.#peer) === true;
   }
 
+  get #storeObstacle(): StoreObstacle | undefined {
+    if (this.#differs) return "different-stores";
+    return this.#check?.isStoreVerified === true ? undefined : "unverified-store";
+  }
+
   #notePeer(): void {
     const peer = this.#peer;
     this.#check?.notePeer(peer !== undefined && this.#hears(peer) ? peer : undefined);
@@ -231,7 +243,8 @@ export class ClaimKeeper {
     const link = this.#link;
     if (link === undefined) return;
     this.#notePeer();
-    if (this.#state.stage === "campaigning" && (this.#stopping !== undefined || this.#differs)) this.#enter(together);
+    const mayClaim = this.#stopping === undefined && this.#storeObstacle === undefined;
+    if (this.#state.stage === "campaigning" && !mayClaim) this.#enter(together);
     if (this.#state.stage === "campaigning") return this.#step({ kind: "vote-stored" });
     if (this.#state.stage === "alone" && !raft.isActingAlone) this.#enter(together);
     if (link.isBusy || this.#state.stage === "creating") return;
@@ -240,19 +253,20 @@ export class ClaimKeeper {
     const latest = link.fresh;
     // Writes wait for the rest of the peer's log, and a release that has timed out may still land.
     if (goal === "release" && latest !== undefined && raft.isActingAlone) this.#step({ kind: "rejoin" });
-    if (goal !== undefined && latest !== undefined) this.#step({ kind: goal, latest });
+    if (goal === "claim" && latest !== undefined && !mayClaim) this.#explainWait(latest, this.#storeObstacle);
+    else if (goal !== undefined && latest !== undefined) this.#step({ kind: goal, latest });
     if ("record" in this.#state) return;
     const peer = this.#peer;
     const trouble = goal ?? (wish === "watch" || (peer !== undefined && this.#namesOnly(peer)) ? "watch" : "");
     // A check begins with a read and a test of a write, for which a claim would have to wait.
-    if (goal !== "claim" && wish !== "watch") this.#check?.runIfDue();
+    if ((goal !== "claim" && wish !== "watch") || this.#storeObstacle !== undefined) this.#check?.runIfDue();
     if (!link.isBusy && link.isReadDue(trouble, raft.term)) void this.#read({ testsWrite: false });
   }
 
   #goal(link: WitnessLink, wish: ClaimWish): "claim" | "release" | undefined {
     const { raft, progress } = this.#parts;
     const isStopping = this.#stopping !== undefined;
-    if (wish === "claim") return isStopping || raft.isActingAlone || this.#differs ? undefined : "claim";
+    if (wish === "claim") return isStopping || raft.isActingAlone ? undefined : "claim";
     const { latest } = link.client;
     if (latest === undefined || !(wish === "release" || (wish === "may-release" && isStopping))) return undefined;
     if (latest.number !== this.#seen.number) this.#seen = { number: latest.number, atMs: this.#nowMs };
@@ -279,7 +293,8 @@ export class ClaimKeeper {
 
   async #create(record: WitnessRecord): Promise<void> {
     if (record.members.length > 1) this.#parts.releasing();
-    const isCreated = await this.#link?.append(record);
+    const isStored = await this.#link?.append(record);
+    const isCreated = isStored && (record.members.length > 1 || this.#check?.isStoreVerified);
     if (this.#link?.client.address.id === record.witness)
       this.#step({ kind: isCreated ? "created" : "failed", record });
   }
@@ -297,7 +312,7 @@ export class ClaimKeeper {
   }
 
   /** Without a quorum nobody can log in, so the log may be the only place where an operator finds this. */
-  #explainWait({ number, position }: WitnessRecord, obstacle: ClaimObstacle | undefined): void {
+  #explainWait({ number, position }: WitnessRecord, obstacle: WitnessReport["obstacle"]): void {
     if (obstacle === undefined || this.#explained === number) return;
     this.#explained = number;
     const message =

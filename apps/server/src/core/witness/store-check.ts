@@ -7,6 +7,7 @@ import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
 import { microseconds } from "../tracing/microseconds.js";
 import { fromJson, type ReadBackAnswer, type ReadBackQuestion, readBack, toJson } from "./read-back.js";
+import type { VerifiedStore } from "./verified-store.js";
 import { messageOf } from "./witness-client.js";
 import type { WitnessLink } from "./witness-link.js";
 
@@ -38,13 +39,15 @@ type Ports = Pick<CorePorts, "clock" | "logger" | "random"> & Readonly<{ failed(
 /**
  * Shows that a claim would work, and would exclude the peer's: it stores something new, has the peer read that back,
  * and finds the latest record as after a restart. It runs beside the link's calls, so a claim does not wait for it.
- * A failed check changes only the status, unless it proves that the stores differ.
+ * A member claims only at a store where a check has passed. A later failure there changes only the status, unless it
+ * proves that the stores differ.
  * @see docs/decisions/0078-witness-claims.md
  */
 export class StoreCheck {
   /** Why this member's own part of the last check failed. */
   problem: string | undefined;
   readonly #link: WitnessLink;
+  readonly #verified: VerifiedStore;
   readonly #self: MemberId;
   readonly #parts: CheckParts;
   readonly #ports: Ports;
@@ -66,8 +69,9 @@ export class StoreCheck {
   /** This member and an older peer have both read a record that was too new to be in a copy. */
   #hasSharedNewRecord = false;
 
-  constructor(link: WitnessLink, self: MemberId, parts: CheckParts, ports: Ports) {
+  constructor(link: WitnessLink, verified: VerifiedStore, self: MemberId, parts: CheckParts, ports: Ports) {
     this.#link = link;
+    this.#verified = verified;
     this.#self = self;
     this.#parts = parts;
     this.#ports = ports;
@@ -76,6 +80,14 @@ export class StoreCheck {
   /** Why the peer is not known to see what this member stores. */
   get unverified(): string | undefined {
     return this.#doubt ?? (this.#nowMs - this.#passedAtMs > validMs ? "no check has finished recently" : undefined);
+  }
+
+  /** Whether a check has passed at the store that this member has read last, perhaps before a restart. */
+  get isStoreVerified(): boolean {
+    const { client } = this.#link;
+    // Only an earlier release, which kept no note, can have made this claim. Its member may have no peer to ask.
+    if (this.#verified.isUnknown) return client.latest?.members.join() === `${this.#self}`;
+    return this.#verified.is(client.marks);
   }
 
   /** A peer that was away may have returned with other settings. It may also have been busy, so the last result stands. */
@@ -90,7 +102,9 @@ export class StoreCheck {
 
   /** While the link has a problem, it repeats its own calls. */
   runIfDue(): void {
-    if (this.#nowMs >= this.#dueAtMs && this.#link.problem === undefined) void this.#run();
+    // The share may have been mounted from another place since the last check.
+    const hasMoved = this.#doubt === undefined && !this.isStoreVerified && this.#peer !== undefined;
+    if ((hasMoved || this.#nowMs >= this.#dueAtMs) && this.#link.problem === undefined) void this.#run();
   }
 
   /** For a request for the status. It never rejects. */
@@ -114,10 +128,22 @@ export class StoreCheck {
   async answer(question: ReadBackQuestion, from: MemberId): Promise<ReadBackAnswer> {
     const answer = await readBack(this.#link, question);
     if ("error" in answer) return answer;
+    const error = answer.outcome === "read" ? await this.#leaveOtherStore() : undefined;
+    if (error !== undefined) return { error };
     this.#hasReadPeer = answer.outcome === "read";
     if (answer.outcome === "created") this.#differs(from);
     this.#forgetMismatch();
     return answer;
+  }
+
+  /**
+   * The peer will claim at the store in which this member has read its object. So this member must not claim at
+   * another one, even if it restarts with its old settings. @returns why that is not certain.
+   */
+  async #leaveOtherStore(): Promise<string | undefined> {
+    if (this.#verified.isUnknown) return undefined;
+    const { client } = this.#link;
+    return client.identify().then(() => (this.isStoreVerified ? undefined : this.#verified.set([])), messageOf);
   }
 
   get #nowMs(): number {
@@ -125,7 +151,8 @@ export class StoreCheck {
   }
 
   get #hasJustPassed(): boolean {
-    return this.#doubt === undefined && !this.#hasReturned && this.#nowMs - this.#passedAtMs < request.ageMsMax;
+    const hasPassed = this.#doubt === undefined && this.isStoreVerified;
+    return hasPassed && !this.#hasReturned && this.#nowMs - this.#passedAtMs < request.ageMsMax;
   }
 
   #run(): Promise<void> {
@@ -142,11 +169,13 @@ export class StoreCheck {
     // The call in progress may not test a write.
     if (link.isBusy) await link.read({ testsWrite: false });
     await link.read({ testsWrite: true });
+    const { marks } = link.client;
     let doubt = link.problem;
     if (doubt === undefined) {
       try {
         void link.mismatch.save();
         doubt = await this.#show(peer);
+        if (doubt === undefined && peer !== undefined) doubt = await this.#verified.set(marks);
         await link.client.checkSearch();
         this.#noteProblem(undefined);
       } catch (error) {

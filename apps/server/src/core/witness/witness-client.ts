@@ -12,6 +12,8 @@ export class WitnessClient {
   readonly address: WitnessAddress;
   /** The newest record that this client has seen. */
   latest: StoredRecord | undefined;
+  /** What has last told the store from a copy of it. */
+  marks: readonly string[] = [];
   readonly #writer: Writer;
   readonly #timeoutMs: number;
   readonly #clock: Clock;
@@ -49,6 +51,8 @@ export class WitnessClient {
     // A share that was unmounted since the last read accepts any name, in a directory that the peer does not see.
     const isClaim = record.members.length === 1;
     if (isClaim && (await this.#readRecord(record.number - 1)) === undefined) throw this.#missing(record.number - 1);
+    // A copy may have been mounted in its place.
+    if (isClaim) await this.identify();
     this.#saw(stored);
     return true;
   }
@@ -60,6 +64,12 @@ export class WitnessClient {
     const create = (attempt: number): Promise<boolean> =>
       this.create(`${this.address.id}/write-test`, Buffer.from(`${text} ${attempt}\n`));
     if ((await create(1)) && (await create(2))) throw new Error("it does not refuse a second creation of one name");
+  }
+
+  /** Updates `marks`. The loss of the first record fails the check, but must not prevent a claim. */
+  async identify(): Promise<void> {
+    const marks = await this.#call((store, signal) => store.identify(recordName(this.address.id, 0), signal));
+    if (marks.length > 0) this.marks = marks;
   }
 
   read(name: string): Promise<Uint8Array | undefined> {

@@ -64,6 +64,7 @@ export class WitnessLink {
     await (this.#call ??
       this.#run(async () => {
         await Promise.all([this.client.refresh(), this.mismatch.load()]);
+        await this.client.identify();
         if (testsWrite || this.#hasWriteFailed) await this.#write(() => this.client.testWrite());
         this.#isOutdated = false;
       }));

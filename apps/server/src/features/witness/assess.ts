@@ -102,6 +102,9 @@ function findUnusable(voter: MemberCondition, id: string): Finding[] {
     return about(voter, "witness-unusable", Severity.WARNING, sentence, advice);
   }
   if (witness.record === undefined) return wait("read the witness");
+  // Otherwise the failed check is reported, with its reason.
+  if (witness.obstacle === "unverified-store" && witness.unverified === "")
+    return wait("checked the store with its peer");
   return witness.obstacle === "pending-change" ? wait("applied a membership change") : [];
 }
 
@@ -159,6 +162,11 @@ function findWaiting(voters: Members, record: WitnessRecord | undefined): Findin
   if (record === undefined) return wait(unreachable, `any writes that ${name} has acknowledged alone`, restore);
   if (obstacle === "different-stores")
     return wait("the two see different stores at the witness's URL", `any writes that ${name} has acknowledged alone`);
+  if (obstacle === "unverified-store" && problem === "") {
+    const reason = "it has not verified this store with its peer, so the store may be a copy of the witness";
+    const back = `, or give member ${voter.memberName} its previous endpoint or share`;
+    return wait(reason, `any writes that ${name} has acknowledged alone`, back);
+  }
   if (obstacle === "behind-record" || !record.memberIds.includes(voter.memberId)) {
     // A peer that restarts claims again, so the last record can be younger than the first write that is missing here.
     const earlier =

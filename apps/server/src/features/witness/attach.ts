@@ -7,6 +7,7 @@ import { PeerQuestion } from "../../core/peers/peer-questions.js";
 import { fromJson, toJson } from "../../core/witness/read-back.js";
 import { messageOf, WitnessClient } from "../../core/witness/witness-client.js";
 import { judgeProbes, type ProbeResult, probe } from "./probe.js";
+import type { WitnessStatus } from "./status.js";
 
 /** The first call loads the store's code, and no client waits for these. */
 const callTimeoutMs = 5000;
@@ -14,6 +15,8 @@ const callTimeoutMs = 5000;
 const probeTimeoutMs = 5 * callTimeoutMs;
 /** A voter that is well applies an entry within this time. */
 const keepUpMs = 500;
+/** How long the response to an addition waits for the first check, and the pause before it repeats a failed one. */
+const firstCheck = { waitMs: 1500, pauseMs: 50 };
 const urlLengthMax = 1024;
 
 export type AttachKernel = KernelView<
@@ -35,9 +38,11 @@ const refuse = (reason: string): Plan => ({ fault: { code: "server/witness-refus
 /** Adds and removes the witness. */
 export class AttachWitness {
   readonly #kernel: AttachKernel;
+  readonly #status: Pick<WitnessStatus, "check">;
 
-  constructor(kernel: AttachKernel) {
+  constructor(kernel: AttachKernel, status: Pick<WitnessStatus, "check">) {
     this.#kernel = kernel;
+    this.#status = status;
     kernel.questions.register(PeerQuestion.witnessProbe, async (body) => {
       const address = fromJson<WitnessAddress>(body);
       if (!/^[0-9a-f]{32}$/.test(address.id)) throw new Error("the witness's ID is malformed");
@@ -49,7 +54,10 @@ export class AttachWitness {
   }
 
   add(call: RpcCall<{ url: string }>): void {
-    this.#change(call, this.#planAddition(call.request.url), async () => WitnessAddResponse.encode({}));
+    this.#change(call, this.#planAddition(call.request.url), async () => {
+      await this.#awaitFirstCheck();
+      return WitnessAddResponse.encode({});
+    });
   }
 
   remove(call: RpcCall<unknown>): void {
@@ -79,6 +87,17 @@ export class AttachWitness {
       };
       changeMembers.propose(serial, { kind: "witness", ...plan }, (outcome) => void applied(outcome), trace);
     });
+  }
+
+  /** Neither member claims before its check has passed, and an operator may stop one right after the response. */
+  async #awaitFirstCheck(): Promise<void> {
+    const pause = (ms: number) => new Promise<void>((resolve) => this.#kernel.ports.clock.after(ms, resolve));
+    let isWaiting = true;
+    const repeat = async (): Promise<void> => {
+      while (isWaiting && !(await this.#status.check()).redundant) await pause(firstCheck.pauseMs);
+    };
+    await Promise.race([repeat(), pause(firstCheck.waitMs)]);
+    isWaiting = false;
   }
 
   async #planAddition(url: string): Promise<Plan> {

@@ -9,8 +9,8 @@ import { type StatusKernel, WitnessStatus } from "./status.js";
 export function openWitnessFeature(
   kernel: AttachKernel & StatusKernel,
 ): Feature<keyof typeof witnessRpcs> & Readonly<{ status: WitnessStatus }> {
-  const attach = new AttachWitness(kernel);
   const status = new WitnessStatus(kernel);
+  const attach = new AttachWitness(kernel, status);
   return {
     status,
     routes: routesOf(witnessRpcs, {

@@ -142,6 +142,24 @@ describe("two voters with a witness", () => {
     expect(await put(leader)).toBeLessThan(1500);
   });
 
+  it("do not claim at a copy of the store, which lacks the claim of a peer that has failed since", async () => {
+    const { harness, cluster, store, storeOf, leader, follower, put, errorOf } = await witnessed();
+    const copy = new MemoryWitness().copyFrom(store);
+    cluster.crash(follower, "process");
+    await put(leader);
+    cluster.crash(leader, "power");
+    storeOf.set(follower, copy);
+    await cluster.finished(cluster.start(follower));
+    await cluster.advance(30_000);
+    expect([copy.records.length, harness.member(follower).core.claims.report()?.obstacle]).toEqual([
+      1,
+      "unverified-store",
+    ]);
+    storeOf.clear();
+    await harness.start(leader);
+    expect(await errorOf(leader, "KV/Put", { key: "a" })).toBeUndefined();
+  });
+
   it("elect a leader when the one with the shorter log claims at a slow store", async () => {
     const { harness, cluster, store, leader, follower, put } = await witnessed();
     for (const id of [leader, follower]) store.cutOff.add(id);

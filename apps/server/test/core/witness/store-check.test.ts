@@ -2,7 +2,7 @@ import type { ModelFault } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 import { encodeRecord } from "../../../src/core/witness/record-format.js";
 import { MemoryWitness } from "../../support/memory-witness.js";
-import { address, idA, idB, nameOf, putRecord, Site } from "./support/site.js";
+import { address, idA, idB, nameOf, putRecord, Site, SiteMember } from "./support/site.js";
 
 const fields = { "witness-url": address.url };
 const checksIn = ({ objects }: MemoryWitness): string[] =>
@@ -271,6 +271,92 @@ describe("a request for the status", () => {
   });
 });
 
+describe("a store that a member has not verified with its peer", () => {
+  async function aloneAt(site: Site, store: MemoryWitness): Promise<boolean | undefined> {
+    site.isLinked = false;
+    await site.restartB(store);
+    return (await claimsOf(site, site.b))[0];
+  }
+
+  it("gets no claim after a restart, which the verified one does", async () => {
+    const site = await Site.started();
+    const copy = copyOf(site.store);
+    expect([await aloneAt(site, copy), copy.records]).toEqual([false, ["a,b"]]);
+    expect(site.b.report.obstacle).toBe("unverified-store");
+    expect(site.b.logs).toMatchObject([["warn", expect.any(String), { reason: "unverified-store" }]]);
+    expect(await aloneAt(site, site.store)).toBe(true);
+  });
+
+  it("gets no claim if it replaces the store under a running member", async () => {
+    const site = await Site.started();
+    site.b.store = copyOf(site.store);
+    expect(await claimsOf(site, site.a, site.b)).toEqual([true, false]);
+  });
+
+  it("gets no claim although its latest record names only this member", async () => {
+    const site = await Site.started();
+    putRecord(site.store, 1, { members: [idB] });
+    expect(await aloneAt(site, copyOf(site.store))).toBe(false);
+  });
+
+  it.each([
+    ["is missing", undefined],
+    ["is corrupt", "{"],
+    ["is about an earlier witness", "other"],
+  ])("is any store if the note %s", async (_, note) => {
+    const site = await Site.started();
+    const other = site.notes.get(idB)?.replace(address.id, "0".repeat(32));
+    site.notes.set(idB, (note === "other" ? other : note) as string);
+    expect(await aloneAt(site, site.store)).toBe(false);
+  });
+
+  it("gets a claim from a member that has served alone under an earlier release", async () => {
+    const site = new Site();
+    putRecord(site.store, 1, { members: [idB] });
+    expect(await aloneAt(site, site.store)).toBe(true);
+  });
+
+  it("is not one that has kept one of its marks", async () => {
+    const site = await Site.started();
+    site.store.marks = [...site.store.marks, "time 1"];
+    await site.run(91_000);
+    site.store.marks = ["another inode", "time 1"];
+    expect(await aloneAt(site, site.store)).toBe(true);
+  });
+
+  it("is verified as soon as both members are found there, and the old one no longer is", async () => {
+    const site = await Site.started();
+    const copy = copyOf(site.store);
+    for (const member of [site.a, site.b]) member.store = copy;
+    await site.run(2000);
+    expect(areWell(site)).toEqual([true, true]);
+    expect([await aloneAt(site, site.store), await aloneAt(site, copy)]).toEqual([false, true]);
+  });
+
+  it("is confirmed to the peer only after the member has given up its old one", async () => {
+    const site = await Site.started();
+    const { b } = site;
+    const question = { name: `${address.id}/check-a-1`, text: "new", record: 0 };
+    b.store = copyOf(site.store);
+    b.store.objects.set(question.name, Buffer.from("new"));
+    b.isDiskFull = true;
+    expect(await b.askReadBack(question, idA)).toEqual({ error: expect.stringContaining("ENOSPC") });
+    b.isDiskFull = false;
+    expect(await b.askReadBack(question, idA)).toEqual({ outcome: "read" });
+    expect(await aloneAt(site, site.store)).toBe(false);
+  });
+
+  it("leaves the status unverified until the note is on disk", async () => {
+    const site = new Site();
+    site.b.isDiskFull = true;
+    await site.run(2000);
+    expect(site.b.report.unverified).toContain("ENOSPC");
+    site.b.isDiskFull = false;
+    await site.run(5000);
+    expect([areWell(site), await aloneAt(site, site.store)]).toEqual([[true, true], true]);
+  });
+});
+
 describe("members that see different stores", () => {
   it("both know it a second after a restart, and neither claims", async () => {
     const site = await divided();
@@ -413,17 +499,21 @@ describe("a failed check does not prevent a failover if", () => {
   });
 
   it("its own calls hang", async () => {
-    const site = new Site();
+    const site = await Site.started();
     site.store.fault = ({ name }) => (name.includes("/check-") ? "hangs" : undefined);
-    await site.run(100);
+    await site.run(89_000);
+    await site.run(1000);
     expect([await claimsOf(site, site.a), site.store.hanging]).toEqual([[true], 2]);
   });
 });
 
 describe("with a peer of the previous release", () => {
-  /** Only member a runs checks of its own. */
+  /** Only member a runs checks of its own. It has verified its store in an earlier run. */
   function mixed(storeOf = (store: MemoryWitness) => store): Site {
     const site = new Site();
+    site.notes.set(idA, JSON.stringify({ witness: address.id, marks: site.store.marks }));
+    site.a = new SiteMember(site, idA, site.store);
+    site.a.raft.role = "leader";
     Object.assign(site.b, { isOlder: true, store: storeOf(site.store) });
     return site;
   }

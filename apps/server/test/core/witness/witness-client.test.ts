@@ -75,6 +75,7 @@ it("gives up a call that hangs, and aborts it", async () => {
     read: hang,
     create: () => Promise.resolve(true),
     replace: async () => {},
+    identify: async () => [],
     close: () => {},
   });
   const client = new WitnessClient(address, { cluster: 7n as ClusterId, member }, 2000, { clock, openWitness });

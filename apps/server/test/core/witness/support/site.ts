@@ -71,6 +71,7 @@ export class SiteMember {
   isOlder = false;
   store: MemoryWitness;
   openStores = 0;
+  isDiskFull = false;
 
   constructor(site: Site, id: MemberId, store: MemoryWitness) {
     const { clock, random } = site;
@@ -110,6 +111,13 @@ export class SiteMember {
         of: (_: MemberId, name: string) => (peer().isOlder && name === "witness-read-back" ? "no" : "yes"),
       },
       questions: this.questions,
+      files: {
+        read: () => site.notes.get(id),
+        write: async (_: string, text: string) => {
+          if (this.isDiskFull) throw new Error("ENOSPC");
+          site.notes.set(id, text);
+        },
+      },
       claimed: (term: number) => this.told.push(`claimed ${term}`),
       releasing: () => this.told.push("releasing"),
     };
@@ -129,11 +137,12 @@ export class SiteMember {
         this.openStores++;
         // The store can change under a running member, as by a change of a DNS name.
         const forward =
-          (method: "read" | "create" | "replace") =>
+          (method: "read" | "create" | "replace" | "identify") =>
           (...given: unknown[]) =>
             (this.store.open(id)[method] as (...given: unknown[]) => unknown)(...given);
         const close = () => this.openStores--;
-        return { read: forward("read"), create: forward("create"), replace: forward("replace"), close };
+        const identify = forward("identify");
+        return { read: forward("read"), create: forward("create"), replace: forward("replace"), identify, close };
       },
     };
     this.keeper = new ClaimKeeper(parts as never, { heartbeatMs: 100, periodMs: 1000 }, ports as never);
@@ -176,6 +185,8 @@ export class Site {
   readonly clock = new SimulatedClock();
   readonly random = new SimulatedRandom(1);
   readonly store = new MemoryWitness();
+  /** The file `witness` on each member's disk. */
+  readonly notes = new Map<MemberId, string>();
   a = new SiteMember(this, idA, this.store);
   b = new SiteMember(this, idB, this.store);
   isLinked = true;

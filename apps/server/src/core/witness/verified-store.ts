@@ -1,0 +1,61 @@
+import type { Logger } from "@quorate/common";
+import type { MemberFiles } from "@quorate/datadir";
+import { messageOf } from "./witness-client.js";
+
+/** The content of the file `witness`. `marks` are the result of the store's `identify`. */
+type Note = Readonly<{ witness: string; marks: readonly string[] }>;
+
+/**
+ * Remembers the store that this member has last verified with its peer. A copy of that store has valid records too,
+ * but not the peer's later claims, so the note is on the member's own disk.
+ */
+export class VerifiedStore {
+  readonly #witness: string;
+  readonly #files: Pick<MemberFiles, "read" | "write">;
+  readonly #logger: Logger;
+  #marks: readonly string[] | undefined;
+  #isSaved = true;
+
+  /** @param witness the ID of the current witness. A note about another one does not count. */
+  constructor(witness: string, files: Pick<MemberFiles, "read" | "write">, logger: Logger) {
+    this.#witness = witness;
+    this.#files = files;
+    this.#logger = logger;
+    try {
+      const text = files.read("witness");
+      const note = text === undefined ? undefined : (JSON.parse(text) as Note);
+      this.#marks = note?.witness === witness ? [...note.marks] : undefined;
+    } catch (error) {
+      logger.warn("cannot read which store of the witness was verified", { error: messageOf(error) });
+      this.#marks = [];
+    }
+  }
+
+  /** Whether this member has never verified a store of this witness. */
+  get isUnknown(): boolean {
+    return this.#marks === undefined;
+  }
+
+  /** Whether a store with these marks is the verified one. */
+  is(marks: readonly string[]): boolean {
+    return marks.some((mark) => this.#marks?.includes(mark));
+  }
+
+  /**
+   * Replaces the note. Without marks, no store is verified. Each call repeats a failed write.
+   * @returns why the note is not on disk.
+   */
+  async set(marks: readonly string[]): Promise<string | undefined> {
+    if (this.#isSaved && this.#marks?.join() === marks.join()) return undefined;
+    this.#marks = marks;
+    this.#isSaved = false;
+    try {
+      await this.#files.write("witness", `${JSON.stringify({ witness: this.#witness, marks } satisfies Note)}\n`);
+      this.#isSaved = this.#marks === marks;
+      return undefined;
+    } catch (error) {
+      this.#logger.warn("cannot record which store of the witness is verified", { error: messageOf(error) });
+      return `it cannot record the result on its disk: ${messageOf(error)}`;
+    }
+  }
+}

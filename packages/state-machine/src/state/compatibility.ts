@@ -82,6 +82,14 @@ export class Compatibility {
     return !this.isMigrating;
   }
 
+  /**
+   * A cluster that was restored from a very early snapshot has no version to preserve. Without an etcd member to set
+   * one, it would keep the restrictions of the oldest release.
+   */
+  get maySetFirstVersion(): boolean {
+    return this.etcdMinor === undefined && this.etcdReleases.length === 0;
+  }
+
   /** The alarm would halt the etcd members, so a member that differs stops itself instead. */
   get mayRaiseCorruptAlarm(): boolean {
     return !this.isMigrating;
@@ -92,11 +100,15 @@ export class Compatibility {
     return !this.isMigrating;
   }
 
-  /** How a member publishes its name and URLs. No form suits all versions, so it may have to wait. */
-  get attributesForm(): "v2" | "v3" | undefined {
+  /**
+   * How a member publishes its name and URLs. No form suits all versions. The cluster has no version while one of its
+   * members has never started, so the running members decide then, as soon as the leader's program is known.
+   */
+  attributesForm({ self, leader }: Readonly<{ self: MemberId; leader: MemberId }>): "v2" | "v3" | undefined {
     if (!this.isMigrating) return "v3";
-    if (this.etcdMinor === undefined) return undefined;
-    return this.etcdMinor === oldestMinor ? "v2" : "v3";
+    if (this.etcdMinor !== undefined) return this.etcdMinor === oldestMinor ? "v2" : "v3";
+    if (leader !== self && !this.#peers.has(leader)) return undefined;
+    return this.etcdReleases.some((release) => release.startsWith(`3.${oldestMinor}.`)) ? "v2" : "v3";
   }
 
   /** 3.4 ignores a hash in the log, and would let the empty password log in. */

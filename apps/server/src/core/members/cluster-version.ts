@@ -60,13 +60,12 @@ export class ClusterVersion {
     this.#timer?.cancel();
     if (this.#isStopped) return;
     this.#timer = this.#clock.after(lookEveryMs, () => this.look(), "coarse");
-    if (!this.#parts.leadership.isLeader || this.#isAsking) return;
-    if (!this.#parts.state.compatibility.mayChangeClusterVersion) return;
+    if (!this.#mayDecide || this.#isAsking) return;
     if (this.#others().length === 0) return this.#decide([this.#own]);
     this.#isAsking = true;
     this.askAll().then((versions) => {
       this.#isAsking = false;
-      if (!this.#isStopped && this.#parts.leadership.isLeader) this.#decide(versions);
+      if (!this.#isStopped && this.#mayDecide) this.#decide(versions);
     });
   }
 
@@ -99,6 +98,12 @@ export class ClusterVersion {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+  }
+
+  get #mayDecide(): boolean {
+    const { leadership, state } = this.#parts;
+    const { mayChangeClusterVersion, maySetFirstVersion } = state.compatibility;
+    return leadership.isLeader && (mayChangeClusterVersion || maySetFirstVersion);
   }
 
   #others(): readonly MemberId[] {

@@ -56,13 +56,15 @@ export class PublishMember {
   /** Entries have been applied: perhaps the members know this one now. */
   applied(): void {
     if (this.#resolve === undefined || !this.#hasJoined || !this.#isPublished()) return;
-    if (this.#state.membership.clusterVersion === undefined) return;
+    const { membership, compatibility } = this.#state;
+    // During a migration, the leader may be unable to set a version.
+    if (membership.clusterVersion === undefined && !compatibility.isMigrating) return;
     this.#logger.info("published local member to cluster through raft", {
       ...this.#attributes(),
       "cluster-id": this.#state.cluster.toString(16),
       "publish-timeout": `${this.#options.limits.requestTimeoutMs / 1000}s`,
     });
-    this.#state.membership.settle();
+    membership.settle();
     this.#resolve();
     this.#resolve = undefined;
     this.#retry?.cancel();
@@ -81,12 +83,14 @@ export class PublishMember {
   /** Proposes the name and URLs until they are known: a proposal may be lost with its leader. */
   #publish(): void {
     const isMember = this.#state.membership.get(this.#state.member) !== undefined;
-    if (this.#leadership.leader !== undefined && isMember && !this.#isPublished()) {
+    const { leader } = this.#leadership;
+    if (leader !== undefined && isMember && !this.#isPublished()) {
       const { name, clientURLs } = this.#options;
       const { member, compatibility } = this.#state;
-      if (compatibility.attributesForm === "v2") {
+      const form = compatibility.attributesForm({ self: member, leader });
+      if (form === "v2") {
         this.#proposals.proposeEncoded((id) => encodeV2Attributes(member, { name, clientURLs }, id));
-      } else if (compatibility.attributesForm === "v3") {
+      } else if (form === "v3") {
         const request = { memberID: member, memberAttributes: { name, clientUrls: [...clientURLs] } };
         this.#proposals.proposeOwn(EntryField.clusterMemberAttrSet, ClusterMemberAttrSetRequest.encode(request));
       }

@@ -159,7 +159,7 @@ function withoutRemovalOf(member: MemberId, entry: Entry): Entry {
 }
 
 /** The members once these entries are applied. Changes that apply will refuse do not count. */
-function membershipAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): Membership {
+export function membershipAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): Membership {
   const membership = new Membership(cluster, mvcc);
   for (const entry of entries) if (entry.index > mvcc.applied.index) applyChanges(entry, membership);
   return membership;

@@ -61,6 +61,11 @@ export type ConfirmForce = (
   found: Readonly<{ cluster: ClusterId; others: readonly MemberRecord[] }>,
 ) => Promise<boolean>;
 
+/** Whether one of the other members lists this one at one of `peerURLs`. */
+export type ConfirmMove = (
+  found: MemberSettings["identity"] & Readonly<{ peerURLs: readonly string[]; others: readonly InitialMember[] }>,
+) => Promise<boolean>;
+
 /** The world of a member. */
 export type MemberPorts = Readonly<{
   clock: Clock;
@@ -89,6 +94,8 @@ export type MemberPorts = Readonly<{
   openWitness?: CorePorts["openWitness"];
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;
+  /** Absent: only the member's own data says where it is listed. */
+  confirmMove?: ConfirmMove | undefined;
   /** Set by `startMember`, for the log and the store. */
   pacing?: Pacing | undefined;
   /** Set by `startMember`: takes the failure of the store, in the place of `fatal`. */

@@ -22,6 +22,8 @@ export type RecoverFault =
   | { code: "recover/repeated-repairs"; repairs: number; days: number; history: string; reason: string }
   /** The log was made for another member than the settings found, and has nothing in it yet. */
   | { code: "recover/not-a-founder"; member: MemberId }
+  /** The data belongs to this member, whose name and peer URLs are not those of the settings. The ID is hexadecimal. */
+  | { code: "recover/other-member"; member: string; name: string; peerURLs: string }
   /** A new cluster cannot be forced from a member that was removed, or has not finished joining. */
   | { code: "recover/not-a-member"; member: MemberId };
 

@@ -25,6 +25,7 @@ import { findExpelled, forceNewCluster } from "./force-new-cluster.js";
 import { loadOrigin } from "./load-origin.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { databaseBehindLog, RecoverError } from "./recover-error.js";
+import { refuseCopy } from "./refuse-copy.js";
 import { raftMemoryOf, storeMemoryOf } from "./memory-shares.js";
 
 /** A member's parts as its disk left them. */
@@ -83,11 +84,15 @@ export async function recoverMember(
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);
       const parts = { wal, mvcc, recovered, mark, origin };
-      if (settings.bootstrap.forcesNewCluster !== true) return assemble(settings, ports, parts);
-      // Nothing is appended to a log that does not fit its database.
-      checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
-      const survivor = { ...identityOf(recovered), peerURLs: settings.peerURLs };
-      return assemble(settings, ports, { ...parts, recovered: await forceNewCluster(parts, survivor, ports) });
+      if (settings.bootstrap.forcesNewCluster === true) {
+        // Nothing is appended to a log that does not fit its database.
+        checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
+        const survivor = { ...identityOf(recovered), peerURLs: settings.peerURLs };
+        parts.recovered = await forceNewCluster(parts, survivor, ports);
+      }
+      const member = assemble(settings, ports, parts);
+      await refuseCopy(member, settings, ports);
+      return member;
     } catch (error) {
       await mvcc.close();
       throw error;

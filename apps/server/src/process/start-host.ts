@@ -6,6 +6,7 @@ import { peerTlsOf } from "../listen/peer-tls.js";
 import type { ConfirmForce } from "../member/member-options.js";
 import type { Identified, StartHost } from "../start/host.js";
 import type { StartContext } from "./daemon.js";
+import { confirmMoveWith } from "../start/cluster/confirm-move.js";
 import { discoverCluster } from "../start/cluster/discover-cluster.js";
 import { writeLines } from "../config/log-line.js";
 import type { AskUrl } from "../start/cluster/remote-cluster.js";
@@ -35,6 +36,7 @@ export class DaemonHost implements StartHost {
   readonly createLogDirectory: StartHost["createLogDirectory"];
   readonly repair: StartHost["repair"];
   readonly confirmForce: ConfirmForce;
+  readonly confirmMove: StartHost["confirmMove"];
   /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
   peerServerName: string | undefined;
   /** What the peer port answers at `historyPath`. */
@@ -63,6 +65,7 @@ export class DaemonHost implements StartHost {
     this.createLogDirectory = createLogDirectory;
     this.repair = repair;
     this.confirmForce = guardRepeatedForce(files, { logger, ask });
+    this.confirmMove = confirmMoveWith(ask);
     this.etcd = {
       isAllowed: config.migrateFromEtcd,
       find: () => {

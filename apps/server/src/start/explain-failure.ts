@@ -136,6 +136,10 @@ const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
     cause: `the empty log in ${log} is left from an unfinished start as member ${member.toString(16)}, which is not in --initial-cluster`,
     advice: `If this member was added to a running cluster, start it with --initial-cluster-state=existing. Otherwise ${emptyDirectories(config)} and start it again.`,
   }),
+  "recover/other-member": ({ member, name, peerURLs }, { data, config }) => ({
+    cause: `${data} holds the data of member ${name || member} at ${peerURLs}, not that of member ${config.name}, and a copy must not vote under the same ID`,
+    advice: `Check --data-dir. If you have moved that member here, start it with ${name === "" ? "its previous name" : `--name=${name}`} and run "quoratectl member update ${member} --peer-urls=URL" with its new URL. ${replaceOrRestore(config, "the directory is a copy")}`,
+  }),
   "recover/not-a-member": ({ member }, { data, database }) => ({
     cause: `--force-new-cluster cannot use ${data}: member ${member.toString(16)} was removed from its cluster, or had not finished joining it`,
     advice: `Force the new cluster on another member. If no other is left, run "quorateutl snapshot restore ${database} --skip-hash-check" with a new --data-dir.`,

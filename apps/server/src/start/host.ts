@@ -1,7 +1,7 @@
 import type { MigrationRecord } from "@quorate/datadir";
 import type { PeerHistory } from "../origin/claim.js";
 import type { JoinAccess } from "../join/join-ports.js";
-import type { MemberSettings } from "../member/member-options.js";
+import type { ConfirmMove, MemberSettings } from "../member/member-options.js";
 import type { PeerRepair } from "./peer-repair.js";
 import type { Answer, Findings, Refusal } from "./plan.js";
 
@@ -34,6 +34,7 @@ export interface StartHost {
   readonly join?: Join | undefined;
   /** Absent: no peer can be asked. */
   readonly histories?: Histories | undefined;
+  readonly confirmMove?: ConfirmMove | undefined;
   readonly clusterState: "new" | "existing";
   /** Opens the ports, then makes and locks the directories. */
   lock(): Promise<void>;

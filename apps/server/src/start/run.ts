@@ -220,7 +220,8 @@ class Start {
       if (isForced || !files.has("logOutdated")) return isForced;
       throw this.#refusal({ kind: "refuse", refusal: "log-outdated", reason: "--force-new-cluster is ignored" });
     };
-    const ports = { ...this.#ports, confirmForce, fatal: (error: Error) => this.#joining.fatal(error) };
+    const fatal = (error: Error): void => this.#joining.fatal(error);
+    const ports = { ...this.#ports, confirmForce, confirmMove: this.#host.confirmMove, fatal };
     this.#member = await startMember(this.#settings, ports, step);
     if (step.kind === "force") await files.ensure("logOutdated", undefined);
     return "done";

@@ -117,6 +117,13 @@ export const dataRows: readonly Row[] = [
     rmSync(named(await refused(), /delete (\S+)/));
     await host.start();
   }),
+  row("recover/other-member", "If you have moved that member here", async ({ host, other, hasQuorum, refused }) => {
+    await other.stop();
+    host.remove();
+    cpSync(other.data, host.data, { recursive: true });
+    await other.start();
+    await follow(await refused(), wayOut(hasQuorum), host);
+  }),
   row("recover/log-behind-database", "no member has intact data, run", async ({ host, refused }) => {
     host.remove("member/wal");
     const [database = "", flag = ""] = named(await refused(), /"quorateutl snapshot restore (.*?)"/).split(" ");

@@ -19,7 +19,7 @@ export default sharedConfig({
     "test/threads/front-threads.test.ts",
     "test/join/processes.test.ts",
     "test/start/advice/{refusals,remedies}.test.ts",
-    "test/start/{beginnings,foreign-files,identity,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",
+    "test/start/{beginnings,foreign-files,identity,leftovers,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",
     "test/embed/{cluster,host-process}.test.ts",
     "test/process/{start-cost,without-quorum}.test.ts",
     // Much data, or long histories.

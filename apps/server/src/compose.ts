@@ -437,7 +437,10 @@ class ServingMember implements RunningMember {
         keepAliveTimeoutMs: config.raft.writeTimeoutMs,
       },
       isRemoved: (member: MemberId) => this.#member?.state.membership.isGone(member) === true,
-      onRemoved: () => this.#member?.core.cluster.wasRemoved(),
+      onRemoved: (by: MemberId) => {
+        const core = this.#member?.core;
+        if (core?.believesRemoval(by) === true) core.cluster.wasRemoved();
+      },
     };
   }
 

@@ -18,7 +18,7 @@ export type DataOrigin = Readonly<{
   restoredIndex?: number | undefined;
   /** Tells apart clusters that were restored from the same snapshot. Absent until the first request is applied. */
   generation?: string | undefined;
-  /** The cluster has had a member of a release that records no origin. */
+  /** The cluster has had a member that records no origin: etcd, or an early release. */
   isMixed?: boolean | undefined;
   /** Members whose data is still to be compared. Absent until a quorum has the same data. */
   unverified?: readonly MemberId[] | undefined;

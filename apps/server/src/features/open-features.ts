@@ -1,4 +1,4 @@
-import type { OriginJudge } from "@quorate/common";
+import type { MemberId, OriginJudge } from "@quorate/common";
 import type { Features } from "../core/contract/feature.js";
 import type { Kernel } from "../core/kernel.js";
 import type { MemberBackup } from "./backup/backup-port.js";
@@ -23,6 +23,8 @@ export type FeatureAccess = Readonly<{
   history(): PeerHistory;
   /** Judges a call that the peer port has refused. */
   refusedCall: NonNullable<OriginJudge["mismatch"]>;
+  /** Whether this member is to exit, now that a peer says that it was removed. */
+  believesRemoval(by: MemberId): boolean;
   /** Compares the data of this member with that of the others. */
   corruptionCheck: CorruptionCheck;
   /** Keeps the log safe for etcd members. */
@@ -71,6 +73,7 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
     access: {
       history: () => origins.history(),
       refusedCall: origins.mismatch,
+      believesRemoval: (by) => origins.believesRemoval(by),
       corruptionCheck,
       migration,
       traces,

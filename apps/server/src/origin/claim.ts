@@ -95,8 +95,8 @@ export function hasLostLog(member: bigint, its: OriginClaim, peer: OriginClaim):
 }
 
 /**
- * Whether the member has run in a cluster from before generations were recorded, while the peer's cluster still waits
- * for its first start. That is unknown until the peer has replayed its log and completed its own first start.
+ * Whether the member has run in a cluster without a generation, while the peer's cluster still waits for its first
+ * start. That is unknown until the peer has replayed its log and completed its own first start.
  */
 export function predates(
   member: bigint,
@@ -106,8 +106,9 @@ export function predates(
 ): "yes" | "no" | "unknown" {
   const id = member.toString(16);
   const isOld = its.isFresh === false && its.generation === undefined && its.started?.includes(id) === true;
+  const isBegunHere = peer.kind === "log" || peer.kind === "restored";
   // `hasLostLog` judges a peer with a fresh log.
-  if (!isOld || peer.kind !== "log" || peer.isFresh !== false || peer.started?.includes(id) !== false) return "no";
+  if (!isOld || !isBegunHere || peer.isFresh !== false || peer.started?.includes(id) !== false) return "no";
   // A new cluster has a generation as soon as any member has published its URLs.
   if (peer.generation === undefined && peer.started.length > 0) return "no";
   if (peer.unstarted === undefined) return "unknown";

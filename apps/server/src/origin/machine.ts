@@ -66,17 +66,19 @@ export function openDirectory(
   let record = isEmpty ? undefined : storedRecord(directory);
   const writes: Write[] = [];
   const looksRestored = log.snapshot?.term === 1 && !log.hasEntries && hasDatabase;
+  const isMigrated = markers.has("migration");
+  // Earlier releases stated no origin during a migration, so peers may have this snapshot without saying so.
+  if (isMigrated && record?.snapshot !== undefined && !isVerified(record)) {
+    record = { ...record, isMixed: true, restoredIndex: undefined, unverified: [] };
+  }
   // A record that has served, or has seen a request, is older than this restore.
   if (looksRestored && (record?.snapshot === undefined || isVerified(record) || record.generation !== undefined)) {
     const snapshot = directory.fingerprint();
-    if (snapshot !== undefined) record = { snapshot, restoredIndex: log.snapshot.index };
+    // A migration compares the data itself, in a way that does not burden etcd members.
+    const verified = isMigrated ? { unverified: [] } : {};
+    if (snapshot !== undefined) record = { snapshot, restoredIndex: log.snapshot.index, ...verified };
     // An empty snapshot has no fingerprint, so only this marker shows that the operator wanted a new cluster.
     else if (record === undefined) writes.push({ ...markRecovered, isOptional: true });
-  }
-  // Members state no origin during a migration. Entries from etcd need not have the same bytes on all members, so
-  // they identify no generation.
-  if (record?.snapshot !== undefined && markers.has("migration")) {
-    record = { ...record, isMixed: true, restoredIndex: undefined };
   }
   return { record, writes: [...writes, ...storeRecord(record)] };
 }
@@ -155,6 +157,8 @@ export type OriginEvent =
   | Readonly<{ kind: "applied"; position: Position }>
   /** `judgeCall` has admitted a peer. `own` is the claim that it was given. */
   | Readonly<{ kind: "admitted"; self: string; own: OriginClaim; theirs: OriginClaim | undefined }>
+  /** A member of this cluster runs etcd, or has run it. */
+  | Readonly<{ kind: "met-etcd" }>
   /** A quorum has the same data. The data of these members is still to be compared. */
   | Readonly<{ kind: "verified"; unverified: readonly MemberId[] }>
   /** The writes of one transition have ended, or one of them has failed. */
@@ -171,8 +175,8 @@ export function initialState(
 ): OriginState {
   const isMigrated = markers.has("migration");
   return {
-    // etcd members state no origin. A migrating member compares hashes itself, without an alarm.
-    record: isMigrating ? undefined : record,
+    // A migrating member compares hashes itself, without an alarm.
+    record: isMigrating && record?.snapshot === undefined ? undefined : record,
     generation: storedGeneration(markers),
     heard: undefined,
     searched: 0,
@@ -191,6 +195,9 @@ export function step(state: OriginState, event: OriginEvent): Transition {
       return findGeneration(state, event.position);
     case "admitted":
       return learnFromPeer(state, event);
+    case "met-etcd":
+      // Once that member is swapped, it has this snapshot without a record of it.
+      return asMixed(state);
     case "verified":
       return withRecord(state, { ...state.record, unverified: event.unverified });
     case "saved":
@@ -212,7 +219,7 @@ export function claimOf(state: OriginState, { log, applied }: Position, members:
   const data: OriginClaim =
     state.record === undefined && !hasEntries
       ? { kind: "empty" }
-      : claimOfData(state.record, isFresh || state.isStopped ? undefined : state.generation);
+      : claimOfData(state.record, isFresh ? undefined : state.generation);
   // A member that is still joining has yet to learn who has run.
   const waiting = listed.includes(self) ? listed.filter((id) => !started.includes(id)) : [];
   const unstarted = applied.index >= state.openedCommit ? waiting : undefined;
@@ -241,7 +248,9 @@ function findGeneration(state: OriginState, position: Position): Transition {
   if (!lacksGeneration(state) || state.isStopped) return { state, writes: [] };
   const { log, applied } = position;
   const dropped = (log.firstIndex - 1) as LogIndex;
-  const hasFirstRequest = dropped <= state.searched || isBeforeElection(log.term(dropped) ?? Infinity);
+  const isInherited = state.record !== undefined && state.record.restoredIndex === undefined;
+  const hasFirstRequest =
+    !isInherited && (dropped <= state.searched || isBeforeElection(log.term(dropped) ?? Infinity));
   const generation = hasFirstRequest ? hashFirstRequest(position, Math.max(dropped, state.searched)) : state.heard;
   if (generation === undefined) {
     return { state: hasFirstRequest ? { ...state, searched: applied.index } : state, writes: [] };
@@ -250,11 +259,10 @@ function findGeneration(state: OriginState, position: Position): Transition {
   return saving({ ...state, generation }, [{ file: "generation", text: `${generation}\n` }]);
 }
 
-/** Data from etcd gets no generation, and a member that has joined a restored cluster keeps the one that it inherited. */
-function lacksGeneration({ record, generation, isMigrated }: OriginState): boolean {
-  if (isMigrated) return false;
-  if (record === undefined) return generation === undefined;
-  return record.restoredIndex !== undefined && record.generation === undefined;
+/** A cluster that has begun under etcd gets no generation, because most of its members have dropped the first request. */
+function lacksGeneration({ record, generation, isMigrated, isRecovered }: OriginState): boolean {
+  if (record === undefined) return generation === undefined && (!isMigrated || isRecovered);
+  return record.snapshot !== undefined && record.generation === undefined;
 }
 
 function hashFirstRequest({ log, applied }: Position, after: number): string | undefined {
@@ -278,10 +286,13 @@ function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent &
     const { snapshot, generation, isMixed } = theirs;
     return withRecord(state, { snapshot, generation, isMixed, unverified: [] }, { isBlocking: true });
   }
-  if (own.kind === "restored" && own.isMixed !== true && (theirs === undefined || theirs.isMixed === true)) {
-    return withRecord(state, { ...state.record, isMixed: true });
-  }
-  return { state, writes: [] };
+  return theirs === undefined || theirs.isMixed === true ? asMixed(state) : { state, writes: [] };
+}
+
+function asMixed(state: OriginState): Transition {
+  const { record } = state;
+  if (record?.snapshot === undefined || record.isMixed === true) return { state, writes: [] };
+  return withRecord(state, { ...record, isMixed: true });
 }
 
 function withRecord(state: OriginState, record: DataOrigin, options?: Pick<Write, "isBlocking">): Transition {

@@ -39,9 +39,9 @@ export function judgeCall(own: Callee, call: Call): Verdict {
   const { claim: theirs } = call;
   const from = call.from.toString(16);
   if (own.removed.includes(from)) {
-    // A restore brings removed IDs back, and a caller that is told of its removal exits.
-    const isRestored = call.isSameCluster && theirs?.kind === "restored" && isConflict(own.claim, theirs);
-    return isRestored ? "refuse-data" : "refuse-ids";
+    // A restore or a second bootstrap brings removed IDs back, and a caller that is told of its removal exits.
+    const isOtherCluster = call.isSameCluster && theirs !== undefined && isConflict(own.claim, theirs);
+    return isOtherCluster ? "refuse-data" : "refuse-ids";
   }
   const isStranger = call.from !== own.id && !own.members.includes(from);
   if (isStranger && isSecondStore(own, call)) return "stop-second-store";
@@ -73,10 +73,24 @@ function isSecondStore(own: Callee, { to, isSameCluster, claim: theirs }: Call):
   return own.removed.length === 0 && (isSameCluster || (to === own.id && theirs?.kind === "restored"));
 }
 
-/** A stranger may be a new member that this one has yet to learn of. Then it knows all members that this one does. */
+/**
+ * A stranger may be a new member that this one has yet to learn of. Then it knows all members that this one does, and
+ * by its own first start it has applied all removals that this one has.
+ */
 function isOtherBranch(own: Callee, { from, claim: theirs }: Call): boolean {
+  const started = theirs?.started ?? [];
+  if (started.includes(from.toString(16)) && own.removed.some((id) => started.includes(id))) return true;
   if (own.isFromEtcd && !own.isRecovered) return false;
   if (own.isSoleVoter) return true;
   const known = theirs?.known;
   return known?.includes(from.toString(16)) === true && own.added.some((id) => !known.includes(id));
+}
+
+/**
+ * Whether a member exits when a peer says that it was removed. A leftover of an earlier cluster with the same IDs says
+ * that too if it runs etcd or an earlier release. It never starts in this cluster, and so is not believed.
+ */
+export function believesRemoval(self: bigint, own: OriginClaim, peer: bigint): boolean {
+  if (own.unstarted === undefined) return false; // The peer repeats it after the replay.
+  return own.unstarted.includes(self.toString(16)) || !own.unstarted.includes(peer.toString(16));
 }

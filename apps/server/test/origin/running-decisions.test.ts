@@ -76,7 +76,7 @@ async function runningMember({ log: shape, members, ...contents }: Case<typeof d
     bucket: () => new Map(members.removed.map((id) => [`${id}`, ""])),
   };
   const isMigrating = contents.migration === "running";
-  const compatibility = { isMigrating, mayRaiseCorruptAlarm: !isMigrating };
+  const compatibility = { isMigrating, mayRaiseCorruptAlarm: !isMigrating, etcdReleases: [] };
   const state = { member: 1n, cluster: 5n, membership, mvcc, compatibility, alarms: { list: () => [] } };
   const raft = { status: () => ({ commit: shape.commit }), confState: emptyConfState };
   const others = { ids: members.listed.slice(1), ask: async () => [] };

@@ -51,6 +51,18 @@ describe("no reachable state joins two histories or keeps a member out", { timeo
     ],
     [{ beginning: "grown", hasRun: "all", restarts: 1, actions: ["wipe"] }, "wipe: a"],
     [{ beginning: "grown", hasRun: "all", restarts: 1, actions: ["force", "replace"] }, "replace: a"],
+    [{ beginning: "etcd's restore", hasShortLog, restarts: 1 }, "c gets a snapshot from a"],
+    ...(["bootstrap", "restore", "etcd's restore", "old restore", "migrated", "imported"] as const).flatMap(
+      (beginning) =>
+        (["restore", "restore with etcd's tool", "restore nothing with etcd's tool"] as const).map(
+          (action): [Bounds, string] => [{ beginning, hasRun: "all", actions: [action, action] }, `${action}: c`],
+        ),
+    ),
+    [{ beginning: "bootstrap", hasRun: "all", actions: ["remove", "wipe", "wipe"] }, "a and b elect a leader"],
+    [{ beginning: "migrated", hasRun: "all", actions: ["remove", "wipe", "wipe"] }, "a and b elect a leader"],
+    [{ beginning: "restore", hasRun: "all", actions: ["remove", "restore", "restore"] }, "a and b elect a leader"],
+    [{ beginning: "bootstrap", actions: ["copy"] }, "copy: c"],
+    [{ beginning: "grown", hasRun: "all", actions: ["replace", "copy"] }, "copy: a"],
   ];
 
   it.each(searches)("within %j", (bounds, step) => {

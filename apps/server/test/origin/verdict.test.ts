@@ -1,7 +1,7 @@
 // Invariants of the handshake, over all pairs of states in a few histories.
 import { expect, it } from "vitest";
 import { decodeClaim, encodeClaim, type OriginClaim } from "../../src/origin/claim.js";
-import { type Call, type Callee, judgeCall } from "../../src/origin/verdict.js";
+import { believesRemoval, type Call, type Callee, judgeCall } from "../../src/origin/verdict.js";
 
 type Beginning = Partial<OriginClaim> & Partial<Pick<Callee, "isRecovered" | "isFromEtcd">>;
 const snapshot = { digest: "d", revision: 7 };
@@ -128,3 +128,29 @@ it("keeps a new log from voting, whichever side calls", () => {
   const [fresh, running] = [statesOf({ isFresh: true, started: [] }, "123"), statesOf({ generation: "a" }, "123")];
   expect([verdicts(fresh, running), verdicts(running, fresh)]).toEqual([["stop-lost-log"], ["refuse-lost-log"]]);
 });
+
+it("tells only a member of its own cluster that it was removed", () => {
+  const left = statesOf({ generation: "a" }, "123", "13").slice(-2);
+  const second = (beginning: Beginning) => statesOf(beginning, "123").slice(1, 2);
+  expect(verdicts(left, second({ generation: "a" }))).toEqual(["refuse-ids"]);
+  expect(verdicts(left, second({ generation: "b" }))).toEqual(["refuse-data"]);
+  expect(verdicts(left, second({ kind: "restored", snapshot, isFresh: true }))).toEqual(["refuse-data"]);
+});
+
+it.each<[string, string[] | undefined, boolean]>([
+  ["a peer that it has seen run", ["2"], true],
+  ["a peer that has never started in its cluster", ["3"], false],
+  ["any peer before its own first start", ["1", "2", "3"], true],
+  ["nobody during its replay", undefined, false],
+])("hears of its removal from %s", (_, unstarted, isBelieved) => {
+  expect(believesRemoval(1n, { kind: "log", unstarted }, 3n)).toBe(isBelieved);
+});
+
+it.each(Object.entries(beginnings))(
+  "refuses a leftover that lists a member which a %s cluster has removed",
+  (_, beginning) => {
+    // The cluster was forced from member 1, perhaps by a release that left no marker, and has grown again.
+    const forced = statesOf(beginning, "123", "1", "178").slice(-3, -2);
+    expect(verdicts(forced, statesOf(beginning, "123", "1234").slice(-1))).toEqual(["refuse-branch"]);
+  },
+);

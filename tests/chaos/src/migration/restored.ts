@@ -28,7 +28,6 @@ export async function restored(cluster: MixedCluster, _seed: number, directory: 
   for (const member of members) member.process.start();
   for (const member of members) await chaos.waitUntilServing(member);
   await eventually(() => succeeds(cluster, first, "finish"));
-  // It joins while no member states an origin, so it never has one.
   await cluster.promote(await cluster.addLearner("quorate", first), first);
 
   for (const member of cluster.members) {

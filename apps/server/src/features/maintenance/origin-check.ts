@@ -21,7 +21,7 @@ import {
   step,
   type Write,
 } from "../../origin/machine.js";
-import { type Call, judgeCall } from "../../origin/verdict.js";
+import { believesRemoval, type Call, judgeCall } from "../../origin/verdict.js";
 import { additionsOfSoleVoter } from "./sole-voter.js";
 
 /** The origin of this member's data as the start found it. */
@@ -152,8 +152,14 @@ export class OriginCheck implements OriginJudge {
     return this.#outcome.promise;
   }
 
+  /** Whether this member is to exit, now that a peer says that it was removed. */
+  believesRemoval(by: MemberId): boolean {
+    return believesRemoval(this.#parts.state.member, this.#own(), by);
+  }
+
   /** The applied entries may be dropped from the log after this call. */
   applied(): void {
+    if (this.#parts.state.compatibility.etcdReleases.length > 0) void this.#step({ kind: "met-etcd" });
     void this.#step({ kind: "applied", position: this.#position() });
   }
 

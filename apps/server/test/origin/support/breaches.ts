@@ -55,7 +55,7 @@ export const breaches: Readonly<Record<string, Breach>> = {
     withoutFirstTerm,
   ),
   "a restored member derives its generation only when it serves": breach(
-    joined,
+    refused,
     { beginning: "restore", hasShortLog: true, actions: ["restore"] },
     {
       ...everyStep((state, event) =>
@@ -74,6 +74,31 @@ export const breaches: Readonly<Record<string, Breach>> = {
     refused,
     { beginning: "bootstrap", restarts: 1 },
     { mayRecordAtStop: (state, at) => machine.mayRecordSnapshot({ ...state, searched: 0 }, at) },
+  ),
+  "a migrating member states no origin": breach(
+    joined,
+    { beginning: "bootstrap", hasRun: "all", actions: ["restore with etcd's tool", "restore with etcd's tool"] },
+    { claimOf: (state, ...rest) => machine.claimOf({ ...state, record: undefined }, ...rest) },
+  ),
+  "a member that has run without a generation is not recognized": breach(
+    joined,
+    { beginning: "old restore", hasRun: "all", actions: ["restore", "restore"] },
+    {
+      claimOf: (...given) => {
+        const claim = machine.claimOf(...given);
+        return claim.isFresh === true ? claim : { ...claim, isFresh: undefined };
+      },
+    },
+  ),
+  "a member believes each peer that says that it was removed": breach(
+    "another cluster retires a member",
+    { beginning: "migrated", hasRun: "all", actions: ["remove", "wipe", "wipe"] },
+    { believesRemoval: () => true },
+  ),
+  "a start does not compare its settings with the member list": breach(
+    "two members run under one ID",
+    { beginning: "bootstrap", hasRun: "all", actions: ["copy"] },
+    { isCopy: () => false },
   ),
   "the log gets a snapshot record before the generation is on disk": breach(
     refused,

@@ -7,6 +7,7 @@ import {
   blankMember,
   called,
   caughtUp,
+  crashed,
   directoryOf,
   flushed,
   hasLeader,
@@ -87,6 +88,11 @@ export class Cluster {
     return this.#call(a, b)?.verdict === "admit" || this.#call(b, a)?.verdict === "admit";
   }
 
+  /** Whether `caller` exits as a removed member when it calls `callee`. */
+  isRetiredBy(caller: Member, callee: Member): boolean {
+    return this.#call(caller, callee)?.endsCaller === true;
+  }
+
   /** Whether the member can commit an entry, and with whom if it is not the only voter. */
   quorumsOf(hosts: Hosts, member: Member): readonly Member[][] {
     if (!isCurrent(member)) return [];
@@ -125,6 +131,12 @@ export class Cluster {
     const id = `${old.id[0]}${log.length}${log.filter((entry) => entry.startsWith("force")).length}`;
     const joiner = { ...blankMember(id, membersAfter([...log, `add ${id}`]).listed), isJoining: true, data: undefined };
     return this.with(hosts, joiner, ...voters.map((voter) => this.#appended(voter, `add ${id}`)));
+  }
+
+  /** "member remove". The removed member exits, and keeps its data. */
+  removed(hosts: Hosts, voters: readonly Member[], old: Member): Hosts {
+    const retired = { ...crashed(old), isRetired: true };
+    return this.with(hosts, retired, ...voters.map((voter) => this.#appended(voter, `remove ${old.id}`)));
   }
 
   *#withQuorum(hosts: Hosts, member: Member): Generator<Move> {
@@ -184,8 +196,8 @@ export class Cluster {
     const id = peersOf(from).find((peer) => peer[0] === to.id[0]);
     if (id === undefined || from.process === undefined || to.process === undefined) return undefined;
     const { member: caller, claim } = stating(from, this.#settings);
-    const { member: callee, verdict } = called(to, { from: from.id, to: id, claim }, this.#settings);
-    return { caller: this.canonical(caller), callee: this.canonical(callee), verdict };
+    const { member: callee, ...outcome } = called(to, { from: from.id, to: id, claim }, this.#settings);
+    return { caller: this.canonical(caller), callee: this.canonical(callee), ...outcome };
   });
 
   /** Whether `to` would take a copy of the database from `from`. Either side may have opened the connection. */

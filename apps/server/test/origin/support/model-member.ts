@@ -2,8 +2,9 @@
 import type { LogIndex, Term } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import type { OriginClaim } from "../../../src/origin/claim.js";
+import { isCopy } from "../../../src/origin/copy.js";
 import * as machine from "../../../src/origin/machine.js";
-import { judgeCall, type Verdict } from "../../../src/origin/verdict.js";
+import { believesRemoval, judgeCall, type Verdict } from "../../../src/origin/verdict.js";
 
 /** The decisions that a test can replace, to see whether the search notices. */
 export type Rules = Readonly<{
@@ -13,6 +14,8 @@ export type Rules = Readonly<{
   afterApply: typeof machine.step;
   mayRecordAtStop: typeof machine.mayRecordSnapshot;
   mayRecordWhileRunning: typeof machine.mayRecordSnapshot;
+  believesRemoval: typeof believesRemoval;
+  isCopy: typeof isCopy;
 }>;
 
 export const realRules: Rules = {
@@ -21,6 +24,8 @@ export const realRules: Rules = {
   afterApply: machine.step,
   mayRecordAtStop: machine.mayRecordSnapshot,
   mayRecordWhileRunning: machine.mayRecordSnapshot,
+  believesRemoval,
+  isCopy,
 };
 
 export type Settings = Readonly<{
@@ -33,7 +38,8 @@ export type Settings = Readonly<{
 
 /**
  * "config a b c" stands for the entries of a bootstrap or restore, "leader N" for the first entry of history N, and
- * "publish a" for a request. "add b4" replaces the member on host b, and "force a" removes all others.
+ * "publish a" for a request. "add b4" replaces the member on host b, "remove b" removes it, and "force a" removes all
+ * others.
  */
 export type LogEntry = string;
 
@@ -50,6 +56,8 @@ type Process = Readonly<{
 export type Member = Readonly<{
   /** Its first character names the host. */
   id: string;
+  /** Its directory is a copy of this member's, whose ID it would use. */
+  copyOf?: string | undefined;
   /** The members in its settings. */
   initial: readonly string[];
   isJoining: boolean;
@@ -83,6 +91,9 @@ export function restoredMember(id: string, initial: readonly string[], data: str
   return { ...blankMember(id, initial), ...disk, mayLookRecovered: data === "" };
 }
 
+/** The conversion of etcd's files leaves the same log and database as Quorate's own tool, and a migration. */
+export const migrating = (member: Member): Member => written(member, { file: "migration", text: "" });
+
 export const hasLeader = (log: readonly LogEntry[]): boolean => log.some((entry) => entry.startsWith("leader"));
 export const hasRequest = (log: readonly LogEntry[]): boolean => log.some((entry) => entry.startsWith("publish"));
 export const appliedOf = ({ log, applied }: Member): readonly LogEntry[] => log.slice(0, applied);
@@ -98,6 +109,7 @@ export function membersAfter(log: readonly LogEntry[]): Omit<machine.Members, "s
     const [kind, ...ids] = entry.split(" ") as [string, string, ...string[]];
     if (kind === "config" || kind === "force") listed = ids;
     else if (kind === "add") listed = [...listed.filter((id) => id[0] !== ids[0][0]), ...ids];
+    else if (kind === "remove") listed = listed.filter((id) => id !== ids[0]);
     else if (kind === "publish") published.add(ids[0]);
     for (const id of listed) ever.add(id);
   }
@@ -148,8 +160,8 @@ const hasGeneration = ({ generation, logOrigin }: Member["markers"]): boolean =>
 export function written(member: Member, { file, text }: machine.Write): Member {
   const changed: Member["markers"] = { ...member.markers, [file]: text };
   // A fixed order of the keys makes equal markers look alike.
-  const { generation, logOrigin, origin, recovered } = changed;
-  const markers = { generation, logOrigin, origin, recovered };
+  const { generation, logOrigin, migration, origin, recovered } = changed;
+  const markers = { generation, logOrigin, migration, origin, recovered };
   return { ...member, markers, wasCopied: member.wasCopied && !hasGeneration(markers) };
 }
 
@@ -157,6 +169,14 @@ const withProcess = (member: Member, changes: Partial<Process>): Member => ({
   ...member,
   process: { ...(member.process as Process), ...changes },
 });
+
+/** Whether the start accepts the directory of `source` with the settings of `id`. A host has one name and one URL. */
+export function acceptsCopy(id: string, source: Member, { isCopy }: Rules): boolean {
+  const { listed, started } = membersAfter(source.log.length > 0 ? source.log : [`config ${source.initial.join(" ")}`]);
+  const describe = (one: string) => ({ name: started.includes(one) ? one.charAt(0) : "", peerURLs: [one.charAt(0)] });
+  const others = listed.filter((one) => one !== source.id).map(describe);
+  return !isCopy({ ...describe(id), name: id.charAt(0) }, describe(source.id), others);
+}
 
 /** The member after each write of a start. The last one is running. */
 export function startOf(before: Member, { isForced } = { isForced: false }): readonly Member[] {
@@ -177,7 +197,8 @@ export function startOf(before: Member, { isForced } = { isForced: false }): rea
   }
   // The entries of a bootstrap are committed before they are in the log.
   const openedCommit = Math.max(now().log.length, before.isJoining ? 0 : 1);
-  const state = machine.initialState(record, directoryOf(now()).markers, { isMigrating: false, openedCommit });
+  const isMigrating = before.markers.migration !== undefined;
+  const state = machine.initialState(record, directoryOf(now()).markers, { isMigrating, openedCommit });
   return [...stages.slice(1), { ...now(), hasDatabase: true, process: { state, dropped: index, pending: [] } }];
 }
 
@@ -249,7 +270,7 @@ export function called(
   before: Member,
   call: Readonly<{ from: string; to: string; claim: OriginClaim }>,
   settings: Settings,
-): Readonly<{ member: Member; verdict: Verdict }> {
+): Readonly<{ member: Member; verdict: Verdict; endsCaller?: boolean }> {
   const { member, claim: own } = stating(before, settings);
   const { isRecovered, isFromEtcd } = (member.process as Process).state;
   const members = peersOf(member);
@@ -261,6 +282,9 @@ export function called(
   const ids = { from: BigInt(`0x${call.from}`), to: BigInt(`0x${call.to}`), isSameCluster: true };
   const verdict = judgeCall({ ...callee, isRecovered, isFromEtcd }, { ...ids, claim: call.claim });
   if (verdict.startsWith("stop")) return { member: { ...crashed(member), isRetired: true }, verdict };
+  if (verdict === "refuse-ids" && removed.includes(call.from)) {
+    return { member, verdict, endsCaller: settings.rules.believesRemoval(ids.from, call.claim, callee.id) };
+  }
   if (verdict !== "admit") return { member, verdict };
   const event = { kind: "admitted", self: member.id, own, theirs: call.claim } as const;
   const isDoubtful = own.started?.includes(member.id) === true && call.claim.started?.includes(member.id) !== true;

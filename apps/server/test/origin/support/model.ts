@@ -2,6 +2,7 @@
 import type { Model } from "../../core/witness/support/search.js";
 import { Cluster, type Hosts, haveOneHistory, memoized } from "./model-cluster.js";
 import {
+  acceptsCopy,
   appliedOf,
   blankMember,
   crashed,
@@ -10,6 +11,7 @@ import {
   hasRequest,
   type Member,
   membersAfter,
+  migrating,
   needsRepair,
   type Rules,
   realRules,
@@ -20,11 +22,23 @@ import {
 } from "./model-member.js";
 
 /** "restore" takes the snapshot that a restored cluster began with. */
-export type Action = "wipe" | "restore" | "restore another" | "lose database" | "force" | "replace";
+type LocalAction =
+  | "wipe"
+  | "restore"
+  | "restore another"
+  | "restore with etcd's tool"
+  | "restore nothing with etcd's tool"
+  | "lose database"
+  | "force";
+/** "copy" gives a member the directory of another one. */
+export type Action = LocalAction | "replace" | "remove" | "copy";
+
+/** Clusters that have run, and have dropped their first request without recording a generation. */
+type WithoutGeneration = "old restore" | "migrated" | "imported";
 
 export type Bounds = Readonly<{
   /** "old stop": an earlier release has recorded a snapshot before the first election. "grown": from one member. */
-  beginning: "bootstrap" | "restore" | "empty restore" | "old stop" | "grown";
+  beginning: "bootstrap" | "restore" | "etcd's restore" | "empty restore" | "old stop" | "grown" | WithoutGeneration;
   /** The search begins when all members serve, or when two do and the third has yet to start. */
   hasRun?: "all" | "two";
   /** The smallest `--snapshot-catchup-entries`. */
@@ -49,9 +63,20 @@ const snapshot = "aa";
 /** One forced start and two additions are the longest advice. */
 const adviceStepsMax = 4;
 
+function withoutGeneration(id: string, data: string, origin?: object): Member {
+  const log = [`config ${ids.join(" ")}`, "leader 1", ...ids.map((one) => `publish ${one}`)];
+  const member = { ...blankMember(id, ids), data, log, snapshot: log.length, applied: log.length, hasDatabase: true };
+  return written(member, { file: "origin", text: origin && JSON.stringify({ ...origin, unverified: [] }) });
+}
+
 const beginnings: Readonly<Record<Bounds["beginning"], (id: string) => Member>> = {
   bootstrap: (id) => blankMember(id, ids),
   restore: (id) => restoredMember(id, ids, snapshot),
+  "etcd's restore": (id) => migrating(restoredMember(id, ids, snapshot)),
+  "old restore": (id) =>
+    withoutGeneration(id, snapshot, { snapshot: { digest: snapshot, revision: 2 }, restoredIndex: 1 }),
+  migrated: (id) => migrating(withoutGeneration(id, "")),
+  imported: (id) => withoutGeneration(id, "", {}),
   "empty restore": (id) => restoredMember(id, ids, ""),
   // On disk, only the members' names differ from the restore of an empty snapshot.
   "old stop": (id) => (id === "c" ? blankMember(id, ids) : restoredMember(id, ids, "")),
@@ -132,6 +157,13 @@ export function originModel(bounds: Bounds, rules: Rules = realRules): Model<Wor
     return [{ limit: a.data === b.data ? (limitOf(a) ?? limitOf(b)) : undefined }];
   });
 
+  const isRetiredByStranger = memoized((a: Member, b: Member) => {
+    // A forced start is meant to retire the others.
+    if (haveOneHistory(a, b) || b.log.includes(`force ${b.id}`)) return false;
+    // A member that has never served cannot tell that it belongs to a new cluster, and has nothing to lose.
+    return membersAfter(appliedOf(a)).started.includes(a.id) && cluster.isRetiredBy(a, b);
+  });
+
   const restartsOf = memoized((member: Member, _: undefined): (readonly [string, Member])[] => [
     [`${member.id} crashes`, cluster.canonical(crashed(member))],
     [`${member.id} stops`, cluster.canonical(stopped(member, settings))],
@@ -157,18 +189,28 @@ export function originModel(bounds: Bounds, rules: Rules = realRules): Model<Wor
     return { ...next, hosts: hosts.map((member) => (keeps(member) ? member : drained(member, undefined))) };
   }
 
-  const outcomesOf = memoized((member: Member, action: Exclude<Action, "replace">) =>
+  const outcomesOf = memoized((member: Member, action: LocalAction) =>
     resultsOf(member, action).map((result) => cluster.canonical(result)),
   );
 
   function* acted(hosts: Hosts, member: Member, action: Action): Generator<Hosts> {
-    if (action !== "replace") {
+    if (action === "copy") {
+      // A member that refuses to start is as good as one without data.
+      const refused = { ...blankMember(member.id, []), isRetired: true, hasLostLog: true };
+      // A documented limit: a joining member's log must list it.
+      const isSource = (one: Member): boolean => !one.isJoining || membersAfter(one.log).listed.includes(one.id);
+      for (const source of hosts.filter((one) => one !== member && isSource(one)))
+        yield cluster.with(hosts, acceptsCopy(member.id, source, rules) ? { ...refused, copyOf: source.id } : refused);
+      return;
+    }
+    if (action !== "replace" && action !== "remove") {
       for (const result of outcomesOf(member, action)) yield cluster.with(hosts, result);
       return;
     }
     const quorums = hosts.flatMap((leader) => cluster.committersOf(hosts, leader));
     const voters = quorums.find((all) => !all.includes(member) && cluster.serves(hosts, all[0] as Member));
-    if (voters !== undefined) yield cluster.replaced(hosts, voters, member);
+    if (voters === undefined) return;
+    yield action === "remove" ? cluster.removed(hosts, voters, member) : cluster.replaced(hosts, voters, member);
   }
 
   function firstHosts(): Hosts {
@@ -211,6 +253,8 @@ export function originModel(bounds: Bounds, rules: Rules = realRules): Model<Wor
     },
     harmIn({ hosts, actions: taken }) {
       if (mergeIn(hosts).some(({ limit }) => limit === undefined)) return "two histories are joined";
+      if (hosts.some(({ copyOf }) => copyOf !== undefined)) return "two members run under one ID";
+      if (hosts.some((a) => hosts.some((b) => isRetiredByStranger(a, b)))) return "another cluster retires a member";
       if (bounds.ignoresMarkers !== true && hosts.some(hasFalseMarker)) return "the marker of a recovery is false";
       const { needsOperator, harm } = futureOf(hosts);
       const isIntact = taken === 0 && (bounds.beginning !== "grown" || bounds.hasRun === "all");
@@ -227,7 +271,7 @@ function hasFalseMarker({ markers, log, id, process, mayLookRecovered }: Member)
 const canBeForced = (member: Member): boolean =>
   !needsRepair(member) && membersAfter(member.log).listed.includes(member.id);
 
-function resultsOf(member: Member, action: Exclude<Action, "replace">): readonly Member[] {
+function resultsOf(member: Member, action: LocalAction): readonly Member[] {
   const { id, initial, isJoining } = member;
   switch (action) {
     case "wipe":
@@ -235,6 +279,11 @@ function resultsOf(member: Member, action: Exclude<Action, "replace">): readonly
     case "restore":
     case "restore another":
       return [{ ...restoredMember(id[0] as string, ids, action === "restore" ? snapshot : "bb"), hasLostLog: true }];
+    case "restore with etcd's tool":
+    case "restore nothing with etcd's tool": {
+      const data = action === "restore with etcd's tool" ? snapshot : "";
+      return [{ ...migrating(restoredMember(id[0] as string, ids, data)), hasLostLog: true }];
+    }
     case "lose database": {
       // A documented limit: the volume must outlast the write of the copy beside the log.
       const saved = member.process?.pending.flat().reduce(written, member) ?? member;

@@ -12,6 +12,7 @@ export {
   type BaseCopy,
   type Batch,
   restoredFromKey,
+  restoredRevisionKey,
   type WriterCheckpoint,
   type WriterOptions,
 } from "./archive/writer.js";

@@ -19,6 +19,8 @@ export type OwnHistory = Readonly<{
   cluster: bigint;
   /** The value under `restoredFromKey`. It admits a restored cluster that has a new ID. */
   restoredFrom?: Uint8Array | undefined;
+  /** The value under `restoredRevisionKey`, which a restore by release 0.6.0 or earlier does not write. */
+  restoredRevision?: Uint8Array | undefined;
   /** An applied entry, or undefined if the log does not have it. */
   entryAt(index: number): Promise<Entry | undefined> | Entry | undefined;
   /** The last applied entry. Without it, the history counts as being past the end of every timeline. */
@@ -100,8 +102,9 @@ async function continuation(archive: Archive, own: OwnHistory, timeline: Timelin
 async function descendsFrom(archive: Archive, own: OwnHistory, timeline: Timeline): Promise<boolean> {
   const { log, end } = timeline;
   if (end.revision > (own.applied?.().revision ?? end.revision)) return false;
-  // A restored cluster has a new log, which cannot show where its data came from.
-  if (own.restoredFrom !== undefined && own.isEstablished !== true) return true;
+  // A restored cluster has a new log, which cannot show where its data came from. Its own writes may have passed the end.
+  const startsAbove = own.restoredRevision === undefined || Number(Buffer.from(own.restoredRevision)) >= end.revision;
+  if (own.restoredFrom !== undefined && own.isEstablished !== true && startsAbove) return true;
   if ((await findFork(archive, log.overlaps)) !== undefined) return false;
   const read = (name: SegmentName | undefined) => name && unlessCorrupt(readSegment(archive, name));
   const segment = (await read(log.runs.at(-1)?.last)) ?? (await read(log.penultimate));

@@ -34,6 +34,8 @@ import { TimelineAudit, type WriterClock } from "./timeline-audit.js";
 
 /** In the side table "cluster" of a restored database: the ID, in hex, of the cluster that it was restored from. */
 export const restoredFromKey = "backupRestoredFrom";
+/** In the same table: the revision, in decimal, at which the restored cluster started. */
+export const restoredRevisionKey = "backupRestoredRevision";
 
 export type WriterOptions = OwnHistory &
   Readonly<{

@@ -49,7 +49,9 @@ export async function verifyArchive(
     };
     const verified = await verifyTimeline(archive, { timeline, directory }, { ...ports, onProgress });
     finished += timeline.end.index - startOf(timeline);
-    timelines.push({ id: timeline.id, ...verified });
+    // Each branch of a fork can be restored by name. `refusals` has the fork if a restore would meet it without one.
+    const problems = verified.problems.filter(({ error }) => error.fault.code !== "archive/no-such-point");
+    timelines.push({ id: timeline.id, ...verified, problems });
     basesToReplace.push(...baseToReplace(timeline, verified));
   }
   const problems = timelines.flatMap((timeline) => timeline.problems);

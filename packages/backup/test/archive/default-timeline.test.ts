@@ -54,6 +54,12 @@ describe("the default timeline", () => {
     ["an empty disk", "b", [1, 4], {}],
     ["an empty disk that has passed the old revision before its first upload", "b", [20, 24], {}],
     ["a restore without a bump", "b", [4, 30], restored],
+    [
+      "such a restore that has passed the old revision before its first upload",
+      "b",
+      [20, 24],
+      { ...restored, restoredRevision: Buffer.from("4") },
+    ],
     ["an old disk image of a restored cluster", "b", [20, 24], { ...restored, isEstablished: true }],
     ["a forced survivor that lacks archived writes", "a", [8, 10], { startsTimeline: true, isEstablished: true }],
   ])("is in doubt after %s, until the operator chooses", async (_, label, indexes, options) => {
@@ -195,6 +201,12 @@ describe("a timeline that two clusters have continued", () => {
       await restore(store, latest, `${original.id}/2`),
     ];
     expect(new Set(branches)).toEqual(new Set(sides.map(({ own }, n) => own.stateAt(ends[n]?.at(-1) ?? 0))));
+  });
+
+  it("passes a verification once the operator has chosen another timeline", async () => {
+    const { store, choose, original } = await forked([[15], [14]]);
+    await choose((await begin(original.own, [15, 17])).id);
+    expect((await verifyAll(store)).failures).toEqual([]);
   });
 
   it("does not restore a branch that has lost a segment, or a revision that only the other has", async () => {

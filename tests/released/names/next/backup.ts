@@ -6,6 +6,7 @@ export {
   type VerificationRecord,
   writeVerification,
   restartRevision,
+  restoredRevisionKey,
   timelineNameOf,
   type VerifiedArchive,
   verifyArchive,

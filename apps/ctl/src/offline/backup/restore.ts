@@ -4,6 +4,7 @@ import {
   type Plan,
   planRestore,
   restoredFromKey,
+  restoredRevisionKey,
   restorePoint,
   timelineNameOf,
 } from "@quorate/backup";
@@ -84,6 +85,7 @@ async function restorePlan(
   const isMember = flags.output === "";
   const directories = targetOf(flags);
   let reached = plan.range.to;
+  const bumpRevision = () => rule.bumpFrom(reached.revision) || undefined;
   const build = async (directory: string): Promise<string> => {
     const point = await restorePoint(
       archive,
@@ -99,6 +101,11 @@ async function restorePlan(
     if (isMember)
       changeBuckets(point.path, [
         { bucket: "cluster", key: restoredFromKey, value: Buffer.from(plan.timeline.cluster) },
+        {
+          bucket: "cluster",
+          key: restoredRevisionKey,
+          value: Buffer.from(String(reached.revision + (bumpRevision() ?? 0))),
+        },
       ]);
     await confirm();
     progress.show("write", isMember ? "writing the data directory" : "writing the snapshot");
@@ -112,7 +119,6 @@ async function restorePlan(
     const logger = consoleLog(world);
     const { member, cluster, members } = await identify(flags, logger);
     checkTarget(directories);
-    const bumpRevision = () => rule.bumpFrom(reached.revision) || undefined;
     const options = {
       ...directories,
       snapshot: `the backup of timeline ${plan.timeline.id}`,

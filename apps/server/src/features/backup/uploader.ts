@@ -1,6 +1,13 @@
 import type { Span } from "@opentelemetry/api";
 import { isDamage } from "@quorate/mvcc";
-import { ArchiveWriter, type Mark, type RecordedHash, restoredFromKey, type Written } from "@quorate/backup";
+import {
+  ArchiveWriter,
+  type Mark,
+  type RecordedHash,
+  restoredFromKey,
+  restoredRevisionKey,
+  type Written,
+} from "@quorate/backup";
 import type { BackupCondition } from "@quorate/proto";
 import { withoutCredentials } from "@quorate/state-machine";
 import type { EntryBatch } from "./applied-log.js";
@@ -176,6 +183,7 @@ export class Uploader {
           key: options.key,
           cluster: state.cluster,
           restoredFrom: state.mvcc.bucket("cluster").get(restoredFromKey),
+          restoredRevision: state.mvcc.bucket("cluster").get(restoredRevisionKey),
           minLeaseTtlSeconds: options.minLeaseTtlSeconds,
           entryAt: (index) => log.entryAt(index, signal),
           applied: () => journal.last,

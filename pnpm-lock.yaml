@@ -211,6 +211,9 @@ importers:
 
   bench:
     devDependencies:
+      '@quorate/backup':
+        specifier: workspace:*
+        version: link:../packages/backup
       '@quorate/client':
         specifier: workspace:*
         version: link:../packages/client
@@ -232,6 +235,9 @@ importers:
       '@quorate/server':
         specifier: workspace:*
         version: link:../apps/server
+      '@quorate/state-machine':
+        specifier: workspace:*
+        version: link:../packages/state-machine
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../packages/testkit

@@ -35,6 +35,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["repair", "recovery/repair.ts", "a scrub and a repair", "--megabytes 10"],
   ["snapshot", "recovery/snapshot.mjs", "saving and restoring a snapshot", "--gigabytes 0.02 --seconds 0.5"],
   ["restore", "recovery/restore.ts", "a base backup and its restore", "--sizes 10"],
+  ["archive", "archive/main.ts", "restore, verification and retention of three days of backups", "--hours 0.05 --extents whole --limit 0 --seconds 3"],
   ["migration", "migration/main.ts", "a rolling swap of etcd members", "--peer ETCD --size 10MB", ["etcd"]],
   ["beside-etcd", "migration/beside-etcd.ts", "what a Quorate learner or voter costs etcd's clients", "--peer ETCD --size 10MB --minutes 0.1", ["etcd", "cgroups"]],
 

@@ -51,11 +51,13 @@ async function verifyAndWait(world: World): Promise<void> {
   await world.calmDown();
 }
 
-/** The members repair whatever has happened. Only after a jump of the clock may they need the operator. */
+/** The members repair whatever has happened. Only after a jump of the clock, or without their log, may they need the operator. */
 export async function recover(world: World): Promise<void> {
+  if (world.isLogCut) world.intended.write();
   await verifyAndWait(world);
   const failure = await checkStatus(world, world.intended);
-  demand(failure === undefined || world.clockJumps > 0, `the backup does not recover: ${failure}`);
+  demand(failure === undefined || world.clockJumps > 0 || world.isLogCut, `the backup does not recover: ${failure}`);
+  world.isLogCut = false;
   if (failure !== undefined) await choose(world, world.intended);
   await checkRetention(world);
 }
@@ -196,12 +198,14 @@ export const events: Readonly<Record<string, (world: World) => Promise<void>>> =
     intended.start(id, true);
     await world.work(random.integer(0, 3));
     intended.elect(id);
+    world.isLogCut = true;
     world.lastLossMs = world.time.monotonicMs();
   },
   async "an outage outlasts the log"(world) {
     world.bucket.weather = { failing: 1 };
     await world.work(40);
     world.intended.compactLogs();
+    world.isLogCut = true;
     world.lastLossMs = world.time.monotonicMs();
     await unrest(world);
   },

@@ -21,6 +21,8 @@ export class World implements Surroundings {
   /** It stands in for `intended` until that has stored its first object. */
   predecessor: ModelCluster | undefined;
   clockJumps = 0;
+  /** The leader's log may lack the end of the archive, so that it cannot show that the archive is its own. */
+  isLogCut = false;
   /** When an object was last harmed, or entries were dropped before their upload. */
   lastLossMs = Number.NEGATIVE_INFINITY;
 

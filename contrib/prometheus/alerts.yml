@@ -158,6 +158,21 @@ groups:
         annotations:
           summary: "No member of {{ $labels.job }} uploads backups."
           description: "Only the leader uploads. Check that there is one, and that all members have --backup-url."
+      - alert: QuorateBackupVerificationFailed
+        expr: max by (job) (quorate_backup_verification_failed) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The last verification of the backup of {{ $labels.job }} has failed."
+          description: "Some points cannot be restored. Run quoratectl backup status for the reason. The alert ends with a verification that succeeds."
+      - alert: QuorateBackupNotVerified
+        # The time is 0 before the first verification, so the long wait also gives a new archive a day for that.
+        expr: time() - max by (job) (quorate_backup_verified_timestamp_seconds) > 86400
+        for: 26h
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup of {{ $labels.job }} has not been verified for two days."
+          description: "A corrupt object would go unnoticed. Check the timer or CronJob that runs quorateutl backup verify, and that it may write to the archive."
       - alert: QuorateWitnessNotRedundant
         expr: min by (job) (quorate_witness_redundant) == 0
         for: 2m

@@ -95,7 +95,7 @@ export const packageSkips: NonNullable<Suite["skips"]> = {
   ...quickSkips,
   ip: /namespaces/,
   openssl: /openssl/,
-  promtool: /promtool|masked-fault-alert\.test/,
+  promtool: /promtool|-alert\.test/,
   shells: /completion\.test/,
   weed: /SeaweedFS/,
   minio: /MinIO/,

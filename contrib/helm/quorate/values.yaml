@@ -51,6 +51,11 @@ backup:
   keySecret: "" # encryption key under the key "key"
   s3Endpoint: ""
   s3Region: ""
+  # A CronJob runs `quorateutl backup verify`. It needs twice the database's size on its node's disk.
+  verify:
+    enabled: true
+    schedule: "17 3 * * *"
+    resources: {} # default: those of a member
   # With any of these, a new cluster starts from the archive. `quorateutl backup list` shows the choices.
   restoreRevision: 0
   restoreTime: "" # RFC 3339, instead of a revision

@@ -1,9 +1,5 @@
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { expect, it, onTestFinished } from "vitest";
+import { it } from "vitest";
+import { lacksPromtool, testAlertRules } from "./alert-rules.js";
 
 const link = (name: string, fault: string) => `quorate_peer_link_fault{instance="a",name="${name}",fault="${fault}"}`;
 const level = 'quorate_service_level{instance="a",cause="no-quorum"}';
@@ -21,31 +17,21 @@ const scenario = (alerts: number, series: Record<string, string>) => ({
   ],
 });
 
-// .ci/run installs promtool.
-it.skipIf(spawnSync("promtool", ["--version"]).error)(
-  "a masked fault alerts, and a restart does not (needs promtool)",
-  () => {
-    const tests = [
-      scenario(0, { [link("b", "cut")]: "0x40", [level]: "0x40" }),
-      // The hosts reboot in turn, for three minutes each.
-      scenario(0, {
-        [link("b", "cut")]: "1x12 0x28",
-        [link("c", "cut")]: "0x12 1x12 0x16",
-        [level]: "0x24 _x12 2 0x3",
-      }),
-      scenario(1, { [link("b", "cut")]: "1x40" }),
-      scenario(1, {
-        [link("b", "lossy")]: "1 0 0 0 ".repeat(10).trim(),
-        [link("b", "slow")]: "0 0 1 0 ".repeat(10).trim(),
-      }),
-      scenario(1, { [level]: "5x40" }),
-    ];
-    const directory = mkdtempSync(join(tmpdir(), "quorate-alerts-"));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
-    const rules = fileURLToPath(new URL("../../../contrib/prometheus/alerts.yml", import.meta.url));
-    const file = join(directory, "alerts.test.yml");
-    writeFileSync(file, JSON.stringify({ rule_files: [rules], evaluation_interval: "15s", tests }));
-    const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", file], { encoding: "utf8" });
-    expect(status, stdout + stderr).toBe(0);
-  },
-);
+it.skipIf(lacksPromtool)("a masked fault alerts, and a restart does not (needs promtool)", () => {
+  const tests = [
+    scenario(0, { [link("b", "cut")]: "0x40", [level]: "0x40" }),
+    // The hosts reboot in turn, for three minutes each.
+    scenario(0, {
+      [link("b", "cut")]: "1x12 0x28",
+      [link("c", "cut")]: "0x12 1x12 0x16",
+      [level]: "0x24 _x12 2 0x3",
+    }),
+    scenario(1, { [link("b", "cut")]: "1x40" }),
+    scenario(1, {
+      [link("b", "lossy")]: "1 0 0 0 ".repeat(10).trim(),
+      [link("b", "slow")]: "0 0 1 0 ".repeat(10).trim(),
+    }),
+    scenario(1, { [level]: "5x40" }),
+  ];
+  testAlertRules(tests, "15s");
+});

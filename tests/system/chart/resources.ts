@@ -57,6 +57,10 @@ export async function checkResources(env: Record<string, string>): Promise<void>
     ],
   });
 
+  const verification = find("CronJob", "-verify").spec.jobTemplate.spec.template.spec;
+  assert.deepEqual(verification.containers[0].volumeMounts.at(-1), values.extraVolumeMounts[0]);
+  assert.equal(verification.serviceAccountName, template.spec.serviceAccountName);
+
   const { data } = find("ConfigMap", "-cluster");
   assert.deepEqual([data.CLUSTER_RESTORE_TIME, data.CLUSTER_RESTORE_TIMELINE], ["2031-03-09T14:03:00Z", "0123"]);
 }

@@ -27,6 +27,17 @@ test("options render their settings and resources", { skip: needs("helm") }, () 
   assert.doesNotMatch(helm("template").output, /ETCD_BACKUP_URL\s|monitoring.coreos.com/);
 });
 
+test("a backup is verified by a pod that has its settings and is no member", { skip: needs("helm") }, () => {
+  const render = (...values: string[]) => helm("template", ...values).output;
+  const [job = ""] =
+    /kind: CronJob.*?(?=\n---|$)/s.exec(render(...s3, "backup.keySecret=key,settings.backup-s3-sse=AES256")) ?? [];
+  for (const part of [/ETCD_BACKUP_S3_SSE\s+value: "AES256"/, /secretRef: \{name: "aws"\}/, /secretName: "key"/])
+    assert.match(job, part);
+  assert.match(job, /"app.kubernetes.io\/name": "quorate-verify"/);
+  assert.match(render("settings.backup-url=s3://bucket"), /kind: CronJob/);
+  assert.doesNotMatch(render() + render(...s3, "backup.verify.enabled=false"), /kind: CronJob/);
+});
+
 test("wrong values are refused by name", { skip: needs("helm") }, () => {
   const cases = {
     "replicas=2": /replicas/,

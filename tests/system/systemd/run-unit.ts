@@ -1,5 +1,6 @@
 // The steps of systemd.ts, which starts this in new namespaces. Usage: run-unit.ts WORK [KUBE_BENCH_DIRECTORY]
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Background, check, eventually, finishChecks } from "@quorate/tests-harness";
@@ -30,7 +31,7 @@ await run([
   "sh",
   "-ec",
   `for directory in /usr/local/bin /mnt; do mount -t tmpfs -o mode=755 none $directory; done
-  install "$0" /usr/local/bin/quorate; ln -s quorate /usr/local/bin/quoratectl
+  install "$0" /usr/local/bin/quorate; for name in quoratectl quorateutl; do ln -s quorate /usr/local/bin/$name; done
   for user in quorate etcd; do id $user || useradd --system $user; done
   install -d -m 700 -o etcd /var/lib/etcd /mnt/wal /mnt/backup
   install -d -m 755 -o quorate /var/lib/quorate
@@ -95,6 +96,31 @@ const steps = {
       assert.notDeepEqual(readdirSync(directory), [], directory);
     }
   },
+
+  "the timer's service verifies an encrypted backup with the member's settings, and the member learns of it":
+    async () => {
+      const name = "quorate-backup-verify";
+      for (const file of [`${name}.service`, `${name}.timer`])
+        copyFileSync(join(root, "contrib/systemd", file), join(units, file));
+      await run(["install", "-d", "-o", "quorate", "/mnt/an archive"]);
+      writeFileSync("/etc/quorate/the key", randomBytes(32).toString("hex"));
+      await restart(
+        '[Service]\nReadWritePaths="/mnt/an archive"\n',
+        "ETCD_DATA_DIR=/var/lib/quorate",
+        "ETCD_BACKUP_URL=file:///mnt/an archive",
+        "ETCD_BACKUP_KEY_FILE=/etc/quorate/the key",
+        "ETCD_BACKUP_S3_SSE=none",
+      );
+      await eventually(() => ctl("backup", "now"));
+      await systemctl("start", `${name}.timer`, `${name}.service`);
+      await eventually(async () => {
+        const metrics = await (await fetch("http://127.0.0.1:2379/metrics?quorate")).text();
+        assert.match(metrics, /^quorate_backup_verified_timestamp_seconds [1-9]/m);
+      });
+      await systemctl("stop", "quorate");
+      await run(["sh", "-c", 'truncate -s -1 "/mnt/an archive"/v1/base/*/*']);
+      await assert.rejects(systemctl("start", `${name}.service`));
+    },
 };
 
 const kubeBench = process.argv[3];

@@ -82,3 +82,31 @@ backup-s3-region: {{ .s3Region | quote }}
 {{- end }}
 {{- end }}
 {{- end -}}
+
+{{/* What the pods of the members and of the verification have in common. */}}
+{{- define "quorate.podSettings" -}}
+serviceAccountName: {{ include "quorate.name" . }}
+# A service named "etcd" would otherwise add ETCD_ variables.
+enableServiceLinks: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "quorate.containerSettings" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | include "quorate.text" }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end -}}

@@ -37,3 +37,5 @@ data:
     {{- .Files.Get "files/start.sh" | nindent 4 }}
   ready.sh: |
     {{- .Files.Get "files/ready.sh" | nindent 4 }}
+  verify.sh: |
+    {{- .Files.Get "files/verify.sh" | nindent 4 }}

@@ -27,22 +27,8 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      serviceAccountName: {{ $name }}
-      # A service named "etcd" would otherwise add ETCD_ variables.
-      enableServiceLinks: false
+      {{- include "quorate.podSettings" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
-      securityContext: {{ toJson .Values.podSecurityContext }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ quote . }}
-      {{- end }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ quote . }}
-        {{- end }}
-      {{- end }}
       affinity:
         podAntiAffinity:
           {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $selector) }}
@@ -59,8 +45,7 @@ spec:
       {{- end }}
       containers:
         - name: quorate
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | include "quorate.text" }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "quorate.containerSettings" . | nindent 10 }}
           command: [sh, /run/quorate/start/start.sh]
           envFrom:
             - configMapRef: {name: {{ $name }}-cluster}
@@ -120,10 +105,6 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 3
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
             - {name: tmp, mountPath: /run/quorate/tmp}

@@ -365,9 +365,8 @@ describe("a member with healthy links", () => {
     const additions = { "KV/Put": { key: "a" }, "KV/Txn": txnOf("requestPut"), "Lease/LeaseGrant": { TTL: 5n } };
     for (const [method, request] of Object.entries(additions))
       expect(harness.begin(at, method, request, go()).status).toMatchObject(refusal);
-    const name = Buffer.from("e");
-    const leader = { name, key: "e/1", rev: 1n };
-    const locking = { "Lock/Lock": { name }, "Election/Campaign": { name }, "Election/Proclaim": { leader } };
+    const leader = { key: "e/1", rev: 1n };
+    const locking = { "Lock/Lock": {}, "Election/Campaign": {}, "Election/Proclaim": { leader } };
     for (const [method, request] of Object.entries(locking))
       expect(harness.begin(at, method, request, go()).status).toMatchObject(refusal);
     await harness.must(at, "Lock/Unlock", { key: "l/1" }, client);

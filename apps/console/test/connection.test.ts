@@ -41,6 +41,21 @@ describe("Connection", () => {
   });
 
   it.each([
+    ["is in an election", false],
+    ["is gone", true],
+  ])("asks for a login at a restarted member only if its own is gone: it %s", async (_, isGone) => {
+    vi.stubGlobal("fetch", async (url: string) => {
+      if (url.startsWith("http://restarted")) return Response.json({ code: 16, message: "invalid" }, { status: 401 });
+      if (isGone) throw new TypeError("refused");
+      return Response.json({ code: 14, message: "etcdserver: leader changed" }, { status: 503 });
+    });
+    const connection = new Connection();
+    connection.learn([{ ID: "2", clientURLs: ["http://restarted"] }]);
+    await expect(connection.ask("kv/range", {})).rejects.toThrow(isGone ? "invalid" : "leader changed");
+    expect([connection.needsLogin.value, connection.origin.value]).toEqual([isGone, isGone ? "http://restarted" : ""]);
+  });
+
+  it.each([
     ["RAFT NO LEADER", "etcdserver: no leader"],
     ["", "etcdserver: request timed out"],
   ])("explains a login that times out while /health says %j", async (reason, message) => {

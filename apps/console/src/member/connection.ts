@@ -74,13 +74,16 @@ export class Connection {
     // A request stays with the login that has made it, also if it reaches the next member after another login.
     const token = this.#tokenFor(options);
     let failure: unknown;
-    for (const origin of this.#origins()) {
+    const [present = ownOrigin, ...others] = this.#origins();
+    for (const origin of [present, ...others]) {
       try {
         const answer = await call<Answer>(origin, path, request, { ...options, token });
         this.#answered(origin);
         this.needsCertificate.value = false;
         return answer;
       } catch (error) {
+        // A member that has restarted refuses the token. That is worth a new login only if the present member is gone.
+        if (origin !== present && needsToken(error) && (await probeMember(present)) !== "silent") continue;
         if (!(failure instanceof Refusal)) failure = error;
         if (!isTransient(error) || options.repeat === "once") {
           if (error instanceof Refusal) this.#answered(origin);

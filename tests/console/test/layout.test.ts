@@ -1,6 +1,6 @@
 import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, it } from "vitest";
-import { chromiumPath, findBarriers, takePicture } from "../src/chromium.js";
+import { chromiumPath, takePicture } from "../src/chromium.js";
 import { base64, passwordOf, quickLogins } from "../src/cluster.js";
 import { fillNewKey, logIn, open, press, see } from "../src/steps.js";
 import { useConsole } from "./use-console.js";
@@ -119,8 +119,11 @@ describe.skipIf(chromiumPath === undefined)("the layout of the console", () => {
 
   it("keeps the main button readable under the pointer", async () => {
     const page = await newTab();
-    await page.getByRole("button", { name: "Log in" }).hover();
-    expect(await findBarriers(page)).toEqual([]);
+    const button = page.getByRole("button", { name: "Log in" });
+    const background = () => button.evaluate((one) => getComputedStyle(one).backgroundColor);
+    const before = await background();
+    await button.hover();
+    expect(await background()).toBe(before);
   });
 
   it.each([

@@ -27,11 +27,14 @@ it.skipIf(chromiumPath === undefined || !isInstalled("etcd"))(
     const { page, problems } = await visit(browser, swapped.clientUrl);
     await page.getByRole("link", { name: "Cluster" }).click();
     const section = page.getByRole("region", { name: "Migration from etcd" });
+    await section.getByRole("row", { name: /^m1 Quorate not compared$/ }).waitFor();
+    const command = (await section.locator("code").textContent()) ?? "";
+    expect((await paste(command)).output).toMatch(/m1.*quorate/i);
+    // Members compare their data only after a compaction or on request.
+    expect((await paste(`${command} --compare`)).status).toBe(0);
     await section.getByRole("row", { name: /^m1 Quorate equal$/ }).waitFor();
     await section.getByRole("row", { name: /^m2 etcd 3\.\d+\.\d+ equal$/ }).waitFor();
     expect(await section.textContent()).toMatch(/Next step: .*m2/);
-    const { output } = await paste((await section.locator("code").textContent()) ?? "");
-    expect(output).toMatch(/m1.*quorate/i);
     await takePicture(page, "migration");
     expect([...problems, ...(await findBarriers(page))]).toEqual([]);
   },

@@ -183,7 +183,7 @@ export class Insight {
     }
   }
 
-  /** With the hashes of the last periodic comparison. Empty for a member without this service. */
+  /** With the hashes of the last comparison. Empty for a member without this service. */
   async migration(stop: AbortSignal): Promise<MigrationStatus> {
     try {
       const options = { signal: stop, timeoutMs: diagnosisMs, isPoll: true };

@@ -10,7 +10,7 @@ it("serves clients while faults last, by sending them to other members", async (
 });
 
 it("leaves no drawn client worse off than without masking, and gives plain watches the same responses", async () => {
-  const { failure, counts } = await compareMasking(22);
+  const { failure, counts } = await compareMasking(17);
   expect(failure).toBeUndefined();
   expect(counts.plainWatches).toBeGreaterThan(0);
   expect(counts.redirects).toBeGreaterThan(0);

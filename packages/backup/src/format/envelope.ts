@@ -2,7 +2,7 @@
 // docs/reference/backup-format.md has the layout.
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
-import { constants, zstdCompress, zstdDecompress } from "node:zlib";
+import { constants, zstdCompress, zstdDecompress, zstdDecompressSync } from "node:zlib";
 import { ArchiveError, corrupt } from "../archive-error.js";
 import { type ArchiveKey, keyIdBytes } from "./key.js";
 import { formatVersion } from "./names.js";
@@ -72,16 +72,20 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
       const frame = await take(length + tagBytes);
       const compressed = sealer.open(word, frame.subarray(0, length), frame.subarray(length));
       if (compressed === undefined) throw corrupt(name, "its checksum does not match its content and name");
-      yield await promisify(zstdDecompress)(compressed, { chunkSize: 1 << 18, maxOutputLength: frameBytes }).catch(
-        (error) => {
-          throw corrupt(name, "a frame cannot be decompressed", error);
-        },
-      );
+      yield await decompress(compressed).catch((error) => {
+        throw corrupt(name, "a frame cannot be decompressed", error);
+      });
     }
     if ((await reader.read(1)).length > 0) throw corrupt(name, "it has data after its end");
   } finally {
     await reader.close();
   }
+}
+
+/** A small frame, as nearly every segment has, takes less time than a trip to the thread pool. */
+async function decompress(frame: Buffer): Promise<Buffer> {
+  if (frame.length <= 65_536) return zstdDecompressSync(frame, { chunkSize: 1 << 17, maxOutputLength: frameBytes });
+  return promisify(zstdDecompress)(frame, { chunkSize: 1 << 18, maxOutputLength: frameBytes });
 }
 
 function checkHeader(object: string, header: Buffer, key: ArchiveKey | undefined): void {

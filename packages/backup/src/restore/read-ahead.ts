@@ -1,4 +1,3 @@
-import { buffer } from "node:stream/consumers";
 import { type Archive, type Listed, readSegment } from "../archive/objects.js";
 import type { Segment } from "../format/content.js";
 import type { SegmentName } from "../format/names.js";
@@ -13,6 +12,7 @@ export type Fetched = Listed<SegmentName> & Readonly<{ read(): Promise<Segment> 
 /** Yields segments in the order of `names`, while the following ones are being downloaded. */
 export async function* readAhead(archive: Archive, names: AsyncIterable<Listed<SegmentName>>): AsyncGenerator<Fetched> {
   const ended = new AbortController();
+  const signal = AbortSignal.any([ended.signal, ...(archive.signal ? [archive.signal] : [])]);
   const waiting: Fetched[] = [];
   let bytes = 0;
   try {
@@ -22,12 +22,11 @@ export async function* readAhead(archive: Archive, names: AsyncIterable<Listed<S
         bytes -= next.bytes;
         yield next;
       }
-      const signal = AbortSignal.any([ended.signal, ...(archive.signal ? [archive.signal] : [])]);
-      const download = buffer(archive.store.get(name.name, signal));
+      const download = chunksOf(archive.store.get(name.name, signal));
       // Only `read` reports a failure, because a segment after the requested point is never read.
       download.catch(() => {});
       async function* stored(): AsyncGenerator<Uint8Array> {
-        yield await download;
+        yield* await download;
       }
       waiting.push({ ...name, read: () => readSegment(archive, name, stored()) });
       bytes += name.bytes;
@@ -36,4 +35,10 @@ export async function* readAhead(archive: Archive, names: AsyncIterable<Listed<S
   } finally {
     ended.abort();
   }
+}
+
+async function chunksOf(object: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of object) chunks.push(chunk);
+  return chunks;
 }

@@ -149,6 +149,7 @@ function harm(world: World, object: Stored | undefined): void {
   const how = world.random.pick(["cut", "cut", "altered", "lost"] as const);
   const { bytes } = object;
   world.trace(`${object.name} is ${how}`);
+  world.isLogCut ||= object === ownObjects(world, "log").at(-1);
   object.state = how === "lost" ? how : "damaged";
   object.bytes =
     how === "cut" ? bytes.subarray(0, -9) : bytes.map((byte, at) => (at === bytes.length - 20 ? ~byte : byte));
@@ -234,9 +235,11 @@ export const events: Readonly<Record<string, (world: World) => Promise<void>>> =
     await unrest(world);
   },
   async "the newest base is harmed before idle days"(world) {
+    world.hasLargeBases = true;
     await world.workFor(7);
+    world.hasLargeBases = false;
     harm(world, ownObjects(world, "base").at(-1));
-    await restart(world);
+    if (world.random.chance(0.5)) await restart(world);
     await world.time.leap(22, 4 * hourMs);
   },
   async "backup now, with a lagging listing"(world) {

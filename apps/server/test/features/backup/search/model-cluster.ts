@@ -17,6 +17,8 @@ export type Surroundings = Readonly<{
   bucket: Bucket;
   random: SimulatedRandom;
   settings: Pick<BackupOptions, "lagMaxMs" | "baseEveryMs" | "retention" | "key">;
+  /** Bases get more than one frame, so that damage at the end of one does not show at its start. */
+  hasLargeBases: boolean;
   trace(line: string): void;
 }>;
 
@@ -232,7 +234,7 @@ export class ModelCluster {
       hashKv: async () => ({ ...hashAt(state, state.revision), hashRevision: state.revision }),
     };
     const copy = async () => {
-      const bytes = Buffer.from(JSON.stringify(state));
+      const bytes = Buffer.from(JSON.stringify(state).padEnd(this.#world.hasLargeBases ? 1_100_000 : 0));
       return { revision: mvcc.revision, applied: mvcc.applied, chunks: () => [bytes], close: () => {} };
     };
     return {

@@ -20,8 +20,9 @@ export class World implements Surroundings {
   intended: ModelCluster;
   /** It stands in for `intended` until that has stored its first object. */
   predecessor: ModelCluster | undefined;
+  hasLargeBases = false;
   clockJumps = 0;
-  /** The leader's log may lack the end of the archive, so that it cannot show that the archive is its own. */
+  /** The leader's log may share no readable entry with the end of the archive, so that it cannot show that the archive is its own. */
   isLogCut = false;
   /** When an object was last harmed, or entries were dropped before their upload. */
   lastLossMs = Number.NEGATIVE_INFINITY;

@@ -65,6 +65,12 @@ describe("arguments of commands about the cluster", () => {
     ]);
   });
 
+  it.each(["--peer-urls=http://me:hunter2@a:1", "http://me:hunter2@a:1"])("hides the password of %s", async (word) => {
+    const { stderr } = await runFake(["member", "add", "m", word]);
+    expect(stderr).toContain("http://***@a:1");
+    expect(stderr).not.toContain("hunter2");
+  });
+
   it("takes peer URLs with the blanks and quotes that variables leave", async () => {
     const run = await runFake(["member", "add", "m", "--peer-urls='http://a:1', http://b:2,"], { answers });
     expect(MemberAddRequest.decode(run.requests[0]?.message ?? new Uint8Array()).peerURLs).toEqual([

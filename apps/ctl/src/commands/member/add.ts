@@ -1,4 +1,4 @@
-import { rpcs } from "@quorate/client";
+import { rpcs, withoutLogin } from "@quorate/client";
 import { MemberAddResponse } from "@quorate/proto";
 import { defineCommand } from "../../frame/command.js";
 import { quoteText } from "../../frame/go-values.js";
@@ -46,6 +46,6 @@ function readName(args: readonly string[]): string {
   const [name] = args;
   if (name === undefined) throw badArguments("member name not provided");
   if (args.length === 1) return name;
-  const urls = args.filter((one) => one.toLowerCase().startsWith("http"));
+  const urls = args.filter((one) => one.toLowerCase().startsWith("http")).map(withoutLogin);
   throw badArguments(`too many arguments${urls.map((url) => `, did you mean --peer-urls=${url}`).join("")}`);
 }

@@ -1,4 +1,4 @@
-import { splitEndpoints } from "@quorate/client";
+import { splitEndpoints, withoutLogin } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 
@@ -12,7 +12,7 @@ export function checkPeerUrls(list: string): string[] {
   const urls = splitEndpoints(list);
   for (const url of urls.length === 0 ? [list] : urls) {
     const problem = problemOf(url);
-    if (problem !== undefined) throw new CommandFailure(ExitCode.Error, problem);
+    if (problem !== undefined) throw new CommandFailure(ExitCode.Error, `${problem}: ${withoutLogin(url)}`);
   }
   return urls;
 }
@@ -20,8 +20,8 @@ export function checkPeerUrls(list: string): string[] {
 function problemOf(url: string): string | undefined {
   const [, scheme = "", rest = ""] = /^([a-z][a-z0-9+.-]*):\/\/(.*)$/i.exec(url) ?? [];
   if (scheme === "unix" || scheme === "unixs") return undefined;
-  if (scheme !== "http" && scheme !== "https") return `URL scheme must be http, https, unix, or unixs: ${url}`;
+  if (scheme !== "http" && scheme !== "https") return "URL scheme must be http, https, unix, or unixs";
   const [, host = "", path = ""] = /^([^/?#]*)([^?#]*)/.exec(rest) ?? [];
-  if (!/^(\[[^\]]*\]|[^:]*):[^:]*$/.test(host)) return `URL address does not have the form "host:port": ${url}`;
-  return path === "" ? undefined : `URL must not contain a path: ${url}`;
+  if (!/^(\[[^\]]*\]|[^:]*):[^:]*$/.test(host)) return 'URL address does not have the form "host:port"';
+  return path === "" ? undefined : "URL must not contain a path";
 }

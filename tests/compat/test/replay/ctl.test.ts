@@ -36,4 +36,24 @@ describe("the command line does as recorded", () => {
       tally.add(await judgeCase(name, expectations, () => replay(name)));
     });
   }
+
+  // A replay ends at its first difference, so the listed case says nothing about its later steps.
+  if (names.includes("ctl/user-add")) {
+    it("ctl/user-add, apart from the three users whose passwords are refused", async () => {
+      const recorded = parseCtlCase(readCase(testdata, "ctl/user-add"));
+      const refusal = (message: string) => ({ exit: 128, stdout: "", stderr: `Error: ${message}\n` });
+      const differences: Readonly<Record<string, object>> = {
+        "user add e --interactive=false": refusal("empty password"),
+        "user add f:": refusal("empty password"),
+        "user add i --no-password --new-user-password=q": refusal(
+          "--no-password and --new-user-password exclude each other",
+        ),
+        "user list": { stdout: "a\nb\nc\nd\ng:pw\nh:pw\n" },
+      };
+      const steps = recorded.steps.map((step) =>
+        "argv" in step ? { ...step, ...differences[step.argv.slice(2).join(" ")] } : step,
+      );
+      await replayCtlCase({ ...recorded, steps }, { fixtures });
+    });
+  }
 });

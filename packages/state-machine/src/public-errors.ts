@@ -101,7 +101,7 @@ export const publicErrors = {
   "server/not-caught-up": {
     status: Code.Unavailable,
     message:
-      'quorate: this member serves no data until it has caught up with a quorum after its start; if the quorum is lost for good, stop the member, copy its data directory, start the copy with --force-new-cluster, and run "quoratectl snapshot save" there',
+      'quorate: this member serves no data until it has caught up with a quorum after its start; if the quorum is lost for good, stop the member, copy its data directory, start the copy on unused ports with --force-new-cluster, and run "quoratectl snapshot save" there',
   },
   "server/not-leader": { status: Code.FailedPrecondition, message: "etcdserver: not leader" },
   "server/leader-changed": { status: Code.Unavailable, message: "etcdserver: leader changed" },

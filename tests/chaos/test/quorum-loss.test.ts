@@ -74,7 +74,7 @@ it("gets the data of a restarted survivor by the procedure that its error names"
   survivor.start();
   await survivor.waitForLog("no leader is reachable");
   const snapshot = join(survivor.directory, "saved.db");
-  const procedure = "stop the member, copy its data directory, start the copy with --force-new-cluster";
+  const procedure = "stop the member, copy its data directory, start the copy on unused ports with --force-new-cluster";
   for (const words of [
     ["get", "colour", "--consistency=s", "--command-timeout=1s"],
     ["snapshot", "save", snapshot],

@@ -81,3 +81,27 @@ describe("a member that was down while authentication was enabled", () => {
     expect(await harness.ask(away, "KV/Range", read)).toMatchObject({ error });
   });
 });
+
+it("names no key prefix in the diagnosis of a restarted member without a quorum", async () => {
+  const quotaBytes = 400_000;
+  const harness = await mustStart({ members: 2, options: { quotaBytes, quotaShown: quotaBytes } });
+  const { cluster } = harness;
+  const member = await harness.led();
+  const random = new SimulatedRandom(1);
+  const put = (n: number) =>
+    harness.ask(member, "KV/Put", { key: `/secret/${n}`, value: Buffer.from(random.bytes(6000)).toString("base64") });
+  for (let n = 0; "ok" in (await put(n)); n++) await cluster.advance(50);
+  await cluster.advance(1000);
+  const diagnose = async () => {
+    const { findings } = await harness.must(member, "Insight/Diagnose", {});
+    return (findings as { sentence: string }[]).map(({ sentence }) => sentence).join(" ");
+  };
+  expect(await diagnose()).toContain("/secret/");
+
+  for (const id of [1n, 2n] as MemberId[]) await cluster.finished(cluster.stop(id));
+  await cluster.finished(cluster.start(member));
+  await cluster.until(() => harness.member(member).canServeLocally());
+  const sentences = await diagnose();
+  expect(sentences).toContain("quota");
+  expect(sentences).not.toContain("/secret/");
+});

@@ -25,11 +25,11 @@ export function findLeaderless(members: Members, hasLeader: boolean): Finding[] 
   const [asked] = members;
   const leader = members.find((member) => member.leader && member !== asked);
   if (!isLost && asked !== undefined && leader !== undefined) {
-    const sentence = `Member ${asked.memberName} has no leader, although member ${leader.memberName} is the leader: it serves only serializable reads.`;
+    const sentence = `Member ${asked.memberName} has no leader, although member ${leader.memberName} is the leader: it serves no writes and no linearizable reads.`;
     const advice = "Send requests to another member. If this persists, check the link between the two and their logs.";
     return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [asked.memberId] })];
   }
-  const sentence = "There is no leader: writes are unavailable, and only serializable reads are served.";
+  const sentence = "There is no leader: writes and linearizable reads are unavailable.";
   const advice = isLost
     ? recoveryAdvice(members)
     : "Wait for the election. If no leader is elected, check the network between the members and their logs.";
@@ -45,7 +45,7 @@ function mayBeCutOff(members: Members): boolean {
 function describeMinority(members: Members): Finding {
   const heard = members.filter(({ silent }) => !silent);
   const away = listed(members.filter((member) => isAway(member, members)));
-  const sentence = `No quorum is reachable from ${listed(heard)}: only serializable reads are served there.`;
+  const sentence = `No quorum is reachable from ${listed(heard)}: writes and linearizable reads are unavailable there.`;
   const advice = `Repeat this with the endpoints of all members, since ${away} may be serving behind a network partition. Start the members that are down. If too many are permanently lost to form a quorum, follow docs/recovery.md.`;
   const about = heard.map(({ memberId }) => memberId);
   return finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about });

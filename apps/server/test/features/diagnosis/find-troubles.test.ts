@@ -165,7 +165,7 @@ describe("a diagnosis", () => {
   it("does not say that the cluster has no leader when only the asked member has none", () => {
     const evidence = buildEvidence({ one: { leader: false }, two: { leader: true } }, { hasLeader: false });
     expect(sentencesOf(evidence)).toEqual([
-      "Member one has no leader, although member two is the leader: it serves only serializable reads.",
+      "Member one has no leader, although member two is the leader: it serves no writes and no linearizable reads.",
     ]);
   });
 

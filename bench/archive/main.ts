@@ -85,7 +85,7 @@ try {
   }
 
   if (steps.includes("requests")) {
-    const month = await countRequests(archive, {
+    const month = await countRequests(archive, all, {
       delayMs: Number(values["delay-ms"]),
       seconds: Number(values.seconds),
     });

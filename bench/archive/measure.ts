@@ -60,28 +60,30 @@ export async function runTool(
   return figures;
 }
 
-/** Starts the archive's member, which uploads a base. If `expires`, it then deletes the oldest one with its segments. */
+/** Starts the archive's member on a copy of its data. `stack` ends it. */
+export async function startMember(
+  stack: AsyncDisposableStack,
+  archive: Generated,
+  { endpoint, limitMiB, flags }: Readonly<{ endpoint: string; limitMiB: number; flags: readonly string[] }>,
+): Promise<MemberProcess> {
+  const work = mkdtempSync(join(tmpdir(), "quorate-archive-"));
+  stack.defer(() => rmSync(work, { recursive: true }));
+  const limit = () => stack.adopt(new ControlGroup({ memoryBytes: limitMiB * mebibyte }), (group) => group.remove());
+  const binary = limitMiB > 0 ? limit().launcher(memberBinary(), join(work, "limited")) : undefined;
+  cpSync(archive.dataDir, join(work, "data"), { recursive: true });
+  const backup = [`--backup-url=${url}`, `--backup-s3-endpoint=${endpoint}`, `--backup-key-file=${archive.keyFile}`];
+  return stack.use(await MemberProcess.launch({ binary, flags: [`--data-dir=${work}/data`, ...backup, ...flags] }));
+}
+
+/** The member starts and uploads a base. If `expires`, it then deletes the oldest one with its segments. */
 export async function runRetention(
   archive: Generated,
-  { endpoint, limitMiB, expires }: Readonly<{ endpoint: string; limitMiB: number; expires: boolean }>,
+  { expires, ...place }: Readonly<{ endpoint: string; limitMiB: number; expires: boolean }>,
 ): Promise<Figures> {
-  using stack = new DisposableStack();
-  const work = stack.adopt(mkdtempSync(join(tmpdir(), "quorate-archive-")), (path) =>
-    rmSync(path, { recursive: true }),
-  );
-  const limit = () => stack.adopt(new ControlGroup({ memoryBytes: limitMiB * mebibyte }), (group) => group.remove());
-  cpSync(archive.dataDir, join(work, "data"), { recursive: true });
-  await using member = await MemberProcess.launch({
-    binary: limitMiB > 0 ? limit().launcher(memberBinary(), join(work, "limited")) : undefined,
-    flags: [
-      `--data-dir=${work}/data`,
-      `--backup-url=${url}`,
-      `--backup-s3-endpoint=${endpoint}`,
-      `--backup-key-file=${archive.keyFile}`,
-      `--backup-retention-count=${archive.bases}`,
-      `--backup-base-interval=${Math.floor((0.9 * archive.hours * 3600) / archive.bases)}s`,
-    ],
-  });
+  await using stack = new AsyncDisposableStack();
+  const baseSeconds = Math.floor((0.9 * archive.hours * 3600) / archive.bases);
+  const flags = [`--backup-retention-count=${archive.bases}`, `--backup-base-interval=${baseSeconds}s`];
+  const member = await startMember(stack, archive, { ...place, flags });
   const end = watch(member.pid);
   const isDone = (): boolean => {
     ok(member.isRunning, `the member has ended:\n${member.log.slice(-3000)}`);

@@ -1,10 +1,11 @@
 // The requests of a month with the default settings, from those of a member under load.
 import { setTimeout } from "node:timers/promises";
+import type { ObjectInfo } from "@quorate/backup";
 import { createClient } from "@quorate/client";
 import { DataGenerator } from "@quorate/tests-data";
-import { MemberProcess } from "@quorate/tests-harness";
+import { until } from "@quorate/tests-harness";
 import type { Generated } from "./generate.ts";
-import { url } from "./minio.ts";
+import { startMember } from "./measure.ts";
 import { serveBucket } from "./mock-bucket.ts";
 import { writesPerSecond } from "./workload.ts";
 
@@ -14,13 +15,20 @@ const prices = { PUT: 0.005, LIST: 0.005, GET: 0.0004, HEAD: 0.0004, DELETE: 0 }
 
 export async function countRequests(
   archive: Generated,
+  files: readonly ObjectInfo[],
   { delayMs, seconds }: Readonly<{ delayMs: number; seconds: number }>,
 ) {
-  await using bucket = await serveBucket(archive.objects, [], delayMs);
-  const flags = [`--backup-url=${url}`, `--backup-s3-endpoint=${bucket.endpoint}`];
-  await using member = await MemberProcess.launch({ flags });
-  await using client = createClient({ endpoints: [member.clientUrl] });
-  await member.waitForLog("uploaded a base snapshot");
+  await using stack = new AsyncDisposableStack();
+  const bucket = stack.use(await serveBucket(archive.objects, files, delayMs));
+  // Bases and deletions are rare, and must not fall into the count.
+  const flags = ["--backup-base-interval=10000h", "--backup-retention-age=20000h"];
+  const member = await startMember(stack, archive, { endpoint: bucket.endpoint, limitMiB: 0, flags });
+  const client = stack.use(createClient({ endpoints: [member.clientUrl] }));
+  await member.waitForLog("uploading backups");
+  // The first run of retention lists the archive as the start has done.
+  const listings = bucket.requests.LIST ?? 0;
+  await until("retention", () => (bucket.requests.LIST ?? 0) >= 2 * listings, { withinMs: 600_000 });
+  await setTimeout(Math.min(seconds, 10) * 1000);
   const data = new DataGenerator(1);
   const before = { ...bucket.requests };
   const beganMs = performance.now();

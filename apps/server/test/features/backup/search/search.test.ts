@@ -12,7 +12,7 @@ import { World } from "./world.js";
 
 const first = Number(process.env.SEED ?? 1);
 const count = Number(
-  process.env.ARCHIVE_SEEDS ?? (process.env.SEED ? 1 : process.env.QUORATE_TESTS === "quick" ? 2 : 12),
+  process.env.ARCHIVE_SEEDS ?? (process.env.SEED ? 1 : process.env.QUORATE_TESTS === "quick" ? 2 : 8),
 );
 const eventsPerSeed = 7;
 

@@ -80,6 +80,18 @@ describe.each([inheritOwner, inheritOwnerInBackground])("%o", (inherit) => {
     expect(paths.map((path) => lstatSync(path).mode & 0o777)).toEqual(expected);
   });
 
+  it("lets the group use a new file beside group-writable data that root itself owns", async () => {
+    const { directory, create } = prepare();
+    for (const path of [directory, join(directory, "db")]) {
+      chownSync(path, self, self === 0 ? 2000 : -1);
+      chmodSync(path, lstatSync(path).mode | 0o060);
+    }
+    const path = create("file");
+    await inherit(path);
+    expect(lstatSync(path).gid).toBe(lstatSync(directory).gid);
+    expect(lstatSync(path).mode & 0o777).toBe(self === 0 ? 0o660 : 0o600);
+  });
+
   it("shares a file with the group of the data, not with that of the directory", async () => {
     const { directory, create } = prepare();
     const database = join(directory, "db");

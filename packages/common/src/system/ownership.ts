@@ -52,6 +52,10 @@ async function findDataInBackground(uid: number, path: string): Promise<Stats | 
   return undefined;
 }
 
+/** The permission bits of the group and of others, as far as these can write the file. */
+const otherWritersOf = ({ mode }: Stats): number =>
+  (mode & constants.S_IWGRP ? 0o070 : 0) | (mode & constants.S_IWOTH ? 0o007 : 0);
+
 /** Linux's flag for a descriptor that only names a file. Closing it does not release the process's locks. */
 const pathOnly = 0o10000000;
 
@@ -61,7 +65,7 @@ const pathOnly = 0o10000000;
  * @returns the file whose owner and group the new one is to get.
  */
 function shareLike(path: string, data: Stats, directory: Stats): Stats {
-  const classes = (data.mode & constants.S_IWGRP ? 0o070 : 0) | (data.mode & constants.S_IWOTH ? 0o007 : 0);
+  const classes = otherWritersOf(data);
   if (classes === 0 || process.platform !== "linux") return directory;
   // A change by name would follow a link that the directory's owner has put there meanwhile.
   const file = openSync(path, pathOnly | constants.O_NOFOLLOW);
@@ -78,7 +82,12 @@ function shareLike(path: string, data: Stats, directory: Stats): Stats {
 /** The directory's owner could have put a link to any of root's files in the place of the new one. */
 function shouldInherit(created: Stats, directory: Stats): boolean {
   const isUnlinked = created.isDirectory() || (created.isFile() && created.nlink === 1);
-  return isUnlinked && created.uid === 0 && directory.uid !== 0 && (directory.mode & stickyBit) === 0;
+  return isUnlinked && created.uid === 0 && (directory.mode & stickyBit) === 0;
+}
+
+/** A service can use root's own data through its group. A model counts only if it is another user's. */
+function mayBeOfService(owner: Stats, model: string | undefined): boolean {
+  return owner.uid !== 0 || (model === undefined && otherWritersOf(owner) !== 0);
 }
 
 /**
@@ -90,7 +99,7 @@ export function inheritOwner(path: string, model?: string): void {
   if (!isRoot()) return;
   ifPermitted(() => {
     const [created, owner] = [lstatSync(path), statSync(model ?? dirname(path))];
-    if (!shouldInherit(created, owner)) return;
+    if (!shouldInherit(created, owner) || !mayBeOfService(owner, model)) return;
     if (model !== undefined) return changeOwner(path, created, owner);
     const data = findDataOf(owner.uid, path);
     if (data !== undefined) changeOwner(path, created, shareLike(path, data, owner));
@@ -103,7 +112,7 @@ export async function inheritOwnerInBackground(path: string, model?: string): Pr
   try {
     // One call at a time, because callers limit how many threads a stalled file system can hold.
     const [created, owner] = [await lstat(path), await stat(model ?? dirname(path))];
-    if (!shouldInherit(created, owner)) return;
+    if (!shouldInherit(created, owner) || !mayBeOfService(owner, model)) return;
     const data = model === undefined ? await findDataInBackground(owner.uid, path) : undefined;
     if (model === undefined && data === undefined) return;
     const { uid, gid } = data === undefined ? owner : shareLike(path, data, owner);

@@ -10,6 +10,8 @@ export type Lineage = Readonly<{
   copyOf: string | undefined;
   /** A later timeline that carries on where this one has ended. */
   replacedBy: string | undefined;
+  /** A timeline that this one has met and does not continue, and that is no copy. Either may have been the intended one. */
+  rivalOf: string | undefined;
 }>;
 
 /** `from` is undefined without a base, and `end` if the segments have not been listed. */
@@ -33,15 +35,21 @@ export function lineageOf(id: string, timelines: readonly Extent[], notes: reado
     return rest.find((other) => isCopyOf(other.id) && originalOf(other.id, rest) === undefined)?.id;
   };
   const knows = (one: string, other: string) => has(one, "after", other) || has(one, "beside", other);
-  const end = timelines.find((one) => one.id === id)?.end;
-  const replaces = ({ id: later, from }: Extent): boolean =>
-    knows(later, id) &&
-    !knows(id, later) &&
-    !has(later, "apart", id) &&
+  const own = timelines.find((one) => one.id === id) ?? { id, from: undefined, end: undefined };
+  const replaces = ({ id: later, from }: Extent, { id: earlier, end }: Extent): boolean =>
+    knows(later, earlier) &&
+    !knows(earlier, later) &&
+    !has(later, "apart", earlier) &&
     from !== undefined &&
     (end === undefined || (end.revision <= from.revision && end.timeMs <= from.timeMs + clockSkewMsMax)) &&
     originalOf(later, timelines) === undefined;
-  return { copyOf: originalOf(id, timelines), replacedBy: timelines.find(replaces)?.id };
+  const isRival = (other: Extent): boolean =>
+    knows(id, other.id) && !replaces(own, other) && originalOf(other.id, timelines) === undefined;
+  return {
+    copyOf: originalOf(id, timelines),
+    replacedBy: timelines.find((later) => replaces(later, own))?.id,
+    rivalOf: timelines.find(isRival)?.id,
+  };
 }
 
 export const isCandidate = ({ copyOf, replacedBy }: Lineage): boolean =>

@@ -46,7 +46,7 @@ export function intendedTimeline(catalog: readonly Timeline[], timelineId: strin
 
 /**
  * Finds the timeline and the bases for a target. Unless `timelineId` names one, copies are left out,
- * and any point but the latest must be in exactly one timeline.
+ * and any point but the latest must be in exactly one timeline, which is the default one or has no rival.
  * @throws ArchiveError "archive/no-such-point", which names the nearest points.
  */
 export function choosePoint(catalog: readonly Timeline[], target: Target, timelineId?: string): Plan {
@@ -70,7 +70,13 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
         : `${wanted} occurs more than once, because the uploader's clock was set back; use --to-revision: ${choices}`,
     );
   }
-  if (matches[0] !== undefined) return planOf(matches[0].timeline, matches[0].range, target);
+  const [match] = matches;
+  if (match !== undefined && match.timeline !== intended && match.timeline.rivalOf !== undefined) {
+    throw refusal(
+      `${wanted} is only in a history that does not continue timeline ${match.timeline.rivalOf}, as after a start on an empty or cloned disk; name it if you want it: ${describeChoice(match.timeline, match.range)}`,
+    );
+  }
+  if (match !== undefined) return planOf(match.timeline, match.range, target);
   const edges = timelines
     .flatMap((timeline) =>
       allRanges(timeline).flatMap(({ from, to }) => [from, to].map((mark) => ({ timeline, mark }))),

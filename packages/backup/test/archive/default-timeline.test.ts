@@ -92,6 +92,17 @@ describe("the default timeline", () => {
     expect(await restore(store)).toEqual(next.state);
   });
 
+  it("does not give a point of the empty cluster by default once the lost data has been restored", async () => {
+    const { store, original } = await withOriginal();
+    const empty = await begin(new History(store, "b", 100), [1, 16]);
+    await begin(new History(store, "c", 200), [40, 44], restored);
+    for (const target of [revision(14), { kind: "timeMs", value: 114_000 } as const]) {
+      await expect(restore(store, target)).rejects.toThrow(`--timeline=${empty.id} has `);
+      expect(await restore(store, target, empty.id)).toEqual(empty.own.stateAt(14));
+    }
+    expect(await restore(store, { kind: "timeMs", value: 11_000 })).toEqual(original.own.stateAt(11));
+  });
+
   it("is in doubt while a later timeline has writes but no base", async () => {
     const { store, original } = await withOriginal();
     const own = new History(store, "b", 100);

@@ -81,7 +81,8 @@ function linesOf(timeline: Timeline, isLatest: boolean): string[] {
   if (copyOf !== undefined) lines.push(`  a copy, or set aside: timeline ${copyOf} takes precedence`);
   else if (!isLatest && isCandidate(timeline))
     lines.push('  one of several that may be the intended one: a restore needs --timeline, or "backup set-default"');
-  for (const { from } of earlierPoints) lines.push(`  daily base at ${describeMark(from)}: --to-index=${from.index}`);
+  for (const { from } of earlierPoints)
+    lines.push(`  daily base at ${describeMark(from)}: --timeline=${id} --to-index=${from.index}`);
   ranges.forEach(({ from, to, bases, segmentCount }, n) => {
     if (n > 0) lines.push("  gap: nothing between these ranges can be restored");
     lines.push(`  ${describeMark(from)} to ${describeMark(to)}, ${segmentCount} segment(s)`);

@@ -119,7 +119,7 @@ describe("an archive of a real member", { timeout: 180_000 }, () => {
     await until("a base", async () => (await backup("now")).code === 0);
     expect((await backup("now")).code).toBe(0);
     const { code, stdout } = await backup("status");
-    const [, timeline = ""] = /"quorateutl backup set-default (--timeline=\w+)"/.exec(stdout) ?? [];
+    const [, timeline = ""] = /"quorateutl backup set-default \S+ (--timeline=\w+)"/.exec(stdout) ?? [];
     expect([code, timeline]).toEqual([1, expect.stringContaining("--timeline=")]);
     await quorateutl(["backup", "set-default", `file://${copy}`, timeline]);
     await until("a good status", async () => (await backup("status")).code === 0);

@@ -29,6 +29,8 @@ export type OwnHistory = Readonly<{
   archivedForm?(entry: Entry): Entry;
   /** A timeline that this member's data has been written to. It is continued even if the log has lost its end. */
   knownTimeline?: string | undefined;
+  /** A segment whose entries this member has applied. A timeline that ends with it counts as known too. */
+  knownEnd?: string | undefined;
   /** Begins a timeline even if one could be continued. */
   startsTimeline?: boolean | undefined;
   /** This data has been backed up before. If it cannot continue a timeline, it may still be the original. */
@@ -113,8 +115,9 @@ async function descendsFrom(archive: Archive, own: OwnHistory, timeline: Timelin
 }
 
 /** Entries beyond the member's own log were written by another cluster. */
-const isKnown = (own: OwnHistory, { id, end }: Timeline): boolean =>
-  id === own.knownTimeline && end.index <= (own.applied?.().index ?? end.index);
+const isKnown = (own: OwnHistory, { id, end, log }: Timeline): boolean =>
+  (id === own.knownTimeline || log.runs.slice(-1).some(({ last }) => last.name === own.knownEnd)) &&
+  end.index <= (own.applied?.().index ?? end.index);
 
 /** @returns undefined if the log cannot tell. */
 async function hasLatestRequest({ metadata, entries }: Segment, own: OwnHistory): Promise<boolean | undefined> {

@@ -38,6 +38,8 @@ export const stateFiles = {
   suspect: { place: "database", name: ".suspect", describes: "member" },
   /** Lets the continuous backup notice a copied directory. */
   location: { place: "database", name: ".location", describes: "member" },
+  /** The last segment of the continuous backup whose entries the member is known to have applied. */
+  archived: { place: "database", name: ".archived", describes: "member" },
   /** The store of the witness that the member has verified with its peer. */
   witness: { place: "database", name: ".witness", describes: "member" },
   /** The scrub schedule and the repair history. */

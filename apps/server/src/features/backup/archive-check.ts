@@ -49,9 +49,11 @@ export class ArchiveCheck {
       const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && source.leadership.isLeader;
       const competitor = await writer.meetOthers(isCurrent, signal);
       if (competitor !== undefined && competitor !== this.#loggedCompetitor)
-        ports.logger.warn(competitorMessage(writer.timeline, competitor));
+        ports.logger.warn(competitorMessage(options.url, writer.timeline, competitor));
       this.#loggedCompetitor = competitor;
-      this.verification = await readVerification({ store: ports.store, key: options.key, signal });
+      // No restore needs the record, and its writer may have used another key or other permissions.
+      const archive = { store: ports.store, key: options.key, signal };
+      this.verification = await readVerification(archive).catch(() => this.verification);
       for (const name of this.verification?.basesToReplace ?? []) writer.discardBase(name);
       for (const kind of ["tail", "base"] as const) await this.#readAgain(kind, writer, signal);
     });
@@ -106,7 +108,7 @@ export class ArchiveCheck {
   }
 }
 
-export const competitorMessage = (own: string, other: string): string =>
+export const competitorMessage = (url: string, own: string, other: string): string =>
   `another cluster also uses this archive or has used it, with timeline ${other}, so this cluster is not restored by default: ` +
-  `if this cluster has the intended data, run "quorateutl backup set-default --timeline=${own}"; ` +
+  `if this cluster has the intended data, run "quorateutl backup set-default ${url} --timeline=${own}"; ` +
   "if it has lost its data, restore the other timeline; if it is a copy, give it its own --backup-url";

@@ -1,5 +1,6 @@
 import type { ArchiveKey, ObjectStore, WriterCheckpoint } from "@quorate/backup";
 import type { Clock, Disk, Logger } from "@quorate/common";
+import type { MemberFiles } from "@quorate/datadir";
 import type { BackupSettings } from "../../config/backup-settings.js";
 import type { BackupSource } from "./backup-port.js";
 import type { AppliedLog } from "./applied-log.js";
@@ -8,6 +9,7 @@ import type { Journal } from "./journal.js";
 export type BackupOptions = Pick<BackupSettings, "url" | "lagMaxMs" | "baseEveryMs" | "retention"> &
   Readonly<{
     key: ArchiveKey | undefined;
+    files: Pick<MemberFiles, "read" | "write">;
     walDirectory: string;
     minLeaseTtlSeconds: number;
     /** After `--force-new-cluster` or on copied data: the old cluster may still exist, so its timeline is left to it. */
@@ -27,6 +29,8 @@ export type Knowledge = {
   checkpoint: WriterCheckpoint | undefined;
   /** When the checkpoint was current, on the monotonic clock. */
   checkpointMs: number;
+  /** The segment that `RecordedEnd` has written, in this run or an earlier one. */
+  recordedEnd: string | undefined;
   /** The last entry that can be restored; 0 if that is unknown. */
   restorable: number;
   startsTimeline: boolean;

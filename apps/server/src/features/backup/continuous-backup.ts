@@ -5,6 +5,7 @@ import { type BackupSource, backupStopMsMax, type MemberBackup } from "./backup-
 import { AppliedLog } from "./applied-log.js";
 import { type BackupContext, type BackupOptions, type BackupPorts, learn, reporter } from "./backup-context.js";
 import { Journal } from "./journal.js";
+import { RecordedEnd } from "./recorded-end.js";
 import { RetriedJob } from "./retried-job.js";
 import { Uploader } from "./uploader.js";
 
@@ -33,6 +34,7 @@ export class ContinuousBackup implements MemberBackup {
   readonly totals = { bytes: 0, segments: 0, bases: 0, failures: 0, gaps: 0 };
   readonly #context: BackupContext;
   readonly #probeJob: RetriedJob;
+  readonly #recordedEnd: RecordedEnd;
   #uploader: Uploader | undefined;
   #timer: Timer | undefined;
   #askDueMs = 0;
@@ -49,12 +51,14 @@ export class ContinuousBackup implements MemberBackup {
     const known = {
       checkpoint: undefined,
       checkpointMs: Number.NEGATIVE_INFINITY,
+      recordedEnd: options.files.read("archived"),
       restorable: 0,
       startsTimeline,
       isEstablished,
       gap: undefined,
     };
     this.#context = { source, options, ports, journal, log, known, totals: this.totals };
+    this.#recordedEnd = new RecordedEnd(this.#context);
     const report = reporter(this.#context, "standby");
     this.#probeJob = new RetriedJob({ timeoutMs: 30_000, retryMs: [1000, 10_000], report }, ports);
   }
@@ -70,6 +74,7 @@ export class ContinuousBackup implements MemberBackup {
     }
     if (this.#uploader !== undefined) this.#uploader.tick();
     else this.#standBy();
+    this.#recordedEnd.tick();
   }
 
   applied(): void {
@@ -128,6 +133,7 @@ export class ContinuousBackup implements MemberBackup {
       uploader.stop();
     }
     this.#uploader = undefined;
+    this.#recordedEnd.write();
     ports.store.close?.();
   }
 

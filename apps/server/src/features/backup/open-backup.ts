@@ -25,8 +25,8 @@ export function openBackup(
     const store = openObjectStore(url, s3);
     flag = `--backup-key-file ${keyFile}`;
     const key = keyFile === undefined ? undefined : parseKey(readFileSync(keyFile));
-    return (source, { files, ...member }, { clock, logger }) => {
-      const location = readDataLocation(files, peerUrls, logger);
+    return (source, member, { clock, logger }) => {
+      const location = readDataLocation(member.files, peerUrls, logger);
       const startsTimeline = member.startsTimeline || location.hasChanged;
       return new ContinuousBackup(
         source,

@@ -101,13 +101,13 @@ export class Uploader {
   }
 
   condition(): Partial<BackupCondition> {
-    const { journal, known } = this.#context;
+    const { journal, known, options } = this.#context;
     const writer = this.#writer;
     const { last, base } = writer ?? {};
     const oldest = writer?.oldest;
     const waiting = journal.firstChangeAfter(known.restorable);
     const { verification } = this.#check;
-    const competitor = writer?.competitor && competitorMessage(writer.timeline, writer.competitor);
+    const competitor = writer?.competitor && competitorMessage(options.url, writer.timeline, writer.competitor);
     const uploadError = this.#logJob.error ?? this.#baseJob.error;
     const archiveError =
       this.#pruneJob.error ?? this.#check.error ?? competitor ?? (this.#hasLost ? lossMessage : undefined);
@@ -190,6 +190,7 @@ export class Uploader {
           isEstablished: known.isEstablished,
           archivedForm: withoutCredentials,
           knownTimeline: known.checkpoint?.timeline,
+          knownEnd: known.recordedEnd,
           resume: isFresh && !startsTimeline ? known.checkpoint : undefined,
           startsTimeline,
         },

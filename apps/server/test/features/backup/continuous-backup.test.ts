@@ -256,6 +256,32 @@ describe("continuous backup", () => {
     expect(await findings()).toEqual(["backup-gap"]);
   });
 
+  it.each(["stopped", "killed"])("keeps its timeline if it is %s in an outage that outlasts the WAL", async (end) => {
+    const options = { ...shortMemory.options, segmentsKept: 1, snapshotCount: 10 };
+    const given = { ...shortMemory, options, members: 1 };
+    const { harness, target, put, pass, stop, condition } = await backedUpCluster(given);
+    const before = await put();
+    await pass(2500);
+    target.fault = () => "full";
+    for (let round = 0; round < 3; round++) await put(30, large).then(() => pass(5100));
+    if (end === "stopped") await stop(1n as MemberId);
+    else await pass(15_000).then(() => harness.cluster.crash(1n as MemberId, "process"));
+    await harness.start(1n as MemberId);
+    const after = await put();
+    target.fault = () => undefined;
+    await pass(8000);
+    expect(condition().error).toBe("");
+    expect((await target.ranges()).map(String)).toEqual([`1,${before},${after},${after}`]);
+  });
+
+  it("does not fail for a record of a verification that it cannot read", async () => {
+    const { target, pass, condition } = await backedUpCluster({ members: 1 });
+    const key = parseKey(Buffer.from("0123456789abcdef".repeat(4)));
+    await writeVerification({ store: target, key }, { timeMs: 7, basesToReplace: [] });
+    await pass(6000);
+    expect(condition()).toMatchObject({ verifiedTimeUs: 0n, error: "" });
+  });
+
   it("uploads bases at the interval and applies the retention limits", async () => {
     const settings = { baseEveryMs: 2000, retention: { ageMs: 0, count: 2 } };
     const { target, put, pass } = await backedUpCluster({ members: 1, settings });

@@ -28,6 +28,7 @@ export type Data = Readonly<{
   entries: readonly Entry[];
   isRestored?: boolean;
   isEstablished?: boolean;
+  recordedEnd?: string | undefined;
 }>;
 
 type Member = {
@@ -55,6 +56,8 @@ export class ModelCluster {
   readonly #isRestored: boolean;
   /** The members whose disks record that they have been part of a timeline. */
   readonly #established: Set<MemberId>;
+  /** The file "archived" of each member. */
+  readonly #recordedEnds: Map<MemberId, string | undefined>;
   #startsTimeline: boolean;
   #leader: Member | undefined;
   #term: number;
@@ -63,12 +66,13 @@ export class ModelCluster {
     world: Surroundings,
     options: Readonly<{ name: string; size: number; data: Data; startsTimeline: boolean }>,
   ) {
-    const { initial, entries, isRestored = false, isEstablished } = options.data;
+    const { initial, entries, isRestored = false, isEstablished, recordedEnd } = options.data;
     this.name = options.name;
     this.ids = Array.from({ length: options.size }, (_, n) => BigInt(n + 1) as MemberId);
     this.#world = world;
     this.#isRestored = isRestored;
     this.#established = new Set(isEstablished ? this.ids : []);
+    this.#recordedEnds = new Map(this.ids.map((id) => [id, recordedEnd]));
     this.#startsTimeline = options.startsTimeline;
     this.#initial = initial;
     this.state = structuredClone(initial);
@@ -96,7 +100,9 @@ export class ModelCluster {
   /** A copy of a member's disk that lacks the last `behind` entries. */
   copy(behind = 0): Data {
     const entries = this.#entries.slice(0, Math.max(0, this.#entries.length - behind));
-    return { initial: this.#initial, entries, isRestored: this.#isRestored, isEstablished: this.#established.size > 0 };
+    const recordedEnd = behind === 0 ? this.#recordedEnds.get(this.ids[0] as MemberId) : undefined;
+    const isEstablished = this.#established.size > 0;
+    return { initial: this.#initial, entries, isRestored: this.#isRestored, isEstablished, recordedEnd };
   }
 
   /** The number of writes up to an entry. */
@@ -147,7 +153,7 @@ export class ModelCluster {
       leader: undefined,
       isCutOff: false,
     };
-    if (isWiped) this.#established.delete(id);
+    if (isWiped) for (const files of [this.#established, this.#recordedEnds]) files.delete(id);
     const disk = new SimulatedDisk({}, { clock, random });
     disk.makeDirectory("/wal");
     const wait = (ms: number) =>
@@ -158,6 +164,10 @@ export class ModelCluster {
     const options = {
       ...settings,
       url: "s3://bucket",
+      files: {
+        read: () => this.#recordedEnds.get(id),
+        write: async (_: string, text: string | undefined) => void this.#recordedEnds.set(id, text),
+      },
       walDirectory: "/wal",
       minLeaseTtlSeconds: 2,
       heldBytesMax: random.pick([500, 1 << 20]),

@@ -1,0 +1,33 @@
+import type { BackupContext } from "./backup-context.js";
+
+const writeEveryMs = 30_000;
+
+/**
+ * Keeps on disk the name of the last segment whose entries this member is known to have applied. If the
+ * archive still ends there, the name identifies the member's timeline after a restart. The log cannot do that
+ * once a snapshot has replaced it, or once an outage of the target has outlasted it.
+ */
+export class RecordedEnd {
+  readonly #context: BackupContext;
+  #dueMs = 0;
+
+  constructor(context: BackupContext) {
+    this.#context = context;
+  }
+
+  tick(): void {
+    if (this.#context.ports.clock.monotonicMs() >= this.#dueMs) this.write();
+  }
+
+  write(): void {
+    const { known, journal, options, ports } = this.#context;
+    const tail = known.checkpoint?.tail;
+    if (tail === undefined || tail.name === known.recordedEnd || tail.at.index > journal.last.index) return;
+    known.recordedEnd = tail.name;
+    this.#dueMs = ports.clock.monotonicMs() + writeEveryMs;
+    options.files.write("archived", tail.name).catch(({ message: error }: Error) => {
+      known.recordedEnd = undefined;
+      ports.logger.warn("cannot record the end of the backup", { error });
+    });
+  }
+}

@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { overlapsMax } from "../../src/archive/log-summary.js";
@@ -36,7 +37,7 @@ describe("a large archive", () => {
           yield { name: segmentName(timeline, at, at.index - (n % 50 === 0 ? 12 : 9), "00000000"), bytes: 1 };
         }
       },
-    } as ObjectStore;
+    } as unknown as ObjectStore;
     const [{ log, bytes } = { log: undefined, bytes: 0 }] = await readCatalog({ store });
     expect([bytes, log?.runs.length, log?.marks.at(-1)?.ordinal]).toEqual([count, 1, count]);
     expect(log?.marks.length).toBeLessThan(count / 59);
@@ -73,9 +74,9 @@ describe("a large archive", () => {
     const { store } = await withSegments(3);
     const reversed = {
       async *list(prefix: string) {
-        yield* (await Array.fromAsync(store.list(prefix))).reverse();
+        yield* (await Readable.from(store.list(prefix)).toArray()).reverse();
       },
-    } as ObjectStore;
+    } as unknown as ObjectStore;
     await expect(readCatalog({ store: reversed })).rejects.toThrow("does not list objects in ascending order");
   });
 });

@@ -37,8 +37,6 @@ const screens: readonly Screen[] = [
 ];
 
 const healthEveryMs = 3000;
-/** Reading permissions costs entries in the log, so it is rarer. Opening a screen reads them too. */
-const rightsEveryMs = 10_000;
 const tokenEveryMs = 60_000;
 const noticeMs = 6000;
 
@@ -54,8 +52,9 @@ export function Shell() {
   });
   const needsLogin = connection.needsLogin.value;
   usePolled((stop) => session.refresh(stop), {
-    everyMs: needsLogin ? healthEveryMs : rightsEveryMs,
-    againOn: [route.value.screen],
+    // Reading permissions costs entries in the log, so it is not repeated while nothing happens.
+    everyMs: needsLogin ? healthEveryMs : undefined,
+    againOn: [route.value.screen, health.authRevision.value],
   });
   const looked = usePolled((stop) => health.refresh(stop), { everyMs: healthEveryMs });
   useEffect(() => {

@@ -1,8 +1,8 @@
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 import type { AskOptions, Connection, Member } from "./connection.js";
 import { needsToken, Refusal } from "./gateway.js";
 import type { StatusAnswer, WireMember } from "./messages.js";
-import { readHistogram, readRedundancy, readVersion } from "./metrics-text.js";
+import { readAuthRevision, readHistogram, readRedundancy, readVersion } from "./metrics-text.js";
 
 /** How a member answered at one moment: in milliseconds, or not at all. */
 export type Sample = Readonly<{ atMs: number; tookMs: number | undefined }>;
@@ -21,6 +21,7 @@ export type MemberHealth = Readonly<{
   version: string | undefined;
   /** Undefined without a witness. It comes from the metrics, because only root may ask for a diagnosis. */
   isRedundant: boolean | undefined;
+  authRevision: number | undefined;
   /** Mean time to each other member and back, by their ids, in milliseconds. */
   roundTripsMs: ReadonlyMap<string, number>;
 }>;
@@ -35,6 +36,8 @@ type Totals = ReadonlyMap<string, Readonly<{ sum: number; count: number }>>;
 /** Asks all members how they are, as long as the page is open. */
 export class Health {
   readonly members = signal<readonly MemberHealth[]>([]);
+  /** Changes when users or roles do. It comes from the metrics, because every request of the Auth service costs a log entry. */
+  readonly authRevision = computed(() => Math.max(0, ...this.members.value.map((one) => one.authRevision ?? 0)));
   readonly #connection: Connection;
   readonly #totals = new Map<string, Totals>();
   #turn = 0;
@@ -104,6 +107,7 @@ export class Health {
       samples: [...(before?.samples ?? []), { atMs: Date.now(), tookMs }].slice(-samplesMax),
       version: metrics === undefined ? before?.version : readVersion(metrics),
       isRedundant: metrics === undefined ? before?.isRedundant : readRedundancy(metrics),
+      authRevision: metrics === undefined ? before?.authRevision : readAuthRevision(metrics),
       roundTripsMs: metrics === undefined ? lastRoundTrips : this.#roundTrips(member.id, metrics),
     };
   }

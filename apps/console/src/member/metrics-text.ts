@@ -25,3 +25,9 @@ export function readVersion(text: string): string | undefined {
   const [version, commit] = [/version="([^"]+)"/, /commit="([^"]+)"/].map((label) => label.exec(labels)?.[1]);
   return commit === undefined ? version : `${version}+${commit}`;
 }
+
+/** The revision of the auth store, which rises with every change of users or roles, and when authentication is disabled. */
+export function readAuthRevision(text: string): number | undefined {
+  const value = /^etcd_debugging_auth_revision (\S+)/m.exec(text)?.[1];
+  return value === undefined ? undefined : Number(value);
+}

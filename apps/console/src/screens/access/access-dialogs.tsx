@@ -181,7 +181,8 @@ function Credentials({ user, onClose }: { user?: string; onClose: () => void }) 
 }
 
 function GiveRole({ user, roles, onClose }: { user: User; roles: readonly Role[]; onClose: () => void }) {
-  const missing = roles.map(({ name }) => name).filter((name) => !user.roles.includes(name));
+  // The choices stay as they were when the dialog was opened.
+  const [missing] = useState(() => roles.map(({ name }) => name).filter((name) => !user.roles.includes(name)));
   const [role, setRole] = useState(missing[0] ?? "");
   return (
     <Simple

@@ -14,10 +14,10 @@ import { type Role, readAccess, type User } from "./read-access.js";
 
 /** Users, roles, what they may, and whether one of them may do something to a key. */
 export function AccessScreen() {
-  const { connection, session, isReadOnly } = useApp();
+  const { connection, session, health, isReadOnly } = useApp();
   const [asked, setAsked] = useState<AccessAction>();
   const { value, error, askAgain } = usePolled(() => readAccess(connection.ask.bind(connection), session.user.value), {
-    againOn: [session.rights.value],
+    againOn: [session.rights.value, health.authRevision.value],
   });
   const mayChange = !isReadOnly.value && session.rights.value.isRoot && value?.isWhole === true;
   return (

@@ -7,13 +7,12 @@ import { usePolled } from "../../parts/polled.js";
 
 type Alarm = Readonly<{ memberID?: string; alarm?: string }>;
 
-const alarmsEveryMs = 5000;
-
 /** Alarms that are raised, what each means, and how it is ended. */
 export function AlarmList({ mayChange }: { mayChange: boolean }) {
   const { connection, health } = useApp();
-  // To ask for alarms costs an entry in the log of every member, so it waits until a member speaks of one.
-  const isRaised = health.members.value.some(({ status }) => (status?.errors ?? []).length > 0);
+  // Listing the alarms costs a log entry, so it happens only when the errors in the members' status change.
+  const errors = [...new Set(health.members.value.flatMap(({ status }) => status?.errors ?? []))].sort().join();
+  const isRaised = errors !== "";
   const [asked, setAsked] = useState<Alarm>();
   const { value: alarms = [], askAgain } = usePolled(
     async (signal): Promise<readonly Alarm[]> => {
@@ -25,7 +24,7 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
       );
       return answer.alarms ?? [];
     },
-    { everyMs: isRaised ? alarmsEveryMs : undefined, about: [isRaised] },
+    { about: [isRaised], againOn: [errors] },
   );
   const nameOf = (id: string | undefined): string =>
     connection.members.value.find((member) => member.id === id)?.name ?? BigInt(id ?? 0).toString(16);

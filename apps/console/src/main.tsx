@@ -16,6 +16,7 @@ const root = document.getElementById("page") ?? document.body;
 let app: App | undefined;
 
 keepFocusIn(root);
+addEventListener("securitypolicyviolation", ({ blockedURI }) => connection.noteBlocked(blockedURI));
 // Everything that was loaded or typed belongs to one user, so the page is built anew for the next.
 page.session.user.subscribe(() => {
   render(null, root);

@@ -1,13 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { MemberProcess } from "@quorate/tests-harness";
+import { dirname, join } from "node:path";
+import { MemberProcess, memberBinary } from "@quorate/tests-harness";
 import { expect, it, onTestFinished } from "vitest";
 import { chromiumPath, findBarriers, openBrowser, takePicture, visit } from "../src/chromium.js";
 
 // It needs Chromium, which `.ci/run tools` installs.
 it.skipIf(chromiumPath === undefined)(
-  "shows the restorable range, the lag and the errors of a backup (needs Chromium)",
+  "shows the restorable range, the lag, the verification and the errors of a backup (needs Chromium)",
   async () => {
     const archive = mkdtempSync(join(tmpdir(), "quorate-archive-"));
     onTestFinished(() => rmSync(archive, { recursive: true, force: true }));
@@ -27,7 +28,21 @@ it.skipIf(chromiumPath === undefined)(
     await fact("Restorable to", /^Revision 2 · /);
     await fact("Lag", /^0\.0 s \(limit \d+ s\)$/);
     await fact("Archive", `file://${archive} · not encrypted`);
+    await fact("Verified", "never");
     expect(await panel.locator(".problem").count()).toBe(0);
+
+    const verify = () =>
+      spawnSync(join(dirname(memberBinary()), "quorateutl"), ["backup", "verify", `file://${archive}`]);
+    verify();
+    await fact("Verified", / · passed$/);
+    const files = readdirSync(archive, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
+    for (const { parentPath, name } of files.filter((one) => /base/.test(join(one.parentPath, one.name)))) {
+      const bytes = readFileSync(join(parentPath, name));
+      writeFileSync(join(parentPath, name), bytes.fill(0xa5, bytes.length >> 1, (bytes.length >> 1) + 8));
+    }
+    verify();
+    await fact("Verified", / · failed$/);
+    await panel.getByText(/^The last verification has failed, so not every point may be restorable: ./).waitFor();
 
     rmSync(archive, { recursive: true });
     writeFileSync(archive, "not a directory");
@@ -38,5 +53,5 @@ it.skipIf(chromiumPath === undefined)(
     rmSync(archive);
     expect([...problems, ...(await findBarriers(page))]).toEqual([]);
   },
-  120_000,
+  240_000,
 );

@@ -1,7 +1,7 @@
 import type { MemberProcess } from "@quorate/tests-harness";
 import { beforeAll, describe, expect, it } from "vitest";
-import { chromiumPath, takePicture } from "../src/chromium.js";
-import { base64, quickLogins } from "../src/cluster.js";
+import { chromiumPath, openBrowser, takePicture, visit } from "../src/chromium.js";
+import { base64, ConsoleCluster, quickLogins } from "../src/cluster.js";
 import { logIn, open, press, see } from "../src/steps.js";
 import { useConsole } from "./use-console.js";
 
@@ -37,6 +37,8 @@ describe.skipIf(chromiumPath === undefined)("the console while members fail", ()
     for (const { clientUrl } of [member(2), member(3)]) await page.route(`${clientUrl}/**`, (route) => route.abort());
     await see(page, "1 of 3 voting members are reachable from this browser.");
     expect(await page.getByText("writes are unavailable").count()).toBe(0);
+    await press(page.getByRole("region", { name: "m3" }), "Remove");
+    await see(page, "This browser reaches only 1 of them. If the others are down,");
   });
 
   it("describes a dead member and a lost quorum, and then their end", async () => {
@@ -96,3 +98,23 @@ describe.skipIf(chromiumPath === undefined)("the console while members fail", ()
     await expect.poll(() => page.locator("a.event .name").allTextContents()).toEqual(["after", "before"]);
   });
 });
+
+// Without a browser there is nothing to use the page with.
+it.skipIf(chromiumPath === undefined)(
+  "offers a reload for a member that was added after the page was loaded",
+  async () => {
+    await using cluster = await new ConsoleCluster({ size: 1 }).launch();
+    await using browser = await openBrowser();
+    const { page } = await visit(browser, cluster.url);
+    await see(page, "The leader is");
+    const newcomer = await cluster.prepareNewcomer();
+    await cluster.call("cluster/member/add", { peerURLs: [newcomer.advertisedPeerUrl], isLearner: true });
+    newcomer.start();
+    const card = page.getByRole("region", { name: "m2" });
+    await see(card, "reload the page");
+    expect(await card.textContent()).not.toContain("may be down");
+    await takePicture(page, "added-member");
+    await press(card, "Reload");
+    await card.getByRole("button", { name: "Defragment" }).waitFor();
+  },
+);

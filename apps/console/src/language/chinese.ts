@@ -82,6 +82,9 @@ export const chinese: Readonly<Record<string, string>> = {
   "One more failure loses the quorum and stops writes.": "再有一个成员失效，写入就会停止。",
   "A voting member counts towards the quorum before it has any data: the quorum becomes {majority} of {voters} immediately. If its address is wrong, it has to be removed again.":
     "它在还没有数据时就立即参与投票：一经添加，每次写入就需要 {voters} 个成员中的 {majority} 个；如果地址有误，只能再将它移除。",
+  "The page's security policy does not list {url}. If this address is new, reload the page.":
+    "页面的安全策略未列出 {url}。如果这是新地址，请重新加载页面。",
+  Reload: "重新加载",
   "This browser cannot reach the member at {url}. It may be down, or reachable only from another network.":
     "此浏览器通过 {url} 得不到它的响应。它可能已停止，或只能从别处访问。",
   "The member has not advertised any client URLs.": "它没有公布客户端访问地址。",
@@ -133,8 +136,8 @@ export const chinese: Readonly<Record<string, string>> = {
   "Older revisions": "更早的版本",
   "Key or prefix": "单个键或多个键",
   "Only users with the role root may change the cluster.": "只有拥有 root 角色的用户才能更改集群。",
-  "Reachable among them: {left}. Removing this member would lose the quorum. Recover another member first.":
-    "目前其中只有 {left} 个响应：没有该成员将无法写入。请先恢复另一个成员。",
+  "This browser reaches only {left} of them. If the others are down, removing this member loses the quorum, so recover one of them first.":
+    "此浏览器只能访问其中 {left} 个。如果其余成员已停止，移除此成员将失去法定人数，请先恢复其中一个。",
   Password: "密码",
   Pause: "暂停",
   "Paused. {count} new {count|event|events}.": "已暂停。此后又有 {count} 个事件。",
@@ -323,6 +326,12 @@ export const chinese: Readonly<Record<string, string>> = {
   encrypted: "已加密",
   "not encrypted": "未加密",
   Uploader: "上传成员",
+  Verified: "上次验证",
+  never: "从未",
+  passed: "通过",
+  failed: "失败",
+  "The last verification has failed, so not every point may be restorable: {failure}":
+    "上次验证失败，部分时间点可能无法恢复：{failure}",
   "Database size": "数据库大小",
   "In use": "使用中",
   "Quota used": "配额用量",

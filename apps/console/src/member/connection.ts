@@ -58,6 +58,8 @@ export class Connection {
   readonly needsLogin = signal(false);
   /** Set while the members refuse the browser's client certificate. */
   readonly needsCertificate = signal(false);
+  /** Origins that the page's security policy has refused. It lists the members that were known when the page was loaded. */
+  readonly blockedOrigins = signal<ReadonlySet<string>>(new Set());
   readonly token = signal<string | undefined>(undefined);
 
   /** Where a member is asked, or undefined when it has told no URL. */
@@ -142,6 +144,11 @@ export class Connection {
   noteRecovery(origin: string | undefined): void {
     const link = this.link.value;
     if (link.kind === "moved" && link.from === origin) this.link.value = { kind: "connected" };
+  }
+
+  noteBlocked(url: string): void {
+    const origin = this.members.value.map((one) => this.originOf(one)).find((one) => one && url.startsWith(`${one}/`));
+    if (origin !== undefined) this.blockedOrigins.value = new Set(this.blockedOrigins.value).add(origin);
   }
 
   learn(members: readonly WireMember[]): void {

@@ -92,6 +92,8 @@ export type BackupState = Readonly<{
   gap_before_revision?: string;
   oldest_revision?: string;
   oldest_time_us?: string;
+  verified_time_us?: string;
+  verification_failure?: string;
 }>;
 
 /** What a diagnosis says of one member. Silent members, etcd and Quorate 0.1.0 report no version. */

@@ -10,6 +10,9 @@ export function BackupPanel({ members }: { members: readonly MemberCondition[] }
   const uploader = uploaders.find(({ leader }) => leader) ?? uploaders[0];
   const errors = members.flatMap(errorsOf);
   if (uploader === undefined) errors.push(say("No member uploads: there is no leader, or it has no --backup-url."));
+  const failure = uploader?.backup?.verification_failure;
+  if (failure !== undefined)
+    errors.push(say("The last verification has failed, so not every point may be restorable: {failure}", { failure }));
   return (
     <section class="backup" aria-label={say("Backup")}>
       <h2>{say("Backup")}</h2>
@@ -66,6 +69,8 @@ function Facts({ name, backup }: { name: string; backup: BackupState }) {
         {backup.base_bytes === undefined ? "" : ` · ${sayBytes(Number(backup.base_bytes))}`}
         {backup.base_pending === true ? ` · ${say("a new one is pending")}` : ""}
       </dd>
+      <dt>{say("Verified")}</dt>
+      <dd class={backup.verification_failure === undefined ? "" : "failed"}>{verificationOf(backup)}</dd>
       <dt>{say("Archive")}</dt>
       <dd>
         {backup.url} · {backup.encrypted === true ? say("encrypted") : say("not encrypted")}
@@ -74,6 +79,11 @@ function Facts({ name, backup }: { name: string; backup: BackupState }) {
       <dd>{name}</dd>
     </dl>
   );
+}
+
+function verificationOf({ verified_time_us: timeUs, verification_failure: failure }: BackupState): string {
+  if (timeUs === undefined) return say("never");
+  return `${sayTime(Number(timeUs) / 1000)} · ${failure === undefined ? say("passed") : say("failed")}`;
 }
 
 function pointOf(revision: string | undefined, timeUs: string | undefined): string {

@@ -187,18 +187,7 @@ function MemberCard({ health, version, ask }: CardProps) {
           <span class="tag">{say("Serves this page")}</span>
         ) : undefined}
       </header>
-      {isAnswering ? undefined : (
-        <p class="problem">
-          {origin === undefined
-            ? say("The member has not advertised any client URLs.")
-            : say(
-                "This browser cannot reach the member at {url}. It may be down, or reachable only from another network.",
-                {
-                  url: origin || location.origin,
-                },
-              )}
-        </p>
-      )}
+      {isAnswering ? undefined : <Silence origin={origin} />}
       {needsToken(refusal) ? (
         <p class="faint">
           {say("The member responds, but does not know your login, for example because it has restarted.")}{" "}
@@ -254,6 +243,27 @@ function MemberCard({ health, version, ask }: CardProps) {
         </footer>
       )}
     </section>
+  );
+}
+
+/** Why a member has not responded, as far as the page knows. */
+function Silence({ origin }: { origin: string | undefined }) {
+  const { blockedOrigins } = useApp().connection;
+  if (origin === undefined) return <p class="problem">{say("The member has not advertised any client URLs.")}</p>;
+  const url = origin || location.origin;
+  return blockedOrigins.value.has(origin) ? (
+    <p class="faint">
+      {say("The page's security policy does not list {url}. If this address is new, reload the page.", { url })}{" "}
+      <button type="button" class="link" onClick={() => location.reload()}>
+        {say("Reload")}
+      </button>
+    </p>
+  ) : (
+    <p class="problem">
+      {say("This browser cannot reach the member at {url}. It may be down, or reachable only from another network.", {
+        url,
+      })}
+    </p>
   );
 }
 

@@ -110,7 +110,7 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
           {voters > 0 && left < majorityOf(voters) ? (
             <p class="problem">
               {say(
-                "Reachable among them: {left}. Removing this member would lose the quorum. Recover another member first.",
+                "This browser reaches only {left} of them. If the others are down, removing this member loses the quorum, so recover one of them first.",
                 { left },
               )}
             </p>

@@ -44,6 +44,13 @@ export class ListingPage {
     this.rest = Buffer.concat([...rest, bytes.subarray(at)]);
   }
 
+  /** Frees the bytes. The garbage collector would let 64 MiB of pages pile up. */
+  release(): void {
+    const { buffer, length } = this.#bytes;
+    // A small buffer is part of Node's pool.
+    if (buffer.byteLength === length) (buffer as ArrayBuffer).transfer(0);
+  }
+
   /** The objects in the server's order. Their names are whole keys. */
   *[Symbol.iterator](): Generator<ObjectInfo> {
     const places = this.#places;

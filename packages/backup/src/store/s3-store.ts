@@ -190,6 +190,7 @@ export class S3Store implements ObjectStore {
         const name = key.slice(this.#prefix.length);
         if (name > after) yield { name, bytes };
       }
+      page.release();
       ContinuationToken = hasMore ? next : undefined;
     } while (ContinuationToken !== undefined);
   }

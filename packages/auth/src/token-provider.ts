@@ -26,8 +26,6 @@ export interface TokenProvider {
    * before it can say that the token is not valid.
    */
   entryOf(token: string): LogIndex | undefined;
-  /** @deprecated Tokens have no marks, and this is never called. */
-  markOf?(token: string): string | undefined;
   /** The password has changed or the user is gone: tokens made for it before end, where that is possible. */
   endUser(user: string): void;
   /** Ends all tokens, where that is possible. */

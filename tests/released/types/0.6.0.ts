@@ -603,7 +603,6 @@ export type Checks = [
   Fits<OldUser & Exempt<auth.User, "0.6.0 auth.User">, auth.User>, Fits<Provides<auth.User & Exempt<OldUser, "0.6.0 auth.User">, OldUser>, OldUser>,
   Fits<OldSimpleTokensOptions & Exempt<auth.SimpleTokensOptions, "0.6.0 auth.SimpleTokensOptions">, auth.SimpleTokensOptions>, Fits<Provides<auth.SimpleTokensOptions & Exempt<OldSimpleTokensOptions, "0.6.0 auth.SimpleTokensOptions">, OldSimpleTokensOptions>, OldSimpleTokensOptions>,
   Fits<OldLogin & Exempt<auth.Login, "0.6.0 auth.Login">, auth.Login>, Fits<Provides<auth.Login & Exempt<OldLogin, "0.6.0 auth.Login">, OldLogin>, OldLogin>,
-  Fits<OldTokenProvider & Exempt<auth.TokenProvider, "0.6.0 auth.TokenProvider">, auth.TokenProvider>, Fits<Provides<auth.TokenProvider & Exempt<OldTokenProvider, "0.6.0 auth.TokenProvider">, OldTokenProvider>, OldTokenProvider>,
   Fits<OldWritten & Exempt<backup.Written, "0.6.0 backup.Written">, backup.Written>, Fits<Provides<backup.Written & Exempt<OldWritten, "0.6.0 backup.Written">, OldWritten>, OldWritten>,
   Fits<OldBatchMark & Exempt<backup.BatchMark, "0.6.0 backup.BatchMark">, backup.BatchMark>, Fits<Provides<backup.BatchMark & Exempt<OldBatchMark, "0.6.0 backup.BatchMark">, OldBatchMark>, OldBatchMark>,
   Fits<OldArchive & Exempt<backup.Archive, "0.6.0 backup.Archive">, backup.Archive>, Fits<Provides<backup.Archive & Exempt<OldArchive, "0.6.0 backup.Archive">, OldArchive>, OldArchive>,

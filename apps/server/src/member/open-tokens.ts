@@ -46,7 +46,7 @@ function refreshed(
   tokens: JwtTokens,
   first: { files: KeyFiles; paths: JwtKeyPaths },
   { clock, logger, readFile }: { clock: Clock; logger: Logger; readFile: ReadFile },
-): Required<Omit<TokenProvider, "markOf">> {
+): Required<TokenProvider> {
   let { files } = first;
   let nextLookMs = clock.monotonicMs() + lookMs;
   let lastProblem: string | undefined;

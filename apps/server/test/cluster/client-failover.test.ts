@@ -332,6 +332,21 @@ describe("a member with healthy links", () => {
     expect([await load(2500), causeAt(at)]).toEqual([[at], "disk-stalled"]);
   });
 
+  it.each([
+    [200, false],
+    [1500, true],
+  ])("moves a keep-alive stream only if its links are too slow for renewals (%i ms)", async (delayMs, isMoved) => {
+    const { at, around, load, open } = await started();
+    const keepAlive = open("Lease/LeaseKeepAlive", go(["hasleader", "true"]));
+    // A sudden delay would look like a cut link.
+    for (let ms = 50; ms <= delayMs; ms += 50) {
+      around(at, { delayMs: ms });
+      await load(200);
+    }
+    expect(await load(3000)).toEqual([at]);
+    expect(keepAlive.status?.message).toBe(isMoved ? refusal.message : undefined);
+  });
+
   it("keeps and accepts keep-alive streams while only its disk is stalled", async () => {
     const { cluster, at, load, open, watch } = await started();
     const keepAlive = () => open("Lease/LeaseKeepAlive", go(["hasleader", "true"]));

@@ -49,8 +49,10 @@ function findCause(view: View): ServiceCause {
   if (hasHealthyPeer(view, thresholds.link.idleProbe)) {
     const isStalled = stall.cause === "database" || (stall.cause === "log" && isSpared(isConnected));
     if (isStalled && hasHealthyPeer(view, thresholds.link.cut)) return "disk-stalled";
-    if (lagMs > (unavailableMs > 0 ? time.brief : time.pause) * timing.periodMs) return "catching-up";
-    if (link?.grade === "slow" && isSpared(isUsable)) return "slow-link";
+    const isBehind = lagMs > (unavailableMs > 0 ? time.brief : time.pause) * timing.periodMs;
+    // A link that is too slow explains the lag, and delays lease renewals too.
+    if (link?.grade === "slow" && isSpared(isUsable) && (link.isTooSlow || !isBehind)) return "slow-link";
+    if (isBehind) return "catching-up";
     if (view.isDiskFull) return "disk-full";
   }
   return "none";

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "@quorate/common";
 import type { Fault } from "@quorate/state-machine";
 import type { CallInfo, PeerInfo } from "@quorate/transport";
-import { ServiceLevel } from "../../core/contract/service-level.js";
+import { type ServiceCause, ServiceLevel } from "../../core/contract/service-level.js";
 import { thresholds } from "../../core/contract/thresholds.js";
 import { type RefusableCall, type Refusals, tryAnother } from "./refusals.js";
 import { RefusedConnection } from "./refused-connection.js";
@@ -13,6 +13,8 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   ["/etcdserverpb.Lease/LeaseKeepAlive", ServiceLevel.movingKeepAlives],
   [watchPath, ServiceLevel.movingWatches],
 ]);
+/** Renewals need neither this member's disk nor its log, only a way to the leader. */
+const renewalCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "slow-link"]);
 const sweepMs = 1000;
 /** Keep-alive streams are sent away for `lastsMs`, which is two retries of the Go client, and at most once in `restMs`. */
 const keepAliveMove = { lastsMs: 1200, restMs: 30_000 };
@@ -132,10 +134,9 @@ export class StreamFailover {
   }
 
   #movesStream(call: RefusableCall): boolean {
-    // Renewals need neither this member's disk nor its log, only a way to the leader.
     const { cause } = this.#refusals.service;
     const isKeepAlive = call.path !== watchPath;
-    if (isKeepAlive && cause !== "no-quorum" && cause !== "no-leader") return false;
+    if (isKeepAlive && !renewalCauses.has(cause)) return false;
     // With a token, the Go client has to log in before it opens a stream again, which can fail or outlast a lease.
     if (retryHabitOf(call) === "retries" && (hasToken(call) || (isKeepAlive && this.#keepsKeepAlive(call))))
       return false;

@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import { Links } from "../../src/core/availability/links.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 import { faulty } from "../support/faulty-cluster.js";
+import { encodeRequest, pathOf } from "../support/method-codec.js";
 
 const mustStart = clusters();
 const cut = { isCut: true };
@@ -209,6 +210,19 @@ describe("the leadership stays", () => {
     }
     await cluster.until(() => puts.every(({ status }) => status !== undefined));
     expect([puts.map(({ status }) => status?.code), elections()]).toEqual([puts.map(() => 0), 0]);
+  });
+
+  it("behind saturated links if a stalled disk leaves the others no quorum, and renews leases meanwhile", async () => {
+    const { harness, cluster, leader, followers, around, load, elections } = await faulty(await mustStart());
+    await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: 10n });
+    around(leader, { bytesPerSecond: 5000, hasUrgentLane: true });
+    cluster.machine(followers[1]).disk.stall();
+    const renewals = harness.stream(leader, pathOf("Lease/LeaseKeepAlive"));
+    for (let second = 0; second < 12; second++) {
+      renewals.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
+      await load(1000);
+    }
+    expect([renewals.sentMessages, harness.leader, elections()]).toEqual([12, leader, 0]);
   });
 
   it("while large values fill the links", async () => {

@@ -14,6 +14,7 @@ import {
   isUsable,
   leaderLink,
   mayOthersBeQuorum,
+  mayVote,
   ownReach,
   reachesQuorum,
   reachOf,
@@ -71,11 +72,12 @@ export function isLeaderUnusable(view: View): boolean {
   const link = leaderLink(view);
   // A bypass takes away the election timeout, so the backoff must not keep such a leader.
   if (link === undefined || !(link.isBypassed || (link.isTooSlow && !view.isBackingOff))) return false;
+  if (view.stall.isLogOverdue) return false;
   // The first padded probe that is overdue shows that the followers' own links may drop large packets too.
   const passes = link.isTooSlow ? isUsable : isGood;
   return reachesQuorum(
     view,
-    (grade, { status }) => passes(grade) && !isUsable(status?.links.get(link.id) ?? "unknown"),
+    (grade, peer) => passes(grade) && mayVote(peer) && !isUsable(peer.status?.links.get(link.id) ?? "unknown"),
   );
 }
 
@@ -146,10 +148,14 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
   return unsteady === undefined ? undefined : change(unsteady, "cut-link", time.window);
 }
 
-/** The voters that a peer reaches, unless the other end of a link has recently said otherwise. Each end sees only some losses. */
+/**
+ * The voters that a peer reaches, unless the other end of a link has recently said otherwise, because each end sees only
+ * some losses. A voter that cannot store entries is of no use to it.
+ */
 function confirmedReach(view: View, peer: LinkView, passes: (grade: LinkGrade) => boolean): MemberId[] {
   const isDenied = (voter: MemberId): boolean => {
     const other = view.links.find(({ id, ageMs }) => id === voter && ageMs <= view.timing.periodMs);
+    if (other !== undefined && !mayVote(other)) return true;
     const grade = voter === view.self ? peer.grade : other?.status?.links.get(peer.id);
     return grade !== undefined && !passes(grade);
   };

@@ -60,6 +60,11 @@ export class DiskStall implements Stall {
     return this.#waitTicks * this.#timing.heartbeatMs;
   }
 
+  /** True before the wait counts as a stall, because the other members decide on a new leader sooner than that. */
+  get isLogOverdue(): boolean {
+    return this.#log.diskTicks >= thresholds.time.brief * this.#timing.electionTicks;
+  }
+
   get longestWaitMs(): number {
     return Math.max(this.#longestTicks.current, this.#longestTicks.previous) * this.#timing.heartbeatMs;
   }

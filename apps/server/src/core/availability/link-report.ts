@@ -23,6 +23,8 @@ export type MemberStatus = Readonly<{
   isUnlimited: boolean;
   /** It commits without the other voter, after a claim at their witness. */
   isAlone?: boolean;
+  /** A write to its WAL is overdue, so it could neither vote for another leader nor store that leader's entries. */
+  isLogOverdue?: boolean;
   appliedIndex: number;
   /** The last term whose leader it knows to have stepped down, or has given up; 0 if none. */
   endedTerm: number;
@@ -67,8 +69,9 @@ const flag = {
   spareCpu: 64,
   unlimited: 128,
 };
-/** The flags are full, so this one is set in the grade of each link. Release 0.5 then reads the grade as unknown. */
-const aloneBit = 128;
+/** The flags are full, so these are set in the grade of each link. A release that lacks one reads the grade as unknown. */
+const gradeFlag = { alone: 128, logOverdue: 64 };
+const gradeBits = 63;
 const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
 const numberBytes = 6;
 const linkBytes = 9;
@@ -92,9 +95,9 @@ export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }:
   out.writeUIntBE(status.appliedIndex % 2 ** 48, at.applied, numberBytes);
   out.writeUIntBE(status.endedTerm % 2 ** 48, at.ended, numberBytes);
   let next = at.links;
-  const alone = status.isAlone === true ? aloneBit : 0;
+  const gradeFlags = (status.isAlone ? gradeFlag.alone : 0) | (status.isLogOverdue ? gradeFlag.logOverdue : 0);
   for (const [member, grade] of status.links)
-    next = out.writeUInt8(linkGrades.indexOf(grade) | alone, out.writeBigUInt64BE(member, next));
+    next = out.writeUInt8(linkGrades.indexOf(grade) | gradeFlags, out.writeBigUInt64BE(member, next));
   return out;
 }
 
@@ -125,8 +128,9 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
   if (bytes.length < end) return undefined;
   const links = new Map<MemberId, LinkGrade>();
   for (let next = at.links; next < end; next += linkBytes)
-    links.set(bytes.readBigUInt64BE(next) as MemberId, linkGrades[bytes.readUInt8(next + 8) & ~aloneBit] ?? "unknown");
+    links.set(bytes.readBigUInt64BE(next) as MemberId, linkGrades[bytes.readUInt8(next + 8) & gradeBits] ?? "unknown");
   const flags = bytes.readUInt8(at.flags);
+  const gradeFlags = links.size > 0 ? bytes.readUInt8(at.links + 8) : 0;
   return {
     echo: {
       number: bytes.readUIntBE(at.number, numberBytes),
@@ -140,7 +144,8 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
       isThrottled: (flags & flag.throttled) !== 0,
       hasSpareCpu: (flags & flag.spareCpu) !== 0,
       isUnlimited: (flags & flag.unlimited) !== 0,
-      isAlone: links.size > 0 && (bytes.readUInt8(at.links + 8) & aloneBit) !== 0,
+      isAlone: (gradeFlags & gradeFlag.alone) !== 0,
+      isLogOverdue: (gradeFlags & gradeFlag.logOverdue) !== 0,
       appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
       endedTerm: bytes.readUIntBE(at.ended, numberBytes),
       links,

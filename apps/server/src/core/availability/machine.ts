@@ -200,6 +200,7 @@ export class AvailabilityMachine {
       hasSpareCpu: this.#cpu.hasSpare,
       isUnlimited: !cpu.hasLimit,
       isAlone: view.voters.alone === view.self,
+      isLogOverdue: view.stall.isLogOverdue,
       appliedIndex: apply.index,
       endedTerm: this.#endedTerm,
       links: new Map(this.#peers.map(({ id, grade }) => [id, grade])),

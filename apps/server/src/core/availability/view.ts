@@ -20,7 +20,7 @@ export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
     unavailableMs: number;
     /** How long ago a peer had applied what this member still has not. */
     lagMs: number;
-    stall: Pick<DiskStall, "cause" | "stage" | "waitMs">;
+    stall: Pick<DiskStall, "cause" | "stage" | "waitMs" | "isLogOverdue">;
     isDiskFull: boolean;
     starvation: Starvation;
     /** It has just been paused for as long as it takes to call a link cut. */
@@ -69,9 +69,13 @@ export function hasMoreCpu({ starvation, isLimited }: View, { status }: LinkView
   return status.hasSpareCpu && !isLimited;
 }
 
-/** Whether the other voters that may be running are a quorum. */
+export function mayVote({ isRefusing, status }: LinkView): boolean {
+  return !isRefusing && status?.isLogOverdue !== true;
+}
+
+/** Whether the other voters that may be running, and can store a vote, are a quorum. */
 export function mayOthersBeQuorum(view: View): boolean {
-  return isQuorum(view.voters, idsOf(view.links.filter(({ isRefusing }) => !isRefusing)));
+  return isQuorum(view.voters, idsOf(view.links.filter(mayVote)));
 }
 
 /**

@@ -65,6 +65,7 @@ it("decodes both kinds of report, and none that is cut short", () => {
     hasSpareCpu: true,
     isUnlimited: false,
     isAlone: true,
+    isLogOverdue: true,
     appliedIndex: 2 ** 40,
     endedTerm: 7,
     links,

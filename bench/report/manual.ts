@@ -8,7 +8,7 @@ import { type FailoverRun, failoverText } from "./failover.ts";
 import { type GrayClientsRun, grayClientsText } from "./gray-clients.ts";
 import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
 import { goFiguresOf, pairCells } from "./go-figures.ts";
-import { weakPoints } from "./notes.ts";
+import { threeDaysOfBackups, weakPoints } from "./notes.ts";
 import { podsLargeText, type PodsPair, type PodsResult, podsText } from "./pods.ts";
 import { conditionsOf, type Run } from "./runs.ts";
 
@@ -76,6 +76,7 @@ export function makeManual(data: {
     failoverText(data.failover),
     grayFailuresText(data.grayFailures),
     grayClientsText(data.grayClients),
+    threeDaysOfBackups,
     weakPoints,
     method,
   ];

@@ -1,4 +1,27 @@
-// The section of docs/performance.md that does not come from bench/results.
+// The sections of docs/performance.md that do not come from bench/results.
+
+export const threeDaysOfBackups = `## Three days of backups
+
+\`pnpm bench archive\` generates the archive of a Kubernetes cluster with 12,300 objects, 50 updates a second of 1.1 kB on average, and a compaction every five minutes.
+It is encrypted, and has a base every six hours. A mock of S3 serves it, and delays each request by 50 ms.
+The benchmark restores the worst point, six hours after a base, verifies the archive, and lets a member with 128 MiB expire the oldest six hours.
+
+### Requests and their price
+
+With the default settings and continuous writes, a member uploads a segment every 2.5 seconds, so that the archive has about 110,000 of them.
+The benchmark counts the requests of one member for two minutes, extrapolates them to 30 days, and adds the hourly listing of retention and a daily verification.
+Prices are those of S3 Standard in \`us-east-1\`: $0.005 for 1,000 uploads or listings, and $0.0004 for 1,000 reads. Storage, bases and the checks of the other members are not included.
+
+| request | a month | dollars |
+| --- | ---: | ---: |
+| \`PUT\` | 1,060,000 | 5.29 |
+| listing | 580,000 | 2.91 |
+| \`GET\` | 4,860,000 | 1.95 |
+| \`HEAD\` | 3,110,000 | 1.24 |
+| \`DELETE\` | 1,060,000 | 0 |
+| all | | 11.39 |
+
+Release 0.6.0 makes 2,160,000 uploads under the same load. An archive of fewer than 36,000 objects is listed more often, up to every ten seconds, which can add about $6.`;
 
 export const weakPoints = `## Known weak points
 

@@ -193,7 +193,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "sessions", 220, script("compat", "sessions"), compat, allClients],
   ["slow", "rollback", 180, `${script("chaos", "upgrade")} --rollback`, chaos, released],
   ["slow", "upgrade-older", 210, `for commit in 9179f576 6d452fd6 a478c781 ee92b513 b2d5f8c; do ${script("chaos", "upgrade")} $commit || exit; done`, chaos, released],
-  ["slow", "console", 600, script("console", "browser"), ["@server", "tests/console/**"], { needs: ["chromium", "etcd", "openssl"] }],
+  ["slow", "console", 315, script("console", "browser"), ["@server", "tests/console/**"], { needs: ["chromium", "etcd", "openssl"] }],
   ["slow", "replica-upgrade", 65, `${node("replica-released.ts 0.2.0")} && ${node("replica-released.ts 0.3.0")}`, ["@replica"], released],
   ["slow", "data-format", 70, node("data-format.ts"), system, released],
   ["slow", "digest-released", 50, node("digest-released.ts"), system, released],

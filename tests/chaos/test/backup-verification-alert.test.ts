@@ -17,6 +17,7 @@ const scenario = (hour: number, alerts: readonly string[], series: Record<string
   ],
 });
 
+// Only Prometheus can evaluate its rules.
 it.skipIf(lacksPromtool)("a failed or overdue verification of the backup alerts (needs promtool)", () => {
   const tests = [
     // Only the uploader has the values, and the leader changes.

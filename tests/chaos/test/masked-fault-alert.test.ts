@@ -17,6 +17,7 @@ const scenario = (alerts: number, series: Record<string, string>) => ({
   ],
 });
 
+// Only Prometheus can evaluate its rules.
 it.skipIf(lacksPromtool)("a masked fault alerts, and a restart does not (needs promtool)", () => {
   const tests = [
     scenario(0, { [link("b", "cut")]: "0x40", [level]: "0x40" }),

@@ -1,11 +1,17 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { ModelStore, serveModelStore } from "@quorate/tests-harness";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { lazyWitnessStores } from "../../src/process/lazy-witness-store.js";
 
-it.each([false, true])("encrypts the witness's objects, at an endpoint of its own: %s", async (hasOwn) => {
+beforeEach(() => {
   vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true").stubEnv("AWS_CONFIG_FILE", "/dev/null");
   vi.stubEnv("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
   vi.stubEnv("AWS_ACCESS_KEY_ID", "KEY").stubEnv("AWS_SECRET_ACCESS_KEY", "secret");
+});
+
+it.each([false, true])("encrypts the witness's objects, at an endpoint of its own: %s", async (hasOwn) => {
   const [backup, own] = [await serveModelStore(new ModelStore()), await serveModelStore(new ModelStore())];
   const store = lazyWitnessStores({
     endpoint: backup.endpoint,
@@ -22,21 +28,37 @@ it.each([false, true])("encrypts the witness's objects, at an endpoint of its ow
   expect(asked).toEqual(hasOwn ? [[], ["AES256"]] : [["AES256"], []]);
 });
 
+/** A server that has only the object `a/1`. */
+async function serveFirstRecord() {
+  const state = { modified: "Mon, 04 Jan 2027 10:00:00 GMT" };
+  const server = createServer(({ url = "" }, response) => {
+    if (url.includes("/a/1")) response.writeHead(200, { "last-modified": state.modified }).end("record");
+    else response.writeHead(404).end("<Error><Code>NoSuchKey</Code></Error>");
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  return { state, endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+function marksOf(endpoint?: string, witnessEndpoint?: string, name = "a/1"): Promise<readonly string[]> {
+  const open = lazyWitnessStores({ endpoint, witnessEndpoint, region: "us-east-1", usesPathStyle: true });
+  const store = open("s3://bucket/site");
+  return store.identify(name, new AbortController().signal).finally(() => store.close());
+}
+
 it("identifies the witness's server, whichever setting names it", async () => {
-  vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true").stubEnv("AWS_CONFIG_FILE", "/dev/null");
-  vi.stubEnv("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
-  const [first, second] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
-  const marksOf = async (endpoint?: string, witnessEndpoint?: string) => {
-    const store = lazyWitnessStores({ endpoint, witnessEndpoint, region: "us-east-1", usesPathStyle: undefined })(
-      "s3://bucket/site",
-    );
-    return store.identify("a/1", new AbortController().signal).finally(() => store.close());
-  };
-  expect([await marksOf(`${first}/`), await marksOf(second, first), await marksOf(second)]).toEqual([
-    [first],
-    [first],
-    [second],
-  ]);
+  const [{ endpoint: first }, { endpoint: second }] = [await serveFirstRecord(), await serveFirstRecord()];
+  const [ofFirst, ofSecond] = [await marksOf(`${first}/`), await marksOf(second)];
+  expect(new Set([...ofFirst, ...ofSecond]).size).toBe(2);
+  expect(await marksOf(second, first)).toEqual(ofFirst);
   vi.stubEnv("AWS_ENDPOINT_URL_S3", second);
-  expect(await marksOf()).toEqual([second]);
+  expect(await marksOf()).toEqual(ofSecond);
+});
+
+it("tells the witness from a copy that has taken over its endpoint", async () => {
+  const { endpoint, state } = await serveFirstRecord();
+  const original = await marksOf(endpoint);
+  state.modified = "Tue, 05 Jan 2027 10:00:00 GMT";
+  expect(new Set([...original, ...(await marksOf(endpoint))]).size).toBe(2);
+  expect(await marksOf(endpoint, undefined, "a/2")).toEqual([]);
 });

@@ -1,8 +1,8 @@
-import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
+import fs, { chmodSync, cpSync, existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "@quorate/tests-harness";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { lazyWitnessStore } from "../../src/process/lazy-witness-store.js";
 
 const s3 = { endpoint: undefined, region: undefined, usesPathStyle: undefined };
@@ -40,6 +40,19 @@ describe("lazyWitnessStore", () => {
     });
     chmodSync(join(root, name), 0o640);
     expect(await shared(root)).toHaveLength(1);
+  });
+
+  it("tells a directory from a copy that has got the same inode number, as ext4 hands it out again", async () => {
+    const root = directory();
+    const store = lazyWitnessStore(`file://${root}`, s3);
+    await store.create(name, Buffer.from("x"), signal);
+    const marks = await store.identify(name, signal);
+    const original = statSync(join(root, name));
+    const copy = { ...original, ctimeMs: original.ctimeMs + 1, birthtimeMs: original.ctimeMs + 1 };
+    const stat = vi.spyOn(fs, "stat");
+    onTestFinished(() => stat.mockRestore());
+    stat.mockImplementation(((_: string, done: (error: null, found: object) => void) => done(null, copy)) as never);
+    expect(new Set([...marks, ...(await store.identify(name, signal))]).size).toBe(4);
   });
 
   it("reads at most 4 KiB", async () => {

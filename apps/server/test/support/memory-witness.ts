@@ -18,6 +18,8 @@ export class MemoryWitness extends ModelStore {
   readonly readOnly = new Set<MemberId>();
   overwrites = false;
   reads = 0;
+  /** Each costs a real store one more read request. */
+  identifications = 0;
   marks: readonly string[] = [`store ${++stores}`];
 
   override fault: ModelStore["fault"] = (request: ModelRequest) => {
@@ -35,7 +37,10 @@ export class MemoryWitness extends ModelStore {
   }
 
   open(member: MemberId): WitnessStore {
-    const identify = async () => this.marks;
+    const identify = async () => {
+      this.identifications++;
+      return this.marks;
+    };
     return witnessStoreIn(Object.assign(openModelStore(this, ShortError, member), { identify }));
   }
 }

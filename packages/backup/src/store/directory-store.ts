@@ -115,12 +115,15 @@ export class DirectoryStore implements ObjectStore {
     return (await untilAborted(looking, signal))?.size;
   }
 
-  /** Either mark is enough: a new owner or label changes the time, and some shares number files anew at each mount. */
+  /**
+   * Either mark is enough: a new owner or label alters the change time, and some shares number files anew at each mount.
+   * A copy can get the same inode number, so that mark also has the birth time, which is 0 if the share reports none.
+   */
   async identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
     const path = join(this.#root, name);
     const looking = this.#caller("read", path, signal)((file) => file("stat", path).catch(unlessMissing));
     const found = await untilAborted(looking, signal);
-    return found === undefined ? [] : [`inode ${found.ino}`, `changed ${found.ctimeMs}`];
+    return found === undefined ? [] : [`inode ${found.ino} born ${found.birthtimeMs}`, `changed ${found.ctimeMs}`];
   }
 
   list(prefix: string, signal?: AbortSignal, after = ""): AsyncGenerator<ObjectInfo> {

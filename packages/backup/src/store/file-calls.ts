@@ -22,7 +22,7 @@ type FileCalls = FolderCalls &
     writeFile(file: number, bytes: Uint8Array): void;
     fsync(file: number): void;
     fdatasync(file: number): void;
-    stat(path: string): Pick<Stats, "mode" | "size" | "mtimeMs" | "ctimeMs" | "ino" | "nlink" | "uid">;
+    stat(path: string): Pick<Stats, "mode" | "size" | "mtimeMs" | "ctimeMs" | "birthtimeMs" | "ino" | "nlink" | "uid">;
     fstat(file: number): Pick<Stats, "size">;
     mkdir(path: string, options: { recursive: boolean; mode: number }): string | undefined;
     realpath(path: string): string;

@@ -30,7 +30,7 @@ export interface ObjectStore {
   sizeOf?(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /**
    * Marks that tell this store from a copy of it, as far as the adapter can. Two results for one store share a mark.
-   * @param name an object that is never replaced. If it is missing, there may be no marks.
+   * @param name a small object that is never replaced. If it is missing, there may be no marks.
    */
   identify?(name: string, signal?: AbortSignal): Promise<readonly string[]>;
   /**

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import { finished } from "node:stream/promises";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { CompletedPart, PutObjectRequest, S3 } from "@aws-sdk/client-s3";
 import { invalidArgument, withCode } from "@quorate/common";
@@ -147,13 +148,25 @@ export class S3Store implements ObjectStore {
     return (await this.#send("read", name, head, signal)) ?? this.#send("read", name, get, signal);
   }
 
-  /** The mark is the endpoint, from the options or the SDK's settings. No request is sent. */
-  async identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
-    const find = async ({ config }: S3) => this.#options.endpoint ?? config.serviceConfiguredEndpoint?.();
-    const endpoint = await this.#send("read", name, find, signal);
-    if (endpoint === undefined) return ["AWS"];
-    const { origin, pathname } = new URL(endpoint);
-    return [origin + pathname.replace(/\/$/, "")];
+  /**
+   * One mark holds both the endpoint and the object's time, because a replica keeps the time, and a new server may take
+   * over the endpoint. The endpoint comes from the options or the SDK's settings.
+   */
+  identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
+    const find: Request<string[]> = async (s3, options) => {
+      const endpoint = this.#options.endpoint ?? (await s3.config.serviceConfiguredEndpoint?.());
+      const url = endpoint === undefined ? undefined : new URL(endpoint);
+      const server = url === undefined ? "AWS" : url.origin + url.pathname.replace(/\/$/, "");
+      // Unlike HEAD, GET tells a missing object from a missing bucket.
+      return s3.getObject(this.#place(name), options).then(
+        async ({ Body, LastModified }) => {
+          await finished((Body as IncomingMessage).resume());
+          return [`${server} modified ${LastModified?.getTime() ?? 0}`];
+        },
+        (error: SdkError) => (error.name === "NoSuchKey" ? [] : Promise.reject(error)),
+      );
+    };
+    return this.#send("read", name, find, signal);
   }
 
   async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncGenerator<ObjectInfo> {

@@ -46,7 +46,7 @@ describe("the check", () => {
     const site = await Site.started();
     const { store } = site;
     await site.run(15_000);
-    const [before, versions] = [{ ...store.requests }, { ...store.versions }];
+    const [before, versions, identifications] = [{ ...store.requests }, { ...store.versions }, store.identifications];
     for (let step = 0; step < 240; step++) {
       await site.run(15_000, 15_000);
       expect(areWell(site)).toEqual([true, true]);
@@ -55,7 +55,7 @@ describe("the check", () => {
     expect(checksIn(store)).toHaveLength(4);
     expect(store.versions).toEqual({ count: versions.count + 80, bytes: versions.bytes + 80 * 300 });
     expect(store.requests.put + store.requests.create - before.put - before.create).toBe(160);
-    expect(store.requests.get - before.get).toBe(564);
+    expect(store.requests.get - before.get + store.identifications - identifications).toBe(806);
     expect([store.requests.delete, store.requests.list]).toEqual([0, 0]);
   });
 

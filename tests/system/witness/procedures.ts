@@ -1,5 +1,5 @@
 // What an operator does with two members and a witness. RELEASED_BINARY selects the member of 0.5.0,
-// and WITNESS_BINARY the first one that supports a witness.
+// WITNESS_BINARY the first one that supports a witness, and UNVERIFIED_BINARY that of 0.6.0.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { cpSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
@@ -35,6 +35,9 @@ const findRelease = (): string | undefined => process.env.RELEASED_BINARY ?? rel
 
 /** This one has a witness, but does not read back what its peer stores. */
 const findEarlierWitness = (): string | undefined => process.env.WITNESS_BINARY ?? releasedBinary("678b822a");
+
+/** 0.6.0 does not record which store it has verified. */
+const findUnverified = (): string | undefined => process.env.UNVERIFIED_BINARY ?? releasedBinary("c2dd8d67");
 
 /** With `withRelease`, the body gets the launcher that `find` returns. */
 function procedure(
@@ -309,6 +312,27 @@ procedure(
     assert.equal(await valueAt(m2, "rolled back"), "written by 0.5.0");
   },
   { withRelease: true },
+);
+
+procedure(
+  "a witness of 0.6.0 serves through an upgrade, also of a member that serves alone, and a rollback",
+  async (stack, release) => {
+    const { m1, m2 } = await startPair(stack, { binary: release });
+    await failOver(m2, m1, "before the upgrade");
+    await restart(m1, memberBinary());
+    m2.start();
+    await failOver(m1, m2, "written by 0.6.0");
+    m1.start();
+    for (const binary of [memberBinary(), release]) {
+      await failOver(m2, m1, binary);
+      m2.replaceBinary(binary);
+      m2.start();
+      await failOver(m1, m2, binary);
+      m1.start();
+    }
+    for (const key of ["before the upgrade", "written by 0.6.0"]) assert.equal(await valueAt(m1, key), "written alone");
+  },
+  { withRelease: true, find: findUnverified },
 );
 
 /** Each member reaches the witness through a link in its own directory. @returns a function that moves one to a copy. */

@@ -1,4 +1,5 @@
 import type { Span } from "@opentelemetry/api";
+import { collectGarbage } from "@quorate/common";
 import { isDamage } from "@quorate/mvcc";
 import {
   ArchiveWriter,
@@ -22,7 +23,12 @@ import { withSpan } from "./with-span.js";
 const waitShare = 0.45;
 /** This many bytes are uploaded without waiting, even if they change nothing. */
 const flushBytes = 2_097_152;
-const chunkBytes = 1_048_576;
+const chunkBytes = 262_144;
+/**
+ * Compression and encryption leave several buffers for each MiB of a base, and V8 would let tens of megabytes of
+ * them accumulate. One collection for each MiB frees them before any has survived two, and thus become old.
+ */
+const collectEveryChunks = 4;
 /** An older checkpoint may be far behind the archive, so the archive is listed instead. */
 const checkpointAgeMaxMs = 30_000;
 const firstPruneMs = 5000;
@@ -307,9 +313,11 @@ export class Uploader {
       })
       .finally(() => timer.cancel());
     async function* chunks(): AsyncGenerator<Uint8Array> {
+      let count = 0;
       for await (const chunk of copy.chunks(chunkBytes)) {
         progressed();
         yield chunk;
+        if (++count % collectEveryChunks === 0) collectGarbage("young");
       }
     }
     const { revision, applied } = copy;

@@ -95,8 +95,9 @@ async function succeed(world: World, { name, data, isWanted = false, ...options 
   const isComplete = next.state.writes.length >= archived;
   if (isWanted || isComplete) [world.intended, world.predecessor] = [next, old];
   world.busy = [next];
-  // Enough writes can take the new cluster past the revision of the old one.
-  if (world.random.chance(0.3)) for (let n = next.state.revision; n <= old.state.revision; n++) next.write();
+  // Enough writes can take the new cluster past the revision of the old one, unless a restore has bumped that.
+  const behind = old.state.revision - next.state.revision;
+  if (world.random.chance(0.3) && behind < 1_000_000) for (let n = 0; n <= behind; n++) next.write();
   await unrest(world);
   next.write();
   await verifyAndWait(world);

@@ -88,7 +88,10 @@ export class Uploader {
     // A copy of the database is costly, so none is made for a target that is known to fail.
     if (writer.last === undefined || this.#logJob.error !== undefined) return;
     if (this.#hasLost && this.#basePace.isPaused && this.#baseJob.error === undefined) return;
-    if (this.#isBaseDue(writer))
+    const isBaseDue = this.#isBaseDue(writer);
+    // A jump of the clock can make a failed base unnecessary, and then no attempt would clear its error.
+    if (!isBaseDue) this.#baseJob.error = undefined;
+    if (isBaseDue)
       this.#baseJob.attempt((signal, progressed) =>
         withSpan(tracer, "core.backup-base", (span) => this.#writeBase(writer, signal, progressed, span)),
       );

@@ -42,6 +42,18 @@ describe("continuous backup", () => {
     expect(target.count("base")).toBe(2);
   });
 
+  it("forgets the failure of a base that a wrong clock has made due", async () => {
+    const { harness, target, put, pass, condition } = await backedUpCluster({ members: 1 });
+    await put().then(() => pass(3000));
+    target.fault = (request) => (isModelWrite(request) ? "full" : undefined);
+    harness.cluster.clock.jumpWall(7_200_000);
+    await pass(1000);
+    expect(condition().error).toContain("/base/");
+    harness.cluster.clock.jumpWall(-7_200_000);
+    await pass(1000);
+    expect(condition()).toMatchObject({ error: "", basePending: false });
+  });
+
   it("waits for a listing that lags, without an error or a second upload", async () => {
     const { harness, target, put, pass, condition } = await backedUpCluster({ members: 1 });
     await put().then(() => pass(3000));

@@ -171,15 +171,17 @@ export class S3Store implements ObjectStore {
 
   async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncGenerator<ObjectInfo> {
     const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
-    // Servers that keep objects in folders differ in what they skip for a name in another folder.
-    const skips = after > prefix && after.startsWith(prefix) && !after.includes("/", folder.length);
+    // Servers that keep objects in folders differ in what they skip for a name in another folder. SeaweedFS also skips
+    // the folder "a" after "a" or "a-", so the server gets a start that sorts before any such folder.
+    const start = folder + (/^[0-~]*/.exec(after.slice(folder.length))?.[0] ?? "").slice(0, -1);
+    const skips = start > prefix && after.startsWith(prefix) && !after.includes("/", folder.length);
     const query = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, MaxKeys: this.#options.pageSize };
     const refuse = (reason: string): StoreError =>
       new StoreError({ code: "store/failed", operation: "list", name: `s3://${this.#bucket}/${query.Prefix}`, reason });
     let ContinuationToken: string | undefined;
     let previous = "";
     do {
-      const StartAfter = skips && ContinuationToken === undefined ? this.#prefix + after : undefined;
+      const StartAfter = skips && ContinuationToken === undefined ? this.#prefix + start : undefined;
       const request: Request<Awaited<ReturnType<typeof listPage>>> = (s3, options) =>
         listPage(s3, { ...query, ContinuationToken, StartAfter }, options);
       const { page, next, hasMore } = await this.#send("list", prefix, request, signal);

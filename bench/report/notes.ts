@@ -4,7 +4,19 @@ export const threeDaysOfBackups = `## Three days of backups
 
 \`pnpm bench archive\` generates the archive of a Kubernetes cluster with 12,300 objects, 50 updates a second of 1.1 kB on average, and a compaction every five minutes.
 It is encrypted, and has a base every six hours. A mock of S3 serves it, and delays each request by 50 ms.
-The benchmark restores the worst point, six hours after a base, verifies the archive, and lets a member with 128 MiB expire the oldest six hours.
+The benchmark restores the worst point, six hours after a base, verifies the archive, and lets a member with a memory limit expire the oldest six hours.
+
+### Time and memory
+
+These are single runs on two cores, with \`--spacing 1.1 --busy-hours 6\`: 235,649 objects, as release 0.6.0 wrote them, with the full load in the last six hours. Memory is the peak of anonymous memory.
+
+| | seconds | MiB | MiB with one base and one segment |
+| --- | ---: | ---: | ---: |
+| \`backup list\` | 14 | 78 | 38 |
+| \`backup restore\` of a million writes in 19,600 segments | 76 | 365 | 153 |
+| a member with \`--limit 160\` that uploads a base and applies retention | | 142 | 136 |
+
+With a limit of 128 MiB, that member is killed. The time of a verification has not been measured at this size.
 
 ### Requests and their price
 

@@ -186,7 +186,7 @@ test("a new cluster is restored to a time on a timeline, with a separate log dir
   assert.match(await ctl(podUrl, "get", "greeting", "-w", "fields"), /"Revision" : 2000000000/);
 });
 
-test("a pod that restores the backup again does not vote under its old ID, and rejoins", {
+test("a pod that restores the backup again does not vote under its old ID, and rejoins on an empty volume", {
   ...options,
   timeout: 300_000,
 }, async () => {
@@ -225,6 +225,7 @@ test("a pod that restores the backup again does not vote under its old ID, and r
   const [second, third] = [start(intact), start(lagging)];
   for (const { script } of [first, second, third]) await script.printed(ready);
   const oldId = (await idAt(lagging.url)) ?? assert.fail("the pod is not a voter");
+  await eventually(() => ctl(intact.url, "backup", "now"));
   await third.script.stop();
   await eventually(() => ctl(intact.url, "put", "greeting", "acknowledged"));
   await Promise.all([first.kill(), second.kill()]);
@@ -235,11 +236,14 @@ test("a pod that restores the backup again does not vote under its old ID, and r
   await restored.printed("the data was restored");
   await restored.printed(open);
   start(lagging);
-  await restored.printed("has seen this member run");
-  assert.notEqual(await restored.ended, 0);
-  const restarted = start(emptied).script;
-  await restarted.printed("waiting to join the cluster");
+  // The archive has grown since the first restore, so this one starts at another revision.
+  await restored.printed("its data differs");
   start(intact);
+  await restored.printed("members have different data");
+  assert.notEqual(await restored.ended, 0);
+  await eventually(() => ctl(intact.url, "get", "greeting"));
+  rmSync(emptied.data, { recursive: true });
+  const restarted = start(emptied).script;
   await restarted.printed(ready);
   for (const pod of pods) assert.equal(await ctl(pod.url, "get", "greeting"), "greeting\nacknowledged\n");
   assert.notEqual((await idAt(intact.url)) ?? oldId, oldId);

@@ -135,8 +135,9 @@ describe("S3Store", () => {
     const { model, store } = await modelServer();
     const asked: unknown[] = [];
     model.fault = ({ after }) => void asked.push(after);
-    await Readable.from(store.list("a/", undefined, "a/5")).toArray();
-    expect(asked).toEqual(["a/5"]);
+    await Readable.from(store.list("a/", undefined, "a/567-r1")).toArray();
+    // The start lies before any folder that a server could mistake for an earlier name, such as "a/567".
+    expect(asked).toEqual(["a/56"]);
   });
 
   it.each([

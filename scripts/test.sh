@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 export TURBO_TELEMETRY_DISABLED=1 DO_NOT_TRACK=1 QUORATE_TESTS="${1:-quick}"
 export QUORATE_HEAVY=skip
 [ "$QUORATE_TESTS" != heavy ] || QUORATE_TESTS=quick QUORATE_HEAVY=run
-steps="test:scripts tidy unused check:scripts check:exports docs:check check"
+steps="test:scripts tidy unused check:scripts docs:check check"
 case $QUORATE_TESTS in
   checks) QUORATE_HEAVY=run ;;
   quick) steps="$steps test:packages" ;;

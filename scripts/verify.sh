@@ -52,7 +52,6 @@ check tests --dir "$directory" run --if-present test $files "$@"
 check types exec turbo run check --filter="./$directory" --output-logs=errors-only
 check lint exec biome check "$sources" $(for file in $files; do echo "$directory/$file"; done)
 check rules exec node scripts/tidy/main.mjs
-check exports run check:exports
 echo "== omitted"
 # shellcheck disable=SC2086
 [ -z "$quick" ] || node scripts/testing/omitted-tests.mjs "$directory" $files

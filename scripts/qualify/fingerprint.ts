@@ -11,7 +11,7 @@ export type Part = "product" | "checks" | "manual";
 const rules: readonly (readonly [RegExp, Part])[] = [
   [/\.md$|^(docs|bench\/results)\//, "manual"],
   [
-    /^(tests|bench|\.ci|\.github|examples|scripts\/(ci|cluster|docs|guides|packs|qualify|released|suites|testing|tidy))\//,
+    /^(tests|bench|\.ci|\.github|examples|scripts\/(ci|cluster|docs|guides|packs|qualify|suites|testing|tidy))\//,
     "checks",
   ],
   [/^(biome\.json|knip\.json|scripts\/(test|verify)\.sh|scripts\/release\/(main|cut|shipped-code)\.ts)$/, "checks"],

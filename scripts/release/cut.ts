@@ -1,15 +1,14 @@
 // Turns the checked-out commit into a tagged release (scripts/release/README.md).
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setVersion, versionOf } from "./version-copies.ts";
 
 /** The changelog's first version heading, while its version has no tag. */
 const unreleased = /^## (?:Unreleased|\d+\.\d+\.\d+ \(unreleased\))$/m;
-const exportLists = "tests/released/names";
 
 /**
- * Sets the version, dates the changelog, freezes the list of new exports, commits and tags.
+ * Sets the version, dates the changelog, commits and tags.
  * @param check runs on the changed tree. If it throws, the tree is restored and nothing is committed.
  */
 export function cutRelease(root: string, version: string, check: () => void): void {
@@ -36,7 +35,6 @@ export function cutRelease(root: string, version: string, check: () => void): vo
     setVersion(root, version);
     const today = new Date().toISOString().slice(0, 10);
     writeFileSync(changelogFile, changelog.replace(unreleased, `## Unreleased\n\n## ${version} - ${today}`));
-    if (existsSync(join(root, exportLists, "next"))) git("mv", `${exportLists}/next`, `${exportLists}/${version}`);
     check();
     git("commit", "--quiet", "--all", "--message", `Release ${version}`);
   } catch (error) {

@@ -1,11 +1,9 @@
 // npm run release -- VERSION [--skip-tests] [--skip-advisories]
 // Commits and tags a release in this clone. It pushes and publishes nothing (scripts/release/README.md).
 import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { checksumOf } from "../qualify/fingerprint.ts";
 import { requireQualification } from "../qualify/results.ts";
-import { freezeTypes } from "../released/freeze-types.ts";
 import { cutRelease } from "./cut.ts";
 import { checkAdvisories, checkNode, registryCommandIn } from "./shipped-code.ts";
 
@@ -22,9 +20,6 @@ try {
     checkNode(root, registryCommandIn(root));
     if (words.includes("--skip-advisories")) console.warn("release: security advisories were not checked");
     else checkAdvisories(registryCommandIn(root));
-    const types = join(root, `tests/released/types/${version}.ts`);
-    writeFileSync(types, freezeTypes(root, version));
-    execFileSync("git", ["add", types], { cwd: root });
     if (!words.includes("--skip-tests")) execFileSync("npm", ["test"], { cwd: root, stdio: "inherit" });
     // The build is reproducible, so this is the file that was tested.
     const env = { ...process.env, QUORATE_COMMIT: commit };

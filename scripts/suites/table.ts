@@ -154,7 +154,7 @@ const deployed = (...needs: NonNullable<Suite["needs"]>): Options => ({
 const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, command: string, inputs: string[], Options?])[] = [
   ["default", "npm-test", 510, "npm test -- heavy", [], { ...alone, skips: quickSkips }],
   ["part", "checks", 120, "npm test -- checks", ["**/*.md", "{docs,bench,.github}/**", "*/*/bench/**", "{biome,knip}.json", "scripts/*/test/**",
-    "scripts/{cluster,docs,qualify,released,tidy}/**", "tests/released/**"], { ...alone, needs: ["linux"] }],
+    "scripts/{cluster,docs,qualify,tidy}/**", "tests/released/**"], { ...alone, needs: ["linux"] }],
   ["default", "fresh-start", 50, node("fresh-start.ts"), ["@server"], alone],
   ["default", "etcd-suite-lists", 1, node("etcd-suites/judge.test.ts"), [...etcdSuites, "docs/reference/etcd-suites.md"]],
   ["default", "copies", 1, node("copies.ts"), ["**/testdata/**"], { needs: ["originals"] }],

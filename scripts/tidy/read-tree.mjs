@@ -5,7 +5,6 @@ import { join } from "node:path";
 const topDirectories = new Set(["packages", "apps", "tests", "scripts", "bench"]);
 // Neither written by hand nor ours to shape: installed, built, generated, recorded.
 const skipped = new Set(["node_modules", "dist", "gen", "testdata", "fixtures", "target", "coverage"]);
-const recordedTypes = "tests/released/types";
 const readNames = /(\.(ts|mts|cts|tsx|js|mjs|cjs|jsx|svelte|sh|go|py)|^README\.md|^package\.json)$/;
 const scriptFolder = /(^|\/)test\/scripts(\/|$)/;
 
@@ -19,7 +18,7 @@ export function readTree(root) {
     for (const entry of readdirSync(join(root, directory), { withFileTypes: true })) {
       const path = directory === "" ? entry.name : `${directory}/${entry.name}`;
       if (entry.isDirectory()) {
-        const wanted = directory === "" ? topDirectories.has(entry.name) : path !== recordedTypes;
+        const wanted = directory !== "" || topDirectories.has(entry.name);
         if (wanted && !entry.name.startsWith(".") && !skipped.has(entry.name)) walk(path);
       } else if (entry.isFile()) {
         if (readNames.test(entry.name)) tree.set(path, readFileSync(join(root, path), "utf8"));

@@ -61,7 +61,7 @@ it("other dependencies, versions or another Node are not qualified", (test) => {
 it("the scripts that build the executable belong to the product, and those that check or tag it do not", () => {
   const parts = {
     product: ["setup.sh", "bundler/bundle.ts", "release/binary/build.ts", "release/version-copies.ts"],
-    checks: ["test.sh", "packs/checks/main.ts", "released/exports.ts", "release/main.ts", "release/cut.ts"],
+    checks: ["test.sh", "packs/checks/main.ts", "release/main.ts", "release/cut.ts"],
   };
   for (const [part, files] of Object.entries(parts))
     for (const file of files) assert.equal(partOf(`scripts/${file}`), part, file);

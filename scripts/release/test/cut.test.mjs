@@ -20,7 +20,6 @@ it("a release sets every copy of the version, dates the changelog, commits and t
     "quorate-{a,b}-0.10.0.tgz quorate:0.10.0-root; 0.1.0 prints `quorate-0.1.0`",
   );
   assert.match(read("CHANGELOG.md"), /## Unreleased\n\n## 0\.10\.0 - \d{4}-\d\d-\d\d\n\n### Added/);
-  assert.equal(git("ls-files", "tests/released"), "tests/released/names/0.10.0/a.ts");
   assert.equal(git("describe", "--dirty"), "v0.10.0");
   assert.equal(git("tag", "--list", "--format=%(contents)"), "Quorate 0.10.0\n\n### Added\n\n- A flag.");
   assert.throws(() => cutRelease(root, "0.10.1", pass), /needs the changes/);

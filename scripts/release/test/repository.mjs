@@ -19,7 +19,6 @@ export function repository(test) {
   write("packages/a/package.json", manifest("0.9.0"));
   write("tests/b/package.json", manifest("0.1.0", { private: true }));
   write("contrib/helm/c/Chart.yaml", 'version: 0.9.0\nappVersion: "0.9.0"\n');
-  write("tests/released/names/next/a.ts", "export {};\n");
   write(join("docs", "guide.md"), "quorate-{a,b}-0.9.0.tgz quorate:0.9.0-root; 0.1.0 prints `quorate-0.1.0`");
   write("CHANGELOG.md", "# Changelog\n\n## Unreleased\n\n### Added\n\n- A flag.\n\n## 0.9.0 - 2026-01-01\n\n- Old.\n");
   git("init");

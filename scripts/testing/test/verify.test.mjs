@@ -30,9 +30,9 @@ test("verify runs the package's tests first", (context) => {
 });
 
 test("verify reports every failed check", (context) => {
-  const { status, stderr } = verify(context, "*--if-present*|*biome*|*exports");
+  const { status, stderr } = verify(context, "*--if-present*|*biome*|*tidy/main.mjs");
   assert.equal(status, 1);
-  assert.deepEqual(stderr.match(/(?<=^ {2})\w+/gm), ["tests", "lint", "exports"]);
+  assert.deepEqual(stderr.match(/(?<=^ {2})\w+/gm), ["tests", "lint", "rules"]);
 });
 
 test("verify takes a folder of the server, and runs only its tests", (context) => {

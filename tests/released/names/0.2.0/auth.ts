@@ -1,3 +1,0 @@
-export { AuthSpans } from "@quorate/auth";
-export { isGrantable } from "@quorate/auth";
-export { prefixRange } from "@quorate/auth";

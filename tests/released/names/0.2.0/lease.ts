@@ -1,4 +1,0 @@
-export {
-  type LeaseRequestSpan,
-  LeaseSpans,
-} from "@quorate/lease";

@@ -1,5 +1,0 @@
-export {
-  RaftEventLog,
-  RaftSpans,
-} from "@quorate/raft";
-export type { CompactedEntries } from "@quorate/raft";

@@ -1,1 +1,0 @@
-export { readMemoryUsage } from "@quorate/telemetry";

@@ -1,1 +1,0 @@
-export { runReadmeExamples } from "@quorate/testkit";

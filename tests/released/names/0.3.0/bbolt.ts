@@ -1,1 +1,0 @@
-export type { DeferredValue } from "@quorate/bbolt";

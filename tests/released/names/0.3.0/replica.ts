@@ -1,5 +1,0 @@
-export {
-  recoverReplica,
-  type MemberStatus,
-  type ReplicaStatus,
-} from "@quorate/replica";

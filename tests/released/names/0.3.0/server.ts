@@ -1,1 +1,0 @@
-export type { OpenPorts } from "@quorate/server";

@@ -1,1 +1,0 @@
-export type { ListenerScheduler } from "@quorate/transport";

@@ -1,6 +1,0 @@
-export {
-  type Auth,
-  type AuthKeys,
-  type AuthOptions,
-  createAuth,
-} from "@quorate/auth";

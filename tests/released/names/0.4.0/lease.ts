@@ -1,7 +1,0 @@
-export {
-  createLeases,
-  type EndedLease,
-  type LeaseHandle,
-  type Leases,
-  type LeasesOptions,
-} from "@quorate/lease";

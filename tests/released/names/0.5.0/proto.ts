@@ -1,9 +1,0 @@
-export {
-  ClusterLink,
-  ClusterNetwork,
-  LeaderChange,
-  LinkCondition,
-  RelayedConditions,
-  ServiceCondition,
-  StoreIdentity,
-} from "@quorate/proto";

@@ -1,1 +1,0 @@
-export type { LinkFault } from "@quorate/testkit";

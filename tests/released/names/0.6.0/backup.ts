@@ -1,2 +1,0 @@
-export { UnconfirmedUpload } from "@quorate/backup";
-export type { StorePurpose } from "@quorate/backup";

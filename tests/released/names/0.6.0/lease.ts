@@ -1,8 +1,0 @@
-export {
-  LeaseExpiry,
-  type LeaseExpiryOptions,
-  type LeaseExpiryPorts,
-  type RenewalCallback,
-  type LeaseLog,
-  type LeaseEntry,
-} from "@quorate/lease";

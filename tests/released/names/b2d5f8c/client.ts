@@ -1,6 +1,0 @@
-export {
-  splitEndpoints,
-  withoutLogin,
-  type PersistentStream,
-  type PersistentStreamHooks,
-} from "@quorate/client";

@@ -1,4 +1,0 @@
-export {
-  encodeEntryHead,
-  ascending,
-} from "@quorate/raft";

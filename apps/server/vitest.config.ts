@@ -2,12 +2,17 @@ import { defaultExclude } from "vitest/config";
 import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
 /** The folders that test a member without its bundle. */
-const core = "core|cluster|member|features|front";
+const core = "{core,cluster,features,lifecycle/member,api/grpc}";
 /** What each task of turbo.json leaves to the others. The script `test` runs all folders. */
 const otherFolders: Readonly<Record<string, string[]>> = {
-  "test:core": [`test/!(${core})/**`, "test/*.ts"],
+  "test:core": [
+    "test/!(core|cluster|features|lifecycle|api)/**",
+    "test/lifecycle/!(member)/**",
+    "test/api/!(grpc)/**",
+    "test/*.ts",
+  ],
   "test:proxy": ["test/!(proxy)/**", "test/*.ts"],
-  "test:process": [`test/@(${core}|proxy)/**`],
+  "test:process": [`test/${core}/**`, "test/proxy/**"],
 };
 
 export default sharedConfig({
@@ -16,14 +21,14 @@ export default sharedConfig({
   ...(process.env.QUORATE_TESTS === "quick" && { maxWorkers: 2 }),
   long: [
     // Real processes and threads.
-    "test/threads/front-threads.test.ts",
-    "test/join/processes.test.ts",
-    "test/start/advice/{refusals,remedies}.test.ts",
-    "test/start/{beginnings,foreign-files,identity,leftovers,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",
+    "test/api/threads/front-threads.test.ts",
+    "test/lifecycle/join/processes.test.ts",
+    "test/lifecycle/start/advice/{refusals,remedies}.test.ts",
+    "test/lifecycle/start/{beginnings,foreign-files,identity,leftovers,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",
     "test/embed/{cluster,host-process}.test.ts",
-    "test/process/{start-cost,without-quorum}.test.ts",
+    "test/lifecycle/process/{start-cost,without-quorum}.test.ts",
     // Much data, or long histories.
-    "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
+    "test/lifecycle/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
     "test/core/snapshot/overlaps.test.ts",
     "test/core/witness/claims.test.ts",
     "test/origin/{start-decisions,running-decisions,search}.test.ts",
@@ -32,6 +37,6 @@ export default sharedConfig({
     "test/cluster/{migrating,catch-up,insight,change-times,masking-latency}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.
     "test/ports/resident-file.test.ts",
-    "test/process/real-runtime.test.ts",
+    "test/lifecycle/process/real-runtime.test.ts",
   ],
 });

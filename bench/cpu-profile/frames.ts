@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { Profiler, Runtime } from "node:inspector";
 import { pathToFileURL } from "node:url";
-import { placeBefore, readPlaces } from "../../apps/server/dist/process/bundle-places.js";
+import { placeBefore, readPlaces } from "../../apps/server/dist/lifecycle/process/bundle-places.js";
 
 export type Place = Readonly<{ url: string; line: number }>;
 

@@ -3,5 +3,5 @@ import { spawnSync } from "node:child_process";
 import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
 
 const env = { ...process.env, RELEASED_BINARY: releasedBinaryOrSkip("ee92b513", "joining a released cluster") };
-const words = ["--filter", "@quorate/server", "exec", "vitest", "run", "test/join/processes.test.ts"];
+const words = ["--filter", "@quorate/server", "exec", "vitest", "run", "test/lifecycle/join/processes.test.ts"];
 process.exit(spawnSync("pnpm", words, { env, stdio: "inherit" }).status ?? 1);

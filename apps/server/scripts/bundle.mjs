@@ -6,7 +6,7 @@ import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { bundle, finalText } from "../../../scripts/bundler/bundle.ts";
 import { licencesOf } from "../../../scripts/bundler/licences.ts";
-import { sqliteAddon } from "../dist/process/native-addons.js";
+import { sqliteAddon } from "../dist/lifecycle/process/native-addons.js";
 import { embedTypes } from "./embed-types.ts";
 import { placesOf } from "./places-of.mjs";
 
@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const directory = `${root}dist/bundle`;
 // A thread is found beside the file that starts it, so all of them lie in one directory under the names that their packages give them.
 const threads = {
-  "front-thread": `${root}dist/threads/front-thread.js`,
+  "front-thread": `${root}dist/api/threads/front-thread.js`,
   "log-thread": beside("@quorate/wal", "./log-thread.js"),
   worker: beside("@quorate/mvcc", "./body/threads/worker.js"),
   "read-worker": beside("@quorate/mvcc", "./body/threads/read-worker.js"),
@@ -96,7 +96,7 @@ const copyParts = await bundle(
 
 // What runs the other files from memory is one file that requires none of them, since each thread begins with its text.
 const loaderParts = await bundle(
-  { input: { program: `${root}dist/process/run-bundled.js` }, treeshake: { moduleSideEffects: false } },
+  { input: { program: `${root}dist/lifecycle/process/run-bundled.js` }, treeshake: { moduleSideEffects: false } },
   { dir: directory, sourcemap: true },
 );
 

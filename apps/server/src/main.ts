@@ -1,18 +1,18 @@
-import "./process/idle-signals.js";
+import "./lifecycle/process/idle-signals.js";
 import { hostname } from "node:os";
 import { RealClock, RealRandom } from "@quorate/common";
 import { otherPrograms } from "./config/usage.js";
 import { realTurn } from "./ports/turn.js";
-import { runDaemon } from "./process/daemon.js";
-import { endAtOnce } from "./process/end-at-once.js";
-import { endWithParent } from "./process/end-with-parent.js";
-import { keepSignalsAsFirstProcess } from "./process/first-process.js";
-import { declineHugePages } from "./process/huge-pages.js";
-import { startMemberThreads } from "./process/member-threads.js";
-import { nameProcess } from "./process/process-name.js";
-import { realProcess, realProcessView, realWait } from "./process/real-process.js";
-import type { Loader } from "./process/run-bundled.js";
-import { endOnSignalsAsFirstProcess } from "./process/signals.js";
+import { runDaemon } from "./lifecycle/process/daemon.js";
+import { endAtOnce } from "./lifecycle/process/end-at-once.js";
+import { endWithParent } from "./lifecycle/process/end-with-parent.js";
+import { keepSignalsAsFirstProcess } from "./lifecycle/process/first-process.js";
+import { declineHugePages } from "./lifecycle/process/huge-pages.js";
+import { startMemberThreads } from "./lifecycle/process/member-threads.js";
+import { nameProcess } from "./lifecycle/process/process-name.js";
+import { realProcess, realProcessView, realWait } from "./lifecycle/process/real-process.js";
+import type { Loader } from "./lifecycle/process/run-bundled.js";
+import { endOnSignalsAsFirstProcess } from "./lifecycle/process/signals.js";
 
 const ports = {
   clock: new RealClock(),
@@ -45,7 +45,7 @@ export async function run(loader: Loader): Promise<void> {
     declineHugePages();
     const threads = startMemberThreads(context.config, loader.early);
     // What only says a version or refuses its settings need not load a database.
-    const { memberStarter } = await import("./compose.js");
+    const { memberStarter } = await import("./lifecycle/compose.js");
     await threads; // V8's flags are set next, while no other thread runs.
     const member = await memberStarter(ports)(context);
     if (!("kind" in member))

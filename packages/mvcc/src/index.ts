@@ -1,4 +1,4 @@
-import "./check-node.js";
+import "./open/check-node.js";
 
 export { CopyOutput } from "./body/copy/copy-stream.js";
 export { lowerThreadPriority } from "./body/threads/thread-priority.js";
@@ -11,7 +11,7 @@ export {
   type KeyValue,
   readKey,
   readRange,
-} from "./decoded.js";
+} from "./key-value/decoded.js";
 export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
 export { type KeyRange, keyRangeFromWire } from "./record/key-range.js";
 export {
@@ -79,8 +79,8 @@ export { isDamage } from "./body/failures.js";
 export { isMountPoint } from "./body/file/files.js";
 export { Mirror } from "./mirror/mirror.js";
 export { isPassing, MvccError, type MvccFault } from "./mvcc-error.js";
-export { type MvccSafeguards, openMvcc } from "./open-mvcc.js";
-export { openKeyValueStore } from "./key-value-store.js";
+export { type MvccSafeguards, openMvcc } from "./open/open-mvcc.js";
+export { openKeyValueStore } from "./key-value/key-value-store.js";
 export type {
   KeyValueEntry,
   KeyValueEvent,
@@ -88,9 +88,9 @@ export type {
   KeyValueReader,
   KeyValueStore,
   KeyValueTransaction,
-} from "./key-value-types.js";
-export { prefixRange } from "./prefix-range.js";
-export { lockFileWithSqlite } from "./sqlite-lock.js";
+} from "./key-value/key-value-types.js";
+export { prefixRange } from "./key-value/prefix-range.js";
+export { lockFileWithSqlite } from "./open/sqlite-lock.js";
 export { defaultWatchHubOptions, WatchHub, type WatchHubOptions } from "./watch/watch-hub.js";
 export type {
   LargeBatch,

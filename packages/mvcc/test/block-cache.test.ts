@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from "vitest";
 import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";
 import { Fences } from "../src/body/format/fences.js";
-import type { BodyReader } from "../src/body/read/reader.js";
+import type { BodyReader } from "../src/body/query/reader.js";
 import type { TextSpan } from "../src/record/key-range.js";
 import { encodeRecord, keyLatin1Of } from "../src/record/record.js";
 import { bytes } from "./support/open.js";

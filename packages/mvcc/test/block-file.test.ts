@@ -6,7 +6,7 @@ import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";
 import { BlockFile, type Slot } from "../src/cache/block-file.js";
 import { Fences } from "../src/body/format/fences.js";
-import type { BodyReader } from "../src/body/read/reader.js";
+import type { BodyReader } from "../src/body/query/reader.js";
 import type { TextSpan } from "../src/record/key-range.js";
 import { encodeRecord, keyLatin1Of, recordValue } from "../src/record/record.js";
 import {

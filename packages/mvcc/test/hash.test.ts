@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { HashSummary } from "../src/body/read/hash-summary.js";
+import { HashSummary } from "../src/body/query/hash-summary.js";
 import type { Mvcc } from "../src/index.js";
 import { buildPorts, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, compactFully, oneKey, put, remove, revision } from "./support/write.js";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { afterEach, expect, it } from "vitest";
 import { openWhole } from "../src/body/format/schema.js";
-import { HistoryScan } from "../src/body/read/history-scan.js";
+import { HistoryScan } from "../src/body/query/history-scan.js";
 import { mustOpen, removeScratch } from "./support/open.js";
 import { put } from "./support/write.js";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { framedLength, type PieceRequest } from "../src/body/read/piece-reader.js";
+import { framedLength, type PieceRequest } from "../src/body/query/piece-reader.js";
 import type { RangePiece } from "../src/index.js";
 import { PieceScan } from "../src/read/piece-scan.js";
 import { ReadPace, unboundedMemory } from "../src/read/read-pace.js";

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { DatabaseFile } from "../src/body/file/database-file.js";
-import { BodyReader } from "../src/body/read/reader.js";
+import { BodyReader } from "../src/body/query/reader.js";
 import type { Mvcc, MvccOptions, RangeQuery } from "../src/index.js";
 import { unboundedMemory } from "../src/read/read-pace.js";
 import { buildPorts, ManualClock, mustOpen, realClock, removeScratch } from "./support/open.js";

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { FileGuard } from "../src/body/file/file-guard.js";
-import { type PieceRequest, PieceReader } from "../src/body/read/piece-reader.js";
+import { type PieceRequest, PieceReader } from "../src/body/query/piece-reader.js";
 import { type FromReader, startReadThread } from "../src/body/threads/read-thread.js";
-import type { BodyReader } from "../src/body/read/reader.js";
+import type { BodyReader } from "../src/body/query/reader.js";
 import { openWhole } from "../src/body/format/schema.js";
 import { ReadPool } from "../src/read/read-pool.js";
 import { bytes, ManualClock, mustOpen, removeScratch, scratchDirectory } from "./support/open.js";

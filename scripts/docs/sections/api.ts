@@ -1,4 +1,4 @@
-import { refusalOf } from "../../../apps/server/dist/gateway/refusals.js";
+import { refusalOf } from "../../../apps/server/dist/api/gateway/refusals.js";
 import { publicErrors } from "../../../packages/state-machine/dist/index.js";
 import { type MethodDescriptor, services } from "../../../packages/proto/dist/index.js";
 import { Code } from "../../../packages/transport/dist/index.js";

@@ -67,12 +67,12 @@ export function limitsTable(repository: Repository): string {
         count(constant("packages/auth/src/passwords.ts", "passwordBytesMax")),
         error("auth/password-too-long"),
       ],
-      ["Committed entries not yet applied", count(server("front/kv-service", "applyBacklogMax")), overloaded],
+      ["Committed entries not yet applied", count(server("api/grpc/kv-service", "applyBacklogMax")), overloaded],
       ["Reads waiting for a read index", count(server("core/read/reads", "waitingMax")), overloaded],
       ["Concurrent password authentications", count(server("core/propose/logins", "loginsMax")), overloaded],
       [
         "Waiting Lock and Campaign calls",
-        count(server("front/concurrency/waiting-calls", "waitingMaxDefault")),
+        count(server("api/grpc/concurrency/waiting-calls", "waitingMaxDefault")),
         "The call is refused",
       ],
       [

@@ -35,12 +35,12 @@ export async function openRoles(checkout: string, directory: string) {
   const { createListener, openSocket, peerTarget, systemPorts } = await load("packages/transport/dist/index.js");
   const { createClient, parseEndpoint } = await load("packages/client/dist/index.js");
   const { memberTarget } = await load("apps/ctl/dist/connection/member-target.js");
-  const { tlsOptionsOf } = await server("listen/open-listeners");
-  const { peerTlsOf } = await server("listen/peer-tls");
+  const { tlsOptionsOf } = await server("api/listen/open-listeners");
+  const { peerTlsOf } = await server("api/listen/peer-tls");
   const { listenerTls, pagesTls } = await server("proxy/client-tls");
   const { provenMembers } = await server("proxy/discover");
   const { MemberTransport } = await server("proxy/members/member-transport");
-  const { connectEndpoint } = await server("join/connect-endpoint");
+  const { connectEndpoint } = await server("lifecycle/join/connect-endpoint");
   const ports = { ...systemPorts(), logger };
 
   const [certFile, keyFile, trustedCaFile] = ["own.crt", "own.key", "ca.crt"].map((name) => join(directory, name));

@@ -1,13 +1,13 @@
 // The thread of an embedded member: the daemon, with this thread in the place of its process.
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { RealClock, RealRandom, withCode } from "@quorate/common";
-import { memberStarter } from "../compose.js";
+import { memberStarter } from "../lifecycle/compose.js";
 import type { LogLine } from "../config/log-line.js";
 import { readConfig } from "../config/read-config.js";
-import type { Member } from "../member/member.js";
+import type { Member } from "../lifecycle/member/member.js";
 import { realTurn } from "../ports/turn.js";
-import { type ProcessWorld, runConfigured, type StartMember } from "../process/daemon.js";
-import { realMachine, realProcessView, realWait } from "../process/real-process.js";
+import { type ProcessWorld, runConfigured, type StartMember } from "../lifecycle/process/daemon.js";
+import { realMachine, realProcessView, realWait } from "../lifecycle/process/real-process.js";
 import { enableAuth } from "./enable-auth.js";
 import type { FromThread, RaftView, ThreadData, ThreadFailure, ToThread } from "./messages.js";
 import { Partition } from "./partition.js";

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { explainAddonFailure, withCode } from "@quorate/common";
 import { consoleDirectory } from "../ports/console-files.js";
 import { holdInstalledFiles } from "../ports/installation.js";
-import { openBundle } from "../process/bundle-loader.js";
-import { sqliteAddon } from "../process/native-addons.js";
+import { openBundle } from "../lifecycle/process/bundle-loader.js";
+import { sqliteAddon } from "../lifecycle/process/native-addons.js";
 import type * as MemberThread from "./member-thread.js";
 
 /**

@@ -1,7 +1,7 @@
 import type { Clock, Logger, MemberId, PeerReceiver, Random, SnapshotSource } from "@quorate/common";
 import type { RaftpbMessage } from "@quorate/proto";
 import type { Config } from "../config/config.js";
-import type { Member } from "../member/member.js";
+import type { Member } from "../lifecycle/member/member.js";
 
 /** The program that a peer runs. */
 export type PeerKind = "etcd" | "quorate";

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { MemberCondition } from "@quorate/proto";
 import { PeerQuestion } from "../core/peers/peer-questions.js";
-import { methodNotAllowed, text } from "../http/answers.js";
+import { methodNotAllowed, text } from "../api/http/answers.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 
 /** Translates the questions about a member's version and condition, and tells a joining etcd about downgrades. */

@@ -21,8 +21,8 @@ import {
   type RafthttpOwner,
 } from "@quorate/transport";
 import type { Config } from "../config/config.js";
-import type { EtcdPages } from "../http/peer-pages.js";
-import type { Member } from "../member/member.js";
+import type { EtcdPages } from "../api/http/peer-pages.js";
+import type { Member } from "../lifecycle/member/member.js";
 import { appendExpander } from "./append-stream.js";
 import type { QuestionTranslator, Route, SnapshotTranslator } from "./etcd-peers.js";
 import { installParts } from "./install-parts.js";

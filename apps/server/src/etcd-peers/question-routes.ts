@@ -11,7 +11,7 @@ import {
 } from "@quorate/proto";
 import { encodeLeaseQuestion, readSeconds } from "../core/lease/lease-question.js";
 import { encodeQuestion, PeerQuestion } from "../core/peers/peer-questions.js";
-import { errorText, notFound } from "../http/answers.js";
+import { errorText, notFound } from "../api/http/answers.js";
 import { type EtcdRefusal, hashRefusals, leaseNotFound, promoteRefusals, questionPaths } from "./question-texts.js";
 
 /** An HTTP request of an etcd member. `clusterId` is its `X-Etcd-Cluster-ID`, which older releases omit. */

@@ -9,7 +9,7 @@ import type { OpenedFeatures } from "./feature-rpcs.js";
 import { type Integrity, type IntegrityParts, openIntegrity } from "./integrity/feature.js";
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
-import type { OriginRecord } from "./maintenance/origin-check.js";
+import type { OriginRecord } from "../origin/driver/origin-check.js";
 import type { PeerHistory } from "../origin/claim.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";

@@ -3,7 +3,7 @@ import type { FamilySpec, GaugeCell, Family, Metrics } from "@quorate/telemetry"
 import type { PeerLoad } from "../core/condition/core-load.js";
 import { linkFaults } from "../core/contract/link-state.js";
 import { serviceCauses } from "../core/contract/service-level.js";
-import type { Member } from "../member/member.js";
+import type { Member } from "../lifecycle/member/member.js";
 
 /** Ids in hex under the label that etcd's families about peers have, so that both can be joined. */
 const peerLabels = ["To", "name"];

@@ -2,7 +2,7 @@ import type { Mvcc } from "@quorate/mvcc";
 import { AlarmType } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
 import type { EtcdMetrics, Metrics } from "@quorate/telemetry";
-import type { Member } from "../member/member.js";
+import type { Member } from "../lifecycle/member/member.js";
 import { growing } from "./count-calls.js";
 
 /**

@@ -1,7 +1,7 @@
 import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
 import { readMemoryUsage } from "@quorate/telemetry";
 import type { MemoryBudget } from "../config/memory-budget.js";
-import type { Member } from "../member/member.js";
+import type { Member } from "../lifecycle/member/member.js";
 import type { MemoryGuard } from "../ports/memory-guard.js";
 import { anonymousBytes } from "../ports/process-memory.js";
 import { growing } from "./count-calls.js";

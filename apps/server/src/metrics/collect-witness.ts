@@ -1,6 +1,6 @@
 import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
 import type { WitnessReport } from "../core/witness/claim-keeper.js";
-import type { Member } from "../member/member.js";
+import type { Member } from "../lifecycle/member/member.js";
 
 type Core = Pick<Member["core"], "claims" | "witnessStatus">;
 type Read = (now: WitnessReport & Core["claims"]["totals"] & Readonly<{ isRedundant: boolean }>) => number | boolean;

@@ -1,4 +1,4 @@
-// What a member does about a peer's call. `start/plan.ts` decides the other half of its identity, before it has peers.
+// What a member does about a peer's call. `lifecycle/start/plan.ts` decides the other half of its identity, before it has peers.
 import { hasLostLog, isConflict, type OriginClaim, predates } from "./claim.js";
 
 /** The member that is called. IDs in lists are hexadecimal. */

@@ -1,6 +1,6 @@
 import { clientContext, type TlsMaterial, trustedBySystem } from "@quorate/common";
 import { openSocket } from "@quorate/transport";
-import type { ResolveService, ServiceRecord } from "../start/cluster/srv-discovery.js";
+import type { ResolveService, ServiceRecord } from "../lifecycle/start/cluster/srv-discovery.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
 import { CannotStart } from "./cannot-start.js";
 import type { Route } from "./tcp/routes.js";

@@ -1,6 +1,6 @@
 import { findPathFlagProblem } from "@quorate/common/internal";
-import { noticeReady, noticeStopping } from "../process/init-notice.js";
-import { stopOnSignals } from "../process/signals.js";
+import { noticeReady, noticeStopping } from "../lifecycle/process/init-notice.js";
+import { stopOnSignals } from "../lifecycle/process/signals.js";
 import { CannotStart } from "./cannot-start.js";
 import type { ProgramPorts, RunningProgram } from "./running-program.js";
 import { startGateway } from "./start-gateway.js";

@@ -1,8 +1,8 @@
 import type { Clock, Random } from "@quorate/common";
 import type { AppLogger } from "@quorate/telemetry";
-import type { ProcessView } from "../http/debug-pages.js";
-import type { Wait } from "../http/profiles.js";
-import type { ProcessWorld } from "../process/daemon.js";
+import type { ProcessView } from "../api/http/debug-pages.js";
+import type { Wait } from "../api/http/profiles.js";
+import type { ProcessWorld } from "../lifecycle/process/daemon.js";
 
 /** The world of a program that stands in front of members. */
 export type ProgramPorts = Readonly<{

@@ -7,7 +7,7 @@ import { type CertificateExpiry, dayMs, expiriesIn, warningTimeMs } from "../../
 import { makeCertificate } from "../../src/certificates/make-certificate.js";
 import { RecentClients, recentClientsMax } from "../../src/certificates/recent-clients.js";
 import { findExpiringCertificates, selectExpiring } from "../../src/features/diagnosis/expiring-certificates.js";
-import { type ClientObserver, observeClients } from "../../src/listen/observe-clients.js";
+import { type ClientObserver, observeClients } from "../../src/api/listen/observe-clients.js";
 
 const [minuteMs, hourMs, yearMs] = [60_000, 3_600_000, 365 * dayMs];
 const startMs = Date.UTC(2031, 2, 9);

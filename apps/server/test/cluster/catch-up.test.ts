@@ -2,7 +2,7 @@ import type { MemberId, SnapshotSource } from "@quorate/common";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { divideMemory } from "../../src/config/memory-budget.js";
-import type { MemberOptions } from "../../src/start/open-member.js";
+import type { MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { faulty } from "../support/faulty-cluster.js";

@@ -2,8 +2,8 @@ import type { LogIndex, MemberId } from "@quorate/common";
 import { type Entry, encodeConfChange, entryKindOf } from "@quorate/raft";
 import { encodeMemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import { findExpelled, possibleMembers } from "../../src/member/force-new-cluster.js";
-import type { MemberOptions } from "../../src/start/open-member.js";
+import { findExpelled, possibleMembers } from "../../src/lifecycle/member/force-new-cluster.js";
+import type { MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 

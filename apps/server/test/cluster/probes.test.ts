@@ -1,9 +1,9 @@
 import type { HttpCall } from "@quorate/transport";
 import { expect, it } from "vitest";
-import { createMetricsHandler } from "../../src/http/http-handler.js";
-import { monitoringCalls } from "../../src/http/monitoring-calls.js";
-import { viewMember } from "../../src/http/show-member.js";
-import { buildPorts } from "../http/fake-member.js";
+import { createMetricsHandler } from "../../src/api/http/http-handler.js";
+import { monitoringCalls } from "../../src/api/http/monitoring-calls.js";
+import { viewMember } from "../../src/api/http/show-member.js";
+import { buildPorts } from "../api/http/fake-member.js";
 import { clusters } from "../support/clusters.js";
 
 const mustStart = clusters();

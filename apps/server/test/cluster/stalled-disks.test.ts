@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import { viewMember } from "../../src/http/show-member.js";
+import { viewMember } from "../../src/api/http/show-member.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { memoryWith } from "../support/drawn-limits.js";

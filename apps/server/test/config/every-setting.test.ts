@@ -2,15 +2,15 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { memberStarter } from "../../src/compose.js";
+import { memberStarter } from "../../src/lifecycle/compose.js";
 import type { Config } from "../../src/config/config.js";
 import { readConfig } from "../../src/config/read-config.js";
 import { type SettingName, settingNames } from "../../src/config/settings.js";
 import { RealClock, RealRandom } from "@quorate/common";
 import { findFreePort } from "@quorate/tests-harness";
 import { realTurn } from "../../src/ports/turn.js";
-import { type ProcessWorld, type RunningMember, runDaemon } from "../../src/process/daemon.js";
-import { realProcess, realProcessView, realWait } from "../../src/process/real-process.js";
+import { type ProcessWorld, type RunningMember, runDaemon } from "../../src/lifecycle/process/daemon.js";
+import { realProcess, realProcessView, realWait } from "../../src/lifecycle/process/real-process.js";
 import { readCertificateFile } from "../support/certificate-files.js";
 
 const tls = ["--cert-file=c", "--key-file=k", "--trusted-ca-file=c"];

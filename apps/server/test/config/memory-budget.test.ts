@@ -4,9 +4,9 @@ import type { Config } from "../../src/config/config.js";
 import { resizeBudget, divideMemory } from "../../src/config/memory-budget.js";
 import { readConfig } from "../../src/config/read-config.js";
 import { ResponseMemory } from "../../src/core/respond/response-memory.js";
-import { storeMemoryOf } from "../../src/member/memory-shares.js";
-import { memberSettings } from "../../src/process/member-settings.js";
-import { realMachine } from "../../src/process/real-process.js";
+import { storeMemoryOf } from "../../src/lifecycle/member/memory-shares.js";
+import { memberSettings } from "../../src/lifecycle/process/member-settings.js";
+import { realMachine } from "../../src/lifecycle/process/real-process.js";
 
 const mebibyte = 2 ** 20;
 

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { rpcs } from "@quorate/client";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { startCluster } from "../../src/embed/index.js";
-import { scratchDirectory } from "../process/scratch.js";
+import { scratchDirectory } from "../lifecycle/process/scratch.js";
 import { clientOf, stopped } from "./support.js";
 
 describe("an embedded cluster", () => {

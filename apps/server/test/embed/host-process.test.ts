@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { scratchDirectory } from "../process/scratch.js";
+import { scratchDirectory } from "../lifecycle/process/scratch.js";
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, "../../../..");

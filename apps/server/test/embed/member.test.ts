@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { MemberOptions } from "../../src/embed/api.js";
 import { startMember } from "../../src/embed/index.js";
 import { flagsOf } from "../../src/embed/setting-options.js";
-import { scratchDirectory } from "../process/scratch.js";
+import { scratchDirectory } from "../lifecycle/process/scratch.js";
 import { readCertificateFile } from "../support/certificate-files.js";
 import { clientOf, dial, evaluateInThreads, nextWorker, stopped } from "./support.js";
 

@@ -3,8 +3,8 @@ import { type LogIndex, type MemberId, silentLogger, type Term } from "@quorate/
 import { emptyConfState, type Entry, MemoryLog } from "@quorate/raft";
 import { expect, it } from "vitest";
 import { LogCompaction } from "../../src/core/snapshot/log-compaction.js";
-import { OriginCheck } from "../../src/features/maintenance/origin-check.js";
-import { loadOrigin } from "../../src/member/load-origin.js";
+import { OriginCheck } from "../../src/origin/driver/origin-check.js";
+import { loadOrigin } from "../../src/lifecycle/member/load-origin.js";
 import { type Case, decisionTables } from "./support/decision-table.js";
 import { emptyFiles, generation, generationFiles, originFiles, snapshot } from "./support/marker-contents.js";
 import { brief, recordedFiles } from "./support/recorded-files.js";

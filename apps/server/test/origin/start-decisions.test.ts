@@ -17,10 +17,10 @@ import { Metadata } from "@quorate/proto";
 import { encodeEntry, encodeHardState } from "@quorate/raft";
 import { openWal, RealDisk } from "@quorate/wal";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { loadOrigin } from "../../src/member/load-origin.js";
-import { askPeers } from "../../src/start/ask-peers.js";
-import { inspectLog, isRestored } from "../../src/start/inspect.js";
-import { PeerRepair } from "../../src/start/peer-repair.js";
+import { loadOrigin } from "../../src/lifecycle/member/load-origin.js";
+import { askPeers } from "../../src/lifecycle/start/ask-peers.js";
+import { inspectLog, isRestored } from "../../src/lifecycle/start/inspect.js";
+import { PeerRepair } from "../../src/lifecycle/start/peer-repair.js";
 import { decisionTables } from "./support/decision-table.js";
 import {
   emptyFiles,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { openJournalSocket } from "../../src/ports/journal-socket.js";
-import { scratchDirectory } from "../process/scratch.js";
+import { scratchDirectory } from "../lifecycle/process/scratch.js";
 
 /** Prints what arrives as the journal takes it: how large it was, how it came, and its end. */
 const listener = `

@@ -4,7 +4,7 @@ import { silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { ResidentFile } from "../../src/ports/resident-file.js";
-import { scratchDirectory } from "../process/scratch.js";
+import { scratchDirectory } from "../lifecycle/process/scratch.js";
 
 /** Kilobytes that this process has locked, as the system counts them. */
 const lockedNow = (): number => Number(/VmLck:\s+(\d+)/.exec(readFileSync("/proc/self/status", "utf8"))?.[1]);

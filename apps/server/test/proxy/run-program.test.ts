@@ -1,7 +1,7 @@
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { otherPrograms } from "../../src/config/usage.js";
-import type { ProcessWorld } from "../../src/process/daemon.js";
+import type { ProcessWorld } from "../../src/lifecycle/process/daemon.js";
 import { runProgram } from "../../src/proxy/run-program.js";
 import { normalised, recordedCases } from "../config/recorded-case.js";
 

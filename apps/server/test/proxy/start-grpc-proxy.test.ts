@@ -2,7 +2,7 @@ import { RealClock } from "@quorate/common";
 import { SimulatedRandom } from "@quorate/testkit";
 import { findFreePort } from "@quorate/tests-harness";
 import { expect, describe, it, onTestFinished } from "vitest";
-import type { ProcessWorld } from "../../src/process/daemon.js";
+import type { ProcessWorld } from "../../src/lifecycle/process/daemon.js";
 import { startGrpcProxy } from "../../src/proxy/start-grpc-proxy.js";
 import { readFlags } from "../../src/proxy/words/flag-table.js";
 import { grpcProxyFlags } from "../../src/proxy/words/flags.js";

@@ -22,16 +22,16 @@ import {
   type StreamHandler,
   type UnaryHandler,
 } from "@quorate/transport";
-import { simulatedOptions } from "../../src/start/simulated-options.js";
+import { simulatedOptions } from "../../src/lifecycle/start/simulated-options.js";
 import {
   type CoreObserver,
   type MemoryGauge,
   type PasswordWork,
   silentObserver,
 } from "../../src/core/contract/core-options.js";
-import { registerInterceptors } from "../../src/front/interceptors.js";
-import type { Member } from "../../src/member/member.js";
-import { openMember, type MemberOptions } from "../../src/start/open-member.js";
+import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
+import type { Member } from "../../src/lifecycle/member/member.js";
+import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
 import { type Answer, answerOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";

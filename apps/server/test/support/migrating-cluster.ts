@@ -6,7 +6,7 @@ import type { Entry } from "@quorate/raft";
 import { vi } from "vitest";
 import { anybody } from "../../src/core/contract/core-link.js";
 import { importMigration } from "../../src/features/migration/load-migration.js";
-import type { MemberOptions } from "../../src/start/open-member.js";
+import type { MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "./cluster-harness.js";
 import { messageOf, type PlainMessage } from "./plain.js";
 

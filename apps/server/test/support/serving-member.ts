@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { RealClock, RealRandom } from "@quorate/common";
 import { findFreePort } from "@quorate/tests-harness";
 import { onTestFinished } from "vitest";
-import { memberStarter } from "../../src/compose.js";
+import { memberStarter } from "../../src/lifecycle/compose.js";
 import { realTurn } from "../../src/ports/turn.js";
-import { type ProcessWorld, type RunningMember, runDaemon } from "../../src/process/daemon.js";
-import { realProcess, realProcessView, realWait } from "../../src/process/real-process.js";
+import { type ProcessWorld, type RunningMember, runDaemon } from "../../src/lifecycle/process/daemon.js";
+import { realProcess, realProcessView, realWait } from "../../src/lifecycle/process/real-process.js";
 
 /** A member in this process that serves on real sockets. */
 export type ServingMember = Readonly<{

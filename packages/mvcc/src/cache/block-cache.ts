@@ -2,7 +2,7 @@ import type { Block } from "../record/block.js";
 import type { BlockFile, Slot } from "./block-file.js";
 import { isDamage } from "../body/failures.js";
 import type { FenceEdits, Fences } from "../body/format/fences.js";
-import type { BodyReader } from "../body/read/reader.js";
+import type { BodyReader } from "../body/query/reader.js";
 import type { TextSpan } from "../record/key-range.js";
 
 /** All scores are halved after so many rows: what was often read long ago does not count any more. */

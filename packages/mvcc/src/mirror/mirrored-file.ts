@@ -4,7 +4,7 @@ import { BlockCache } from "../cache/block-cache.js";
 import { BlockFile, blockFileBytesMax } from "../cache/block-file.js";
 import { readFences, readState } from "../body/format/body-state.js";
 import { Fences } from "../body/format/fences.js";
-import { BodyReader } from "../body/read/reader.js";
+import { BodyReader } from "../body/query/reader.js";
 import { openForReading } from "../body/format/schema.js";
 import { BodyView } from "../read/body-view.js";
 import { Head } from "../head/head.js";

@@ -1,6 +1,6 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import { readState } from "../body/format/body-state.js";
-import { HistoryScan } from "../body/read/history-scan.js";
+import { HistoryScan } from "../body/query/history-scan.js";
 import { isCompressedAt, originalAt } from "../body/format/record-decoder.js";
 import { trailer } from "../body/format/record-encoder.js";
 import {
@@ -19,7 +19,7 @@ import type { StoredRecord } from "./stored-record.js";
 import { crossCheck } from "../body/verify/cross-check.js";
 import { noteGarbage } from "../body/threads/garbage.js";
 import { corruption } from "../body/verify/corruption.js";
-import { UsageScan } from "../body/read/usage-scan.js";
+import { UsageScan } from "../body/query/usage-scan.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 
 const cacheBytes = 1024 * 1024;

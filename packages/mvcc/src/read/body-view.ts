@@ -2,10 +2,10 @@ import { ByteSlab, free, giveAway, type LeaseId, type Revision } from "@quorate/
 import type { BlockCache } from "../cache/block-cache.js";
 import type { Fences } from "../body/format/fences.js";
 import type { KeyVolume } from "../mvcc.js";
-import type { BodyKey, BodyReader, BodyRow } from "../body/read/reader.js";
-import { seqOfRevision } from "../body/read/seq-search.js";
+import type { BodyKey, BodyReader, BodyRow } from "../body/query/reader.js";
+import { seqOfRevision } from "../body/query/seq-search.js";
 import type { CountLog } from "../head/count-log.js";
-import { isStandIn, seqOfStandIn } from "../body/read/large-records.js";
+import { isStandIn, seqOfStandIn } from "../body/query/large-records.js";
 import { bytesFromLatin1, latin1FromBytes, spanAfter, spanHas, type TextSpan } from "../record/key-range.js";
 import { LentRecords } from "../cache/lent-records.js";
 import {

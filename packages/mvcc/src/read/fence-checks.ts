@@ -1,5 +1,5 @@
 import type { Fences } from "../body/format/fences.js";
-import type { BodyReader } from "../body/read/reader.js";
+import type { BodyReader } from "../body/query/reader.js";
 
 /**
  * Verifies the number of keys in each fence when a read first depends on it. That finds what leaves

@@ -1,5 +1,5 @@
 import { assert, type Revision, type Steps } from "@quorate/common";
-import type { SignpostPosition } from "../body/read/index-edges.js";
+import type { SignpostPosition } from "../body/query/index-edges.js";
 import type { HistoryBatch, HistoryLimits, HistorySearch, HistorySearchLimits } from "../mvcc.js";
 import { bytesFromLatin1, isEmptySpan, spanAfter, type TextSpan } from "../record/key-range.js";
 import { changesAt, collectBatch, type HistorySource } from "./history.js";

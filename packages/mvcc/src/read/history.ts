@@ -1,6 +1,6 @@
 import { ByteSlab, type Revision } from "@quorate/common";
 import { isProbableBug } from "../body/verify/corruption.js";
-import type { BodyReader, HistoryRow } from "../body/read/reader.js";
+import type { BodyReader, HistoryRow } from "../body/query/reader.js";
 import type { DecodeOptions } from "../body/format/record-decoder.js";
 import type { Head } from "../head/head.js";
 import { type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";

@@ -1,5 +1,5 @@
 import type { Revision, Steps } from "@quorate/common";
-import { framedLength, type Piece } from "../body/read/piece-reader.js";
+import { framedLength, type Piece } from "../body/query/piece-reader.js";
 import type { PieceSink } from "../mvcc.js";
 import { spanAfter, type TextSpan } from "../record/key-range.js";
 import type { StoredKey } from "./located.js";

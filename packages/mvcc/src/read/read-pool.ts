@@ -1,8 +1,8 @@
 import type { Clock, Timer, Wait } from "@quorate/common";
 import type { Preloading } from "../body/file/database-file.js";
-import type { Piece, PieceRequest } from "../body/read/piece-reader.js";
+import type { Piece, PieceRequest } from "../body/query/piece-reader.js";
 import type { FromReader, ReadThread } from "../body/threads/read-thread.js";
-import type { BodyReader } from "../body/read/reader.js";
+import type { BodyReader } from "../body/query/reader.js";
 import { latin1FromBytes } from "../record/key-range.js";
 
 /** A read that may be running in a thread. */

@@ -1,7 +1,7 @@
 import { assertNever, type WaitingSteps } from "@quorate/common";
 import type { FenceEdits } from "../body/format/fences.js";
 import type { BodyJob } from "../body/jobs.js";
-import type { BodyKey } from "../body/read/reader.js";
+import type { BodyKey } from "../body/query/reader.js";
 import type { Head } from "../head/head.js";
 import type { HeadLayer } from "../head/head-layer.js";
 import type { Scheduler } from "../jobs/scheduler.js";

@@ -24,7 +24,7 @@ import {
 import { errorWith, follow } from "../jobs/support.js";
 import { buildPorts, bytes, mustOpen, removeScratch, scratchDirectory, text } from "../support/open.js";
 import { oneKey, put, remove } from "../support/write.js";
-import { BodyReader } from "../../src/body/read/reader.js";
+import { BodyReader } from "../../src/body/query/reader.js";
 
 afterEach(removeScratch);
 

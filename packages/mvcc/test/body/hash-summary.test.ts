@@ -1,6 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
 import { describe, expect, it } from "vitest";
-import { HashSummary, type Piece } from "../../src/body/read/hash-summary.js";
+import { HashSummary, type Piece } from "../../src/body/query/hash-summary.js";
 
 const piece = (endSeq: number, other: Partial<Piece> = {}): Piece => ({
   endSeq,

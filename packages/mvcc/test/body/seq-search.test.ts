@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { seqOfRevision } from "../../src/body/read/seq-search.js";
+import { seqOfRevision } from "../../src/body/query/seq-search.js";
 import { SeqSet } from "../../src/body/write/seq-set.js";
 
 describe("seqOfRevision", () => {

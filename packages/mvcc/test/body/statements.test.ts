@@ -1,8 +1,8 @@
 import Database, { type Statement } from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Compactor } from "../../src/body/write/compactor.js";
-import { Hasher } from "../../src/body/read/hasher.js";
-import { BodyReader } from "../../src/body/read/reader.js";
+import { Hasher } from "../../src/body/query/hasher.js";
+import { BodyReader } from "../../src/body/query/reader.js";
 import { openForWriting } from "../../src/body/format/schema.js";
 import type { Mvcc } from "../../src/index.js";
 import { bytes, mustOpen, removeScratch, scratchDirectory } from "../support/open.js";

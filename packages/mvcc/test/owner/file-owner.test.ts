@@ -3,7 +3,7 @@ import { silentLogger } from "@quorate/common";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { CopyPurpose } from "../../src/mvcc.js";
 import { type Claim, FileOwner } from "../../src/owner/file-owner.js";
-import { internalsOf } from "../../src/replaceable-store.js";
+import { internalsOf } from "../../src/open/replaceable-store.js";
 import { filesBeside } from "../support/fragment.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch } from "../support/open.js";
 import { compact, put } from "../support/write.js";

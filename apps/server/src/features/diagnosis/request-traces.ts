@@ -11,8 +11,8 @@ import { traceField } from "../../core/tracing/sampled.js";
 import type { Stages } from "../../core/tracing/stages.js";
 import type { RequestIds } from "../../core/wire/request-ids.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
-import type { EndedCall } from "../../front/call-recorder.js";
-import type { CallStep, RequestMark } from "../../front/call-steps.js";
+import type { EndedCall } from "../../api/grpc/call-recorder.js";
+import type { CallStep, RequestMark } from "../../api/grpc/call-steps.js";
 import {
   encodablePart,
   encodablePiece,

@@ -6,7 +6,7 @@ import { AutoCompaction } from "./auto-compaction.js";
 import { CorruptionCheck } from "./corruption-check.js";
 import { FormatAgreement } from "./format-agreement.js";
 import { MaintenanceJobs } from "./maintenance-jobs.js";
-import { OriginCheck, type OriginRecord } from "./origin-check.js";
+import { OriginCheck, type OriginRecord } from "../../origin/driver/origin-check.js";
 import { describeClient } from "../../core/respond/describe-client.js";
 import { OrphanedAlarms } from "./orphaned-alarms.js";
 import { maintenanceRpcs } from "./rpcs.js";

@@ -1,5 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { errorText, text } from "../../http/answers.js";
+import { errorText, text } from "../../api/http/answers.js";
 import type { Members } from "../members/members.js";
 
 /** A key that is asked for; whether it exists does not matter. */

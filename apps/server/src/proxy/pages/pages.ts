@@ -2,11 +2,11 @@ import { parseEndpoint } from "@quorate/client";
 import { joinHostPort, type Logger } from "@quorate/common";
 import type { Metrics } from "@quorate/telemetry";
 import type { HttpHandler, PeerTls } from "@quorate/transport";
-import { errorText, methodNotAllowed, notFound, withoutBody, responseOf } from "../../http/answers.js";
-import { type ProcessView, profilePage } from "../../http/debug-pages.js";
-import { metricsPage } from "../../http/metrics-page.js";
-import { Profiler, type Wait } from "../../http/profiles.js";
-import type { AskPeer } from "../../start/cluster/ask-peer.js";
+import { errorText, methodNotAllowed, notFound, withoutBody, responseOf } from "../../api/http/answers.js";
+import { type ProcessView, profilePage } from "../../api/http/debug-pages.js";
+import { metricsPage } from "../../api/http/metrics-page.js";
+import { Profiler, type Wait } from "../../api/http/profiles.js";
+import type { AskPeer } from "../../lifecycle/start/cluster/ask-peer.js";
 import type { Members } from "../members/members.js";
 import { membersHealth, proxyHealth } from "./health.js";
 

@@ -1,6 +1,6 @@
 import type { CallInfo } from "@quorate/transport";
-import { logsInForEachStream } from "../../front/caller.js";
-import { hasToken, retryHabitOf } from "../../front/failover/retry-habit.js";
+import { logsInForEachStream } from "../../api/grpc/caller.js";
+import { hasToken, retryHabitOf } from "../../api/grpc/failover/retry-habit.js";
 
 /** What the metadata of a watch stream says about its client. */
 export type ClientHabits = Readonly<{

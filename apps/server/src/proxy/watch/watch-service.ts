@@ -2,7 +2,7 @@ import type { PersistentStreamHooks } from "@quorate/client";
 import type { Clock } from "@quorate/common";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
-import { failoverHeader } from "../../front/failover/retry-habit.js";
+import { failoverHeader } from "../../api/grpc/failover/retry-habit.js";
 import type { Namespace } from "../keys/namespace.js";
 import { identityOf } from "../members/caller-identity.js";
 import type { Members } from "../members/members.js";

@@ -8,7 +8,7 @@ import {
   encodeBypassReport,
   encodeReport,
 } from "../../../src/core/availability/link-report.js";
-import { RefusedRequests } from "../../../src/front/failover/refused-requests.js";
+import { RefusedRequests } from "../../../src/api/grpc/failover/refused-requests.js";
 
 const timing = { heartbeatMs: 100, electionTicks: 10, electionMs: 1000, periodMs: 1000, requestTimeoutMs: 7000 };
 

@@ -2,7 +2,7 @@ import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerMail } from "../../../src/core/peers/peer-mail.js";
-import type { MemberOptions } from "../../../src/start/open-member.js";
+import type { MemberOptions } from "../../../src/lifecycle/start/open-member.js";
 import { clusters } from "../../support/clusters.js";
 import { MemoryWitness } from "../../support/memory-witness.js";
 import { first, migratingCluster } from "../../support/migrating-cluster.js";

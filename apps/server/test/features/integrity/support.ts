@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type MemberId, silentLogger } from "@quorate/common";
 import { expect } from "vitest";
-import type { MemberOptions } from "../../../src/start/open-member.js";
+import type { MemberOptions } from "../../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness } from "../../support/cluster-harness.js";
 import { clusters } from "../../support/clusters.js";
 

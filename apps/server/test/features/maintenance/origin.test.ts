@@ -1,7 +1,7 @@
 import { type MemberId, PeerError } from "@quorate/common";
 import { HashKVRequest, HashKVResponse, MemberCondition } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { compareData } from "../../../src/features/maintenance/compare-data.js";
+import { compareData } from "../../../src/origin/driver/compare-data.js";
 import { decodeClaim, encodeClaim, isConflict, type OriginClaim } from "../../../src/origin/claim.js";
 import { OtherMembers } from "../../../src/core/peers/other-members.js";
 import { PeerQuestion } from "../../../src/core/peers/peer-questions.js";

@@ -3,7 +3,7 @@ import { type ByteSlab, varintLength, writeVarint } from "@quorate/common";
 import { Block } from "../../record/block.js";
 import { keyOf, parseRecord } from "../../record/record.js";
 import { corruption, undecodable } from "../verify/corruption.js";
-import { isStandIn, standInBytes } from "../read/large-records.js";
+import { isStandIn, standInBytes } from "../query/large-records.js";
 import { crcBefore } from "./crc.js";
 import { trailer } from "./record-encoder.js";
 import { decompress, resetContexts } from "./zstd.js";

@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { Clock } from "@quorate/common";
-import type { Piece, PieceRequest } from "../read/piece-reader.js";
-import type { BodyReader } from "../read/reader.js";
+import type { Piece, PieceRequest } from "../query/piece-reader.js";
+import type { BodyReader } from "../query/reader.js";
 import { TransactionCount } from "./transaction-count.js";
 
 /** `guard` is a `FileGuard`'s memory. */

@@ -1,7 +1,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "@quorate/common";
 import { FileGuard } from "../file/file-guard.js";
-import { PieceReader } from "../read/piece-reader.js";
+import { PieceReader } from "../query/piece-reader.js";
 import { measureBlocked } from "./blocked-time.js";
 import type { FromReader, ReaderData, ToReader } from "./read-thread.js";
 import { type Connection, openForReading } from "../format/schema.js";

@@ -5,7 +5,7 @@ import type { CopyProgram, CopyRequest, MvccPorts } from "../../mvcc.js";
 import { backgroundCalls, blockingCalls, type FileCalls } from "../file/file-calls.js";
 import type { WriterSettings } from "../format/schema.js";
 import type { Body, Slices } from "../jobs.js";
-import type { BodyReader } from "../read/reader.js";
+import type { BodyReader } from "../query/reader.js";
 import { fileJobs, type JobName, type RequestOf, type ResultOf } from "./file-jobs.js";
 import { LocalBody } from "./local-body.js";
 import { localReadThread, type ReadThread, startReadThread } from "./read-thread.js";

@@ -3,7 +3,7 @@ import { type Connection, isBlankSql, rowKind } from "../format/schema.js";
 import { readFences, readState } from "../format/body-state.js";
 import { bytesFromLatin1 } from "../../record/key-range.js";
 import { inconsistency } from "./corruption.js";
-import { prepareProbe, seqOfRevision } from "../read/seq-search.js";
+import { prepareProbe, seqOfRevision } from "../query/seq-search.js";
 
 /** Keeps sums of row numbers within 64 bits. */
 const prime = 0x7fff_ffff;

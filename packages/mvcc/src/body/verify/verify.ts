@@ -6,7 +6,7 @@ import { areBytes, isConverted, readFences, readState, walkBuckets } from "../fo
 import { inconsistency, isProbableBug } from "./corruption.js";
 import { crossCheck } from "./cross-check.js";
 import { noteGarbage } from "../threads/garbage.js";
-import { HistoryScan } from "../read/history-scan.js";
+import { HistoryScan } from "../query/history-scan.js";
 import { isCompressedAt } from "../format/record-decoder.js";
 import { latestChecksum, leaseFromText, rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, checkSchema, formatOf, givenLimit, rowKind } from "../format/schema.js";

@@ -1,11 +1,11 @@
 import type { Statement } from "better-sqlite3";
 import { keyOf } from "../../record/record.js";
 import { corruption, unsoundRow } from "../verify/corruption.js";
-import { scannedLength } from "../read/large-records.js";
+import { scannedLength } from "../query/large-records.js";
 import { rowSqlOf } from "../format/row-checksums.js";
 import { noSavings, type Savings, savingsSql } from "../format/savings.js";
 import { type Connection, formatOf, givenLimit, rowKind } from "../format/schema.js";
-import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "../read/seq-search.js";
+import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "../query/seq-search.js";
 import type { Removal } from "../jobs.js";
 import { SeqSet } from "./seq-set.js";
 

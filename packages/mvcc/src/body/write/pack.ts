@@ -1,4 +1,4 @@
-import { HistoryScan } from "../read/history-scan.js";
+import { HistoryScan } from "../query/history-scan.js";
 import type { Connection } from "../format/schema.js";
 
 /** Small, because the slice goes through SQLite's log on a disk that is nearly full. */

@@ -1,0 +1,222 @@
+import type { Clock, Random, Tracer } from "@quorate/common";
+import { type AppLogger, createMeter, type Metrics } from "@quorate/telemetry";
+import {
+  type ConnectionRoom,
+  GrpcServices,
+  type HttpHandler,
+  type ListenerOptions,
+  type ListenerPorts,
+  LocalCaller,
+} from "@quorate/transport";
+import type { Config, ListenerPlan } from "../../config/config.js";
+import { clientMemoryLimits, httpPolicy } from "../../config/listener-policy.js";
+import type { StartFailure } from "../../failure/start-failure.js";
+import type { Front } from "../grpc/front.js";
+import { registerInterceptors } from "../grpc/interceptors.js";
+import { logRequestStats } from "../grpc/request-stats.js";
+import { Gateway } from "../gateway/gateway.js";
+import type { ClientObserver } from "../listen/observe-clients.js";
+import { listenerOptions, type OpenListener, openListeners } from "../listen/open-listeners.js";
+import { CallMetrics } from "../../metrics/call-metrics.js";
+import { type ClientLoad, collectTraffic } from "../../metrics/collect-traffic.js";
+import type { Turn } from "../../ports/turn.js";
+import type { CpuLimit } from "../../ports/cpu-limit.js";
+import { ConnectionShare } from "./connection-share.js";
+import { ConnectionWork, type Scheduling } from "./connection-work.js";
+import { livenessOnly } from "./liveness-only.js";
+import { WarningBudget } from "./warning-budget.js";
+
+/** Streams do not end by themselves, so they are cut after this time. */
+const divertGraceMs = 500;
+/** Pages are built asynchronously, so their cost is an estimate. `/metrics` takes longest. */
+const pageCostMs = 1;
+const probePaths = /^\/(health|livez|readyz)\b/;
+
+/** The world of what faces clients. */
+export type ClientSidePorts = Readonly<{
+  clock: Clock;
+  random: Random;
+  turn: Turn;
+  logger: AppLogger;
+  metrics: Metrics;
+  tracer?: Tracer | undefined;
+  /** Answers what comes to a client port and is no call of a method. */
+  pages: HttpHandler;
+  /** For connections of clients. */
+  room: ConnectionRoom;
+  /** The threads among which the kernel spreads the connections of these ports. Default 1. */
+  threads?: number;
+  observeClient?: ClientObserver | undefined;
+}>;
+
+/**
+ * What stands between the sockets of clients and a front: listeners with TLS, the methods of gRPC,
+ * the JSON gateway, and what is counted and logged of calls. It listens before there is a front, so
+ * that a port in use ends the start early.
+ */
+export class ClientSide {
+  cpuLimit: CpuLimit | undefined;
+  readonly #warnings = new WarningBudget();
+  /** Counts calls. */
+  readonly calls: CallMetrics;
+  readonly #config: Config;
+  readonly #ports: ClientSidePorts;
+  readonly #services = new GrpcServices({ borrowsMessages: true });
+  readonly #gateway: Gateway;
+  readonly #work: ConnectionWork;
+  readonly #share: ConnectionShare;
+  readonly #listeners: OpenListener[] = [];
+  #front: Front | undefined;
+
+  constructor(config: Config, ports: ClientSidePorts) {
+    this.#config = config;
+    this.#ports = ports;
+    this.calls = new CallMetrics(ports.metrics);
+    this.#work = new ConnectionWork(ports);
+    const { clock, threads = 1 } = ports;
+    this.#share = new ConnectionShare({
+      clock,
+      connectionBytes: () => config.memory.connectionBytes / threads,
+      heapBytes: () => config.memory.heapBytes / threads,
+      state: () => this.#front?.state,
+      queuedRequests: () => this.#work.scheduling?.scheduler.backlog ?? 0,
+    });
+    this.#gateway = this.#openGateway();
+  }
+
+  /** Binds the ports. Connections are taken and wait until `open`. */
+  listen(plans: readonly ListenerPlan[]): Promise<StartFailure | undefined> {
+    const optionsFor = (plan: ListenerPlan): ListenerOptions => this.#optionsFor(plan);
+    return openListeners({ kind: "client", plans, optionsFor }, this.#listeners, this.#listenerPorts());
+  }
+
+  /**
+   * Says who answers calls.
+   * @param register adds the methods.
+   */
+  join(front: Front, register: (services: GrpcServices) => void, scheduling?: Scheduling): void {
+    this.#front = front;
+    this.#work.scheduling = scheduling;
+    registerInterceptors(this.#services, front, (call) => this.calls.begun(call));
+    register(this.#services);
+    const listeners = this.#listeners.map(({ listener }) => listener);
+    collectTraffic(this.#ports.metrics, { listeners, services: this.#services });
+  }
+
+  /** What is open now. */
+  load(): ClientLoad {
+    const stats = this.#listeners.map(({ listener }) => listener.stats());
+    return {
+      proposals: this.#front?.pendingProposals ?? 0,
+      connections: stats.reduce((sum, { connections }) => sum + connections, 0),
+      streams: stats.reduce((sum, { streams }) => sum + streams, 0),
+    };
+  }
+
+  /** Bytes of responses that wait for their clients. */
+  unsentBytes(): number {
+    let bytes = 0;
+    for (const { listener } of this.#listeners) bytes += listener.unsentBytes();
+    return bytes;
+  }
+
+  /** The memory budget has changed. */
+  resized(): void {
+    for (const { listener } of this.#listeners) listener.resize?.(clientMemoryLimits(this.#config));
+  }
+
+  /** @see Listener.dropStalled */
+  dropStalled(stalledMs: number): boolean {
+    return this.#listeners.some(({ listener }) => listener.dropStalled(stalledMs));
+  }
+
+  /** Bytes of requests that are being received or handled. */
+  requestBytes(): number {
+    const stats = this.#listeners.map(({ listener }) => listener.stats());
+    return stats.reduce(
+      (sum, { heldBytes, handledBytes, inputBytes }) => sum + heldBytes + handledBytes + inputBytes,
+      0,
+    );
+  }
+
+  /** Serves those who wait, and everybody who comes. */
+  open(): void {
+    for (const { listener } of this.#listeners) listener.open();
+  }
+
+  /** While clients are diverted, the ports serve only HTTP/1.1 and gRPC health checks. */
+  divert(isDiverted: boolean): void {
+    for (const { listener } of this.#listeners) {
+      if (isDiverted) listener.suspendHttp2({ graceMs: divertGraceMs });
+      else listener.resumeHttp2();
+    }
+  }
+
+  /** Sends the answers that are there now, and not at the end of this turn of the event loop. */
+  flush(): void {
+    for (const { listener } of this.#listeners) listener.flush();
+  }
+
+  /** Takes nobody any more, gives calls that run `graceMs` to end, and closes all connections. */
+  async stop({ graceMs }: { graceMs: number }): Promise<void> {
+    await Promise.all(this.#listeners.splice(0).map(({ listener }) => listener.stop({ graceMs })));
+  }
+
+  #listenerPorts(): ListenerPorts {
+    const { clock, random, logger, metrics, tracer } = this.#ports;
+    const ports = { clock, random, logger, meter: createMeter(metrics) };
+    return tracer === undefined ? ports : { ...ports, tracer };
+  }
+
+  #optionsFor(plan: ListenerPlan): ListenerOptions {
+    return {
+      ...listenerOptions(this.#config, "client", plan, this.#ports),
+      services: this.#services,
+      // With API threads, each listener would refuse the same call once, and gRPC repeats it only once.
+      ...(this.#config.frontThreads ? {} : { probes: livenessOnly() }),
+      scheduler: this.#work,
+      http: this.#servePage,
+      ...(this.#config.http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
+      startsPaused: true,
+      tracesRoots: true,
+      gate: this.#share,
+      room: this.#ports.room,
+      onHandled: this.#onHandled,
+    };
+  }
+
+  readonly #servePage: HttpHandler = async (request, info, body) => {
+    if (!probePaths.test(info.target))
+      await new Promise<void>((resolve) => this.#work.defer(info, resolve, pageCostMs));
+    return this.#ports.pages(request, info, body);
+  };
+
+  readonly #onHandled: NonNullable<ListenerOptions["onHandled"]> = (call, code, startedMs, answer) => {
+    const { clock, logger } = this.#ports;
+    const endedMs = clock.monotonicMs();
+    const tookMs = endedMs - startedMs;
+    this.#front?.recorder.ended(call, code, startedMs, endedMs);
+    this.calls.ended(call, code, tookMs / 1000);
+    if (code !== 0 && this.#front?.isAbandonedProposal(call) === true) this.calls.proposalAbandoned();
+    if (code !== 0) this.#front?.abandon(call);
+    const { limits, http } = this.#config;
+    if (call.kind !== "unary" || (tookMs <= limits.slowRequestMs && !http.isDebug)) return;
+    const level = http.isDebug ? "debug" : "warn";
+    const isShortOfTime = this.cpuLimit?.isThrottled === true || this.#front?.failover.isServing === false;
+    if (level === "warn" && !this.#warnings.take(endedMs, isShortOfTime)) return;
+    logRequestStats({ call, answer, tookMs, endedWallMs: clock.wallMs() }, { logger, level });
+  };
+
+  #openGateway(): Gateway {
+    const policy = httpPolicy(this.#config);
+    const options = { services: this.#services, maxReceiveBytes: policy.messageBytesMax, onHandled: this.#onHandled };
+    const caller = new LocalCaller({ ...options, tracesRoots: true }, this.#listenerPorts());
+    const needsCallers = (): boolean => this.#front?.state.needsCallers === true;
+    return new Gateway(policy, {
+      caller,
+      needsCallers,
+      turn: (run, peer) => this.#work.defer(peer, run),
+      unsentBytes: () => this.unsentBytes(),
+    });
+  }
+}

@@ -1,0 +1,174 @@
+import type { Clock, Timer } from "@quorate/common";
+import type { ConnectionGate, ConnectionPermit } from "@quorate/transport";
+import { connectionFraction, reserveFraction } from "../../core/contract/fair-share.js";
+import { Holdings } from "./holdings.js";
+
+const kibibyte = 1024;
+/** The resident memory of an idle connection with one watch, and of a socket that has only been accepted. */
+const costs = { tls: 64 * kibibyte, http1: 20 * kibibyte, http2: 14 * kibibyte, socket: 6 * kibibyte } as const;
+/** The share is most of the limit, so its reserve is smaller than that of others. Arriving connections get as much again. */
+const reserveOf = (shareBytes: number): number => Math.max(shareBytes / 64, 32 * costs.tls);
+/** So long an arriving connection is safe from others of its address. That covers the round trips of a distant client. */
+const arrivalMs = 2000;
+/** A gRPC client whose connection was replaced returns at once. It is refused within this time, which makes it back off. */
+const replaceEveryMs = 250;
+/** What probes and commands need: so many connections of a client, and streams of a connection. */
+const few = 4;
+/** While writes stay refused, this part of the connections is closed at each check, and not replaced for a while. */
+const shedding = { everyMs: 3000, fraction: 1 / 16, lastsMs: 600_000 } as const;
+const streamBytes = 4000;
+/** More would exhaust Node's heap, whatever the memory limit. */
+const streamsMax = 750_000;
+
+type Accepted = Parameters<ConnectionGate["admit"]>[0];
+type Entry = { readonly connection: Accepted; holder: string; bytes: number; sinceMs: number };
+
+type Ports = Readonly<{
+  clock: Pick<Clock, "monotonicMs" | "after">;
+  /** This thread's part of the budget. */
+  connectionBytes(): number;
+  heapBytes(): number;
+  state(): Readonly<{ hasMemory: boolean; hasPressure: boolean }> | undefined;
+  /** Requests that wait in a bounded queue, where backpressure slows their clients. */
+  queuedRequests(): number;
+}>;
+
+/**
+ * Decides which client connections and streams one thread has memory for. A connection within the share is never closed
+ * to admit another. docs/decisions/0072-what-clients-hold.md has the reasons.
+ */
+export class ConnectionShare implements ConnectionGate {
+  readonly refusal = "too many connections for the memory of this member: close unused ones, or raise --memory-limit";
+  readonly #ports: Ports;
+  /** By address, until the client is known. */
+  readonly #arriving = new Holdings<Entry>();
+  /** By address, certificate name and protocol. */
+  readonly #shared = new Holdings<Entry>();
+  readonly #reserve = new Holdings<Entry>();
+  #replacedMs = Number.NEGATIVE_INFINITY;
+  #ceiling = { fraction: 1, untilMs: Number.NEGATIVE_INFINITY };
+  #timer: Timer | undefined;
+
+  constructor(ports: Ports) {
+    this.#ports = ports;
+  }
+
+  admit(connection: Accepted): ConnectionPermit | undefined {
+    const entry: Entry = { connection, holder: connection.address, bytes: 0, sinceMs: 0 };
+    if (!this.#arrive(entry, costs.socket)) return undefined;
+    return {
+      beginHandshake: () => this.#arrive(entry, costs.tls),
+      establish: ({ isTls, commonName = "" }, protocol) => {
+        this.#release(entry);
+        entry.bytes = costs[isTls ? "tls" : protocol];
+        entry.holder = `${connection.address} ${protocol} ${commonName}`;
+        if (this.#enterShare(entry)) return true;
+        return this.#enterReserve(entry, { isPreferred: connection.isLocal || protocol === "http1" });
+      },
+      release: () => this.#release(entry),
+    };
+  }
+
+  admitsStream(own: number, total: number): boolean {
+    if (own < few) return true;
+    const ports = this.#ports;
+    const share = ports.state()?.hasPressure ? Math.min(ports.heapBytes() / 2 / streamBytes, streamsMax) : streamsMax;
+    if (total < share) return true;
+    const held = total - ports.queuedRequests();
+    // Streams from before the pressure may exceed any reserve, so a connection's part does not depend on the total.
+    return held < share || (ports.state()?.hasMemory !== false && own < share * reserveFraction * connectionFraction);
+  }
+
+  /** A full share causes memory pressure by itself, so it is halved only when the member refuses writes. */
+  get #freeBytes(): number {
+    const shareBytes = this.#ports.connectionBytes() / (this.#ports.state()?.hasMemory === false ? 2 : 1);
+    const ceilingBytes =
+      this.#ports.clock.monotonicMs() < this.#ceiling.untilMs
+        ? this.#ceiling.fraction * this.#ports.connectionBytes()
+        : shareBytes;
+    return Math.max(Math.min(shareBytes, ceilingBytes) - this.#shared.bytes, 0);
+  }
+
+  #arrive(entry: Entry, bytes: number): boolean {
+    const arriving = this.#arriving;
+    arriving.delete(entry);
+    const nowMs = this.#ports.clock.monotonicMs();
+    const bytesMax = Math.max(this.#freeBytes + reserveOf(this.#ports.connectionBytes()), arriving.bytes);
+    while (arriving.bytes + bytes > bytesMax) {
+      const largest = arriving.largest();
+      const [oldest] = largest;
+      const own = arriving.of(entry.holder).size;
+      const hasPriority =
+        largest.size > own + 1 || (entry.connection.isLocal && own < few && !oldest?.connection.isLocal);
+      if (oldest === undefined || (!hasPriority && nowMs < oldest.sinceMs + arrivalMs)) return false;
+      this.#close(oldest);
+    }
+    entry.bytes = bytes;
+    entry.sinceMs = nowMs;
+    arriving.add(entry);
+    return true;
+  }
+
+  #enterShare(entry: Entry): boolean {
+    if (entry.bytes > this.#freeBytes) return false;
+    this.#shared.add(entry);
+    if (this.#timer === undefined && this.#shared.bytes > reserveOf(0)) this.#checkLater({ hadMemory: true });
+    return true;
+  }
+
+  #checkLater({ hadMemory }: { hadMemory: boolean }): void {
+    const check = (): void => {
+      const hasMemory = this.#ports.state()?.hasMemory !== false;
+      this.#checkLater({ hadMemory: hasMemory });
+      if (!hadMemory && !hasMemory) this.#shed();
+    };
+    this.#timer = this.#ports.clock.after(shedding.everyMs, check, "coarse");
+  }
+
+  /** Connections grow with use, and a limit can be lowered. Without this, they could keep a member from writing forever. */
+  #shed(): void {
+    const shared = this.#shared;
+    const shareBytes = this.#ports.connectionBytes();
+    const keptBytes = Math.max(shared.bytes * (1 - shedding.fraction), shareBytes / 2);
+    if (shared.bytes <= keptBytes) return;
+    this.#ceiling = { fraction: keptBytes / shareBytes, untilMs: this.#ports.clock.monotonicMs() + shedding.lastsMs };
+    while (shared.bytes > keptBytes) {
+      const largest = [...shared.largest()];
+      for (const newest of largest.slice(-Math.ceil(largest.length * shedding.fraction)).reverse())
+        if (shared.bytes > keptBytes) this.#close(newest);
+    }
+  }
+
+  /** A client may hold as much of the reserve as is left. Then its connection replaces one of whoever holds the most. */
+  #enterReserve(entry: Entry, { isPreferred }: { isPreferred: boolean }): boolean {
+    const reserve = this.#reserve;
+    const own = reserve.of(entry.holder);
+    if ((own.size + 1) * entry.bytes > reserveOf(this.#ports.connectionBytes()) - reserve.bytes) {
+      const largest = reserve.largest();
+      const hasPriority = largest.size > own.size + 1 || (isPreferred && own.size < few && largest !== own);
+      if (!hasPriority) {
+        const nowMs = this.#ports.clock.monotonicMs();
+        if (nowMs < this.#replacedMs + replaceEveryMs) return false;
+        this.#replacedMs = nowMs;
+      }
+      for (const bytesMax = Math.max(reserve.bytes - entry.bytes, 0); reserve.bytes > bytesMax; )
+        this.#close(reserve.largest().values().next().value as Entry);
+    }
+    reserve.add(entry);
+    return true;
+  }
+
+  #close(entry: Entry): void {
+    this.#release(entry);
+    entry.connection.close();
+  }
+
+  #release(entry: Entry): void {
+    this.#arriving.delete(entry);
+    this.#reserve.delete(entry);
+    this.#shared.delete(entry);
+    if (this.#shared.bytes > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+}

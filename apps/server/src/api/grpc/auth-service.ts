@@ -1,0 +1,113 @@
+import { findPasswordFault } from "@quorate/auth";
+import {
+  AuthDisableRequest,
+  AuthEnableRequest,
+  AuthenticateRequest,
+  AuthRoleAddRequest,
+  AuthRoleDeleteRequest,
+  AuthRoleGetRequest,
+  AuthRoleGrantPermissionRequest,
+  AuthRoleListRequest,
+  AuthRoleRevokePermissionRequest,
+  AuthStatusRequest,
+  AuthUserAddRequest,
+  AuthUserChangePasswordRequest,
+  AuthUserDeleteRequest,
+  AuthUserGetRequest,
+  AuthUserGrantRoleRequest,
+  AuthUserListRequest,
+  AuthUserRevokeRoleRequest,
+} from "@quorate/proto";
+import { EntryField } from "@quorate/state-machine";
+import type { UnaryCall } from "@quorate/transport";
+import type { PasswordChange } from "../../core/contract/core-link.js";
+import { callerOf } from "./caller.js";
+import { decodeRequest, type Front } from "./front.js";
+import { propose } from "./kv-service.js";
+import type { Routes } from "./failover/refusable-routes.js";
+
+const service = "/etcdserverpb.Auth/";
+
+/**
+ * Methods whose requests go into the log as they come. Questions do as well, so that their answers
+ * are as new as the log.
+ */
+const logged = [
+  ["AuthEnable", EntryField.authEnable, AuthEnableRequest],
+  ["AuthDisable", EntryField.authDisable, AuthDisableRequest],
+  ["AuthStatus", EntryField.authStatus, AuthStatusRequest],
+  ["UserDelete", EntryField.userDelete, AuthUserDeleteRequest],
+  ["UserGet", EntryField.userGet, AuthUserGetRequest],
+  ["UserList", EntryField.userList, AuthUserListRequest],
+  ["UserGrantRole", EntryField.userGrantRole, AuthUserGrantRoleRequest],
+  ["UserRevokeRole", EntryField.userRevokeRole, AuthUserRevokeRoleRequest],
+  ["RoleAdd", EntryField.roleAdd, AuthRoleAddRequest],
+  ["RoleDelete", EntryField.roleDelete, AuthRoleDeleteRequest],
+  ["RoleGet", EntryField.roleGet, AuthRoleGetRequest],
+  ["RoleList", EntryField.roleList, AuthRoleListRequest],
+  ["RoleGrantPermission", EntryField.roleGrantPermission, AuthRoleGrantPermissionRequest],
+  ["RoleRevokePermission", EntryField.roleRevokePermission, AuthRoleRevokePermissionRequest],
+] as const;
+
+/** The service for users, roles, rights and logins. */
+export function registerAuth(services: Routes, front: Front): void {
+  for (const [method, field, codec] of logged) {
+    services.unary(`${service}${method}`, (call, message) => {
+      if (decodeRequest<unknown>(call, codec, message) !== undefined) propose(front, call, field, message);
+    });
+  }
+  services.unary(`${service}Authenticate`, (call, message) => {
+    const request = decodeRequest(call, AuthenticateRequest, message);
+    if (request === undefined) return;
+    const serial = expectPatiently(front, call);
+    const trace = call.span?.spanContext();
+    front.link.send({
+      kind: "login",
+      serial,
+      caller: callerOf(front, call),
+      user: request.name,
+      password: request.password,
+      trace,
+    });
+  });
+  services.unary(`${service}UserAdd`, (call, message) => {
+    const request = decodeRequest(call, AuthUserAddRequest, message);
+    if (request === undefined) return;
+    const password = request.options?.noPassword === true ? undefined : request.password;
+    setPassword(front, call, { kind: "add-user", user: request.name, password });
+  });
+  services.unary(`${service}UserChangePassword`, (call, message) => {
+    const request = decodeRequest(call, AuthUserChangePasswordRequest, message);
+    if (request === undefined) return;
+    const { name: user, password, hashedPassword } = request;
+    // etcd reports this error while applying. Here the hash never reaches the log, which etcd members may share.
+    if (password === "" && !isBase64(hashedPassword)) return front.fail(call, { code: "auth/no-password-user" });
+    setPassword(front, call, { kind: "change-password", user, password, hashedPassword });
+  });
+}
+
+/** Whether Go's standard decoder accepts the text. */
+function isBase64(text: string): boolean {
+  const joined = text.replace(/[\r\n]/g, "");
+  return joined.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(joined);
+}
+
+/** Passwords are hashed before anything goes into the log. As in etcd, their length is checked before the caller. */
+function setPassword(front: Front, call: UnaryCall, change: PasswordChange): void {
+  const fault = findPasswordFault(change.password ?? "");
+  if (fault !== undefined) return front.fail(call, fault);
+  front.link.send({
+    kind: "set-password",
+    serial: expectPatiently(front, call),
+    caller: callerOf(front, call),
+    change,
+    trace: call.span?.spanContext(),
+  });
+}
+
+/** Passwords stand in line for their turn. Whoever has gone has no place in it. */
+function expectPatiently(front: Front, call: UnaryCall): number {
+  const serial = front.expectLong(call);
+  call.onCancel(() => front.forget(serial));
+  return serial;
+}

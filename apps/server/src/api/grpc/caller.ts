@@ -1,0 +1,68 @@
+import type { CallInfo, PeerInfo } from "@quorate/transport";
+import { encodeConnection } from "../../core/contract/client-connection.js";
+import { clientText } from "../../core/contract/client-text.js";
+import type { Caller } from "../../core/contract/core-link.js";
+import type { Front } from "./front.js";
+
+/** Who makes a call. It is read also while authentication is disabled, which can change before the call is served. */
+export function callerOf(front: Front, call: CallInfo): Caller {
+  const { metadata, peer } = call;
+  const { connection, anonymous } = describe(call);
+  const token = metadata.get("token") ?? metadata.get("authorization");
+  if (token !== undefined) return { token: withoutScheme(token), certifiedName: undefined, connection };
+  // A gateway shows its own certificate, whoever has sent the call.
+  const isNamed = front.takesCertificateNames && metadata.get("grpcgateway-accept") === undefined;
+  return isNamed ? { token: undefined, certifiedName: peer.commonName, connection } : anonymous;
+}
+
+/**
+ * Whether the client is etcd's Go client, which logs in before it opens a stream, and resumes its watches after
+ * `Unavailable`. Other clients would lose all watches of a stream that is ended.
+ */
+export function logsInForEachStream({ metadata }: CallInfo): boolean {
+  return metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-go/") === true;
+}
+
+/** `label` is a certificate name that identifies the client in reports, and does not authenticate it. */
+export type LabeledPeer = PeerInfo & Readonly<{ label?: string | undefined }>;
+
+type Description = Readonly<{ client: string; connection: string; anonymous: Caller }>;
+
+/** Programs call themselves the same on all calls of a connection, so it is read once. */
+const descriptions = new WeakMap<PeerInfo, Description>();
+/** Unix sockets have no port, and get negative numbers instead. */
+let lastUnixId = 0;
+
+/** The client's address and program, for the history of keys. */
+export function clientOf(call: CallInfo): string {
+  return describe(call).client;
+}
+
+/** The encoded `ClientConnection` of a peer. Its user agent is unknown before its first call. */
+export function connectionOf(peer: PeerInfo): string {
+  return descriptions.get(peer)?.connection ?? encodePeer(peer, "");
+}
+
+function describe({ metadata, peer }: CallInfo): Description {
+  let description = descriptions.get(peer);
+  if (description === undefined) {
+    const program = metadata.get("grpcgateway-user-agent") ?? metadata.get("user-agent") ?? "";
+    const connection = encodePeer(peer, program);
+    const anonymous = { token: undefined, certifiedName: undefined, connection };
+    description = { client: clientText(peer.remoteAddress, program), connection, anonymous };
+    descriptions.set(peer, description);
+  }
+  return description;
+}
+
+function encodePeer(
+  { remoteAddress, remotePort, label = "", commonName = label }: LabeledPeer,
+  userAgent: string,
+): string {
+  const id = remotePort === 0 ? --lastUnixId : remotePort;
+  return encodeConnection({ id, address: remoteAddress, certificateName: commonName, userAgent });
+}
+
+function withoutScheme(token: string): string {
+  return token.startsWith("Bearer ") ? token.slice(7) : token;
+}

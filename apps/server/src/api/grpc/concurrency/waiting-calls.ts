@@ -1,0 +1,122 @@
+import type { Clock, Logger } from "@quorate/common";
+import type { Fault } from "@quorate/state-machine";
+import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
+import { FairShare } from "../../../core/contract/fair-share.js";
+import type { Front } from "../front.js";
+import { registerKv } from "../kv-service.js";
+import { registerLease } from "../lease-service.js";
+import { registerWatch } from "../watch-service.js";
+import { OwnClient, RefusedError } from "./own-client.js";
+
+/** Calls that may wait for their turn at once, without the reserve. Each costs a watcher. */
+const waitingMaxDefault = 10_000;
+/** What a waiting call takes, with its watcher and its key. */
+const waitingBytes = 16_000;
+
+/** Why a call does not wait any more. */
+export type WaitEnd = "gone" | "stopped";
+
+/**
+ * What answers one call. `signal` aborts with a `WaitEnd` as its reason. @returns the encoded
+ * answer, or why there is none.
+ */
+export type Waiting = (client: OwnClient, signal: AbortSignal) => Promise<Uint8Array | Fault>;
+
+/**
+ * Runs the calls of locks and elections, which take several steps and may wait for each other for
+ * as long as their clients do. The steps are calls of the member's own services. They are
+ * registered here once more, without the counts of what clients ask.
+ */
+export class WaitingCalls {
+  readonly #front: Front;
+  readonly #caller: LocalCaller;
+  readonly #clock: Clock;
+  readonly #share: FairShare;
+  readonly #briefShare: FairShare;
+  #waiting = 0;
+
+  constructor(front: Front, ports: { clock: Clock; logger: Logger }, options: { waitingMax?: number } = {}) {
+    this.#front = front;
+    this.#clock = ports.clock;
+    const bounds = {
+      shareBytes: () => front.limits.heapShareBytes,
+      hasPressure: () => front.state.hasPressure,
+      countMax: options.waitingMax ?? waitingMaxDefault,
+      itemBytes: waitingBytes,
+    };
+    this.#share = new FairShare(bounds);
+    this.#briefShare = new FairShare(bounds);
+    const services = new GrpcServices({ borrowsMessages: true });
+    registerKv(services, front);
+    registerLease(services, front);
+    registerWatch(services, front);
+    // Without a tracer, the steps belong to the span of the client's call.
+    const { clock, logger } = ports;
+    this.#caller = new LocalCaller({ services, maxReceiveBytes: Number.POSITIVE_INFINITY }, { clock, logger });
+  }
+
+  /** Calls that have begun and have no answer. */
+  get waiting(): number {
+    return this.#waiting;
+  }
+
+  /** Answers a call with one message. */
+  answer(call: UnaryCall, run: Waiting): void {
+    this.#answer(call, this.#share, run);
+  }
+
+  /** The same for a call that waits for no other. It has its own share, or waiters could keep an owner from unlocking. */
+  answerBrief(call: UnaryCall, run: Waiting): void {
+    this.#answer(call, this.#briefShare, run);
+  }
+
+  #answer(call: UnaryCall, share: FairShare, run: Waiting): void {
+    this.#serve(call, share, async (client, signal) => {
+      const answer = await run(client, signal);
+      if (call.isOver) return;
+      if (answer instanceof Uint8Array) call.reply(answer);
+      else this.#front.fail(call, answer);
+    });
+  }
+
+  /** Lets `run` answer a call with a stream. It ends when `run` does. */
+  stream(call: StreamCall, run: (client: OwnClient, signal: AbortSignal) => Promise<void>): void {
+    this.#serve(call, this.#share, async (client, signal) => {
+      await run(client, signal);
+      if (!call.isOver) call.end();
+    });
+  }
+
+  #serve(
+    call: UnaryCall | StreamCall,
+    share: FairShare,
+    run: (client: OwnClient, signal: AbortSignal) => Promise<void>,
+  ): void {
+    const { remoteAddress, remotePort, commonName = "" } = call.peer;
+    const holder = { client: `${remoteAddress} ${commonName}`, connection: { id: remotePort } };
+    const allotment = share.take(holder, waitingBytes);
+    if (allotment === undefined) return this.#front.fail(call as UnaryCall, { code: "server/too-many-requests" });
+    this.#waiting++;
+    const controller = new AbortController();
+    const stream = {
+      end: (fault: Fault) => {
+        controller.abort("stopped" satisfies WaitEnd);
+        if (!call.isOver) this.#front.fail(call as UnaryCall, fault);
+      },
+    };
+    this.#front.joinStreams(stream);
+    call.onCancel(() => controller.abort("gone" satisfies WaitEnd));
+    run(new OwnClient(this.#caller, call, this.#front.recorder.recordSteps(call), this.#clock), controller.signal)
+      .catch((error: unknown) => {
+        if (!(error instanceof RefusedError)) throw error;
+        // etcd's services are clients of their own server and pass its errors on without their
+        // codes.
+        if (!call.isOver) call.fail({ code: Code.Unknown, message: error.status.message });
+      })
+      .finally(() => {
+        this.#waiting--;
+        share.release(holder, allotment);
+        this.#front.leaveStreams(stream);
+      });
+  }
+}

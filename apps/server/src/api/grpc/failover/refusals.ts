@@ -1,0 +1,80 @@
+import type { Clock } from "@quorate/common";
+import { type Fault, publicError } from "@quorate/state-machine";
+import type { CallInfo, PeerInfo, StreamCall } from "@quorate/transport";
+import type { FrontState } from "../../../core/contract/core-link.js";
+import type { CoreObserver } from "../../../core/contract/core-options.js";
+import { type Service, type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
+import { RefusedConnection } from "./refused-connection.js";
+import type { Prospect } from "./refused-requests.js";
+import { retryHabitOf } from "./retry-habit.js";
+
+export const tryAnother: Fault = { code: "server/try-another-member" };
+/** A member with one of these causes completes no request before its outage ends. */
+const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "disk-stalled"]);
+
+export type RefusableCall = CallInfo & Pick<StreamCall, "isOver" | "fail">;
+export type FailoverPorts = Readonly<{ clock: Clock; observe?: Pick<CoreObserver, "refused"> }>;
+
+/** Sends refusals, and remembers those of each connection. Requests and streams share that memory. */
+export class Refusals {
+  readonly #front: Readonly<{ state: FrontState }>;
+  readonly #ports: FailoverPorts;
+  #connections = new WeakMap<PeerInfo, RefusedConnection>();
+
+  constructor(front: Readonly<{ state: FrontState }>, ports: FailoverPorts) {
+    this.#front = front;
+    this.#ports = ports;
+  }
+
+  get service(): Service {
+    return this.#front.state.service;
+  }
+
+  get hasDiskSpace(): boolean {
+    return this.#front.state.hasRoom;
+  }
+
+  get isImpaired(): boolean {
+    return this.#front.state.isImpaired;
+  }
+
+  get nowMs(): number {
+    return this.#ports.clock.monotonicMs();
+  }
+
+  get prospect(): Prospect {
+    if (this.service.level < ServiceLevel.unavailable) return "degraded";
+    return blockingCauses.has(this.service.cause) ? "none" : "late";
+  }
+
+  isNewConnection({ peer }: RefusableCall): boolean {
+    return !this.#connections.has(peer);
+  }
+
+  forget(): void {
+    this.#connections = new WeakMap();
+  }
+
+  mayMove(call: RefusableCall): boolean {
+    const habit = retryHabitOf(call);
+    return habit === "moves" || (habit === "retries" && !this.connectionOf(call).isPinned(this.nowMs));
+  }
+
+  fail(call: RefusableCall): true {
+    const { status, message } = publicError(tryAnother);
+    this.trace(call);
+    call.fail({ code: status, message });
+    return true;
+  }
+
+  trace(call: RefusableCall): void {
+    this.#ports.observe?.refused?.(this.service.cause);
+    call.span?.setAttribute("quorate.refusal.cause", this.service.cause);
+  }
+
+  connectionOf({ peer }: RefusableCall): RefusedConnection {
+    const connection = this.#connections.get(peer) ?? new RefusedConnection();
+    this.#connections.set(peer, connection);
+    return connection;
+  }
+}

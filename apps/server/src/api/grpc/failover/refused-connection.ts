@@ -1,0 +1,51 @@
+import { thresholds } from "../../../core/contract/thresholds.js";
+import type { Verdict } from "./refused-requests.js";
+
+const { memoryMs, streamRefusals } = thresholds.client;
+/** How long a connection whose requests came back is served without a test. */
+const pinnedMs = 3 * memoryMs;
+
+/** The refusals of one connection of a Go client. They can only lead to fewer refusals, never to more. */
+export class RefusedConnection {
+  /** Requests that were refused, and those of them that have returned. Both fade with time. */
+  #refused = 0;
+  #returned = 0;
+  #countedAtMs = 0;
+  #pinnedUntilMs = Number.NEGATIVE_INFINITY;
+  #streamRefusals = 0;
+  #streamRefusedAtMs = Number.NEGATIVE_INFINITY;
+
+  count(verdict: Verdict, nowMs: number): void {
+    const weight = 2 ** (-Math.max(0, nowMs - this.#countedAtMs) / memoryMs);
+    this.#countedAtMs = nowMs;
+    this.#refused = weight * this.#refused + (verdict === "refused" ? 1 : 0);
+    this.#returned = weight * this.#returned + (verdict === "returned" ? 1 : 0);
+    if (verdict !== "returned" || 2 * this.#returned <= this.#refused) return;
+    this.#pinnedUntilMs = nowMs + pinnedMs;
+    this.#refused = 0;
+    this.#returned = 0;
+  }
+
+  /** Most of its requests have come back, so further refusals would only delay them. */
+  isPinned(nowMs: number): boolean {
+    return nowMs < this.#pinnedUntilMs;
+  }
+
+  get wasPinned(): boolean {
+    return this.#pinnedUntilMs > Number.NEGATIVE_INFINITY;
+  }
+
+  /** An open stream was ended, and may come back a few times before it finds another member. */
+  streamEnded(nowMs: number): void {
+    this.refusesStream(nowMs);
+    this.#streamRefusals -= 2;
+  }
+
+  refusesStream(nowMs: number): boolean {
+    if (nowMs - this.#streamRefusedAtMs > memoryMs) this.#streamRefusals = 0;
+    if (this.isPinned(nowMs) || this.#streamRefusals >= streamRefusals) return false;
+    this.#streamRefusals++;
+    this.#streamRefusedAtMs = nowMs;
+    return true;
+  }
+}

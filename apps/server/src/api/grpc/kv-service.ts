@@ -1,0 +1,168 @@
+import {
+  CompactionRequest,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  type RequestOp,
+  TxnRequest,
+} from "@quorate/proto";
+import {
+  checkDeleteRange,
+  checkPut,
+  checkRange,
+  checkRangeStream,
+  checkTxn,
+  encodeEntry,
+  EntryField,
+  type Fault,
+  isReadOnly,
+  isSerializable,
+  newestRevisionOf,
+  putCost,
+  rangeQueryFromWire,
+  type ServerFault,
+  txnCost,
+  txnMessagesMax,
+} from "@quorate/state-machine";
+import type { StreamCall, UnaryCall } from "@quorate/transport";
+import type { ToCore } from "../../core/contract/core-link.js";
+import { callerOf, clientOf } from "./caller.js";
+import { streamChunks } from "./chunk-stream.js";
+import { decodeRequest, type Front } from "./front.js";
+import type { Routes } from "./failover/refusable-routes.js";
+
+const service = "/etcdserverpb.KV/";
+/** Entries that may be committed and not yet applied before requests are refused. */
+const applyBacklogMax = 5000;
+
+/** The key-value service: checks what clients ask, in etcd's order, and hands it to the core. */
+export function registerKv(services: Routes, front: Front): void {
+  services.unary(`${service}Range`, (call, message) => range(front, call, message));
+  services.unary(`${service}Put`, (call, message) => put(front, call, message));
+  services.unary(`${service}DeleteRange`, (call, message) => deleteRange(front, call, message));
+  services.unary(`${service}Txn`, (call, message) => txn(front, call, message));
+  services.unary(`${service}Compact`, (call, message) => compact(front, call, message));
+  services.serverStream(`${service}RangeStream`, (call, message) => rangeStream(front, call, message));
+}
+
+function range(front: Front, call: UnaryCall, message: Uint8Array): void {
+  const request = decodeRequest(call, RangeRequest, message);
+  if (request === undefined) return;
+  // A learner's state may be read, but what is newest it cannot find out.
+  if (front.state.isLearner && !request.serializable) return front.fail(call, { code: "server/learner" });
+  const fault = checkRange(request);
+  if (fault !== undefined) return front.fail(call, fault);
+  const query = rangeQueryFromWire(request);
+  const trace = call.span?.spanContext();
+  const caller = callerOf(front, call);
+  const { serializable } = request;
+  ask(front, call, { kind: "range", serial: front.expect(call), caller, query, serializable, trace });
+}
+
+function rangeStream(front: Front, call: StreamCall, message: Uint8Array): void {
+  const request = decodeRequest(call, RangeRequest, message);
+  if (request === undefined) return;
+  const fault = checkRangeStream(request);
+  if (fault !== undefined) return streamChunks.fail(call, fault);
+  const query = rangeQueryFromWire(request);
+  const caller = callerOf(front, call);
+  const trace = call.span?.spanContext();
+  streamChunks.open(front, call, (serial) => {
+    front.link.send({ kind: "range-stream", serial, caller, query, serializable: request.serializable, trace });
+  });
+}
+
+function put(front: Front, call: UnaryCall, message: Uint8Array): void {
+  const request = decodeRequest(call, PutRequest, message);
+  if (request === undefined) return;
+  const fault = findQuotaFault(front, putCost(request)) ?? checkPut(request);
+  if (fault !== undefined) return front.fail(call, fault);
+  propose(front, call, EntryField.put, message, call.roomAroundMessage, request.ignoreValue);
+}
+
+function deleteRange(front: Front, call: UnaryCall, message: Uint8Array): void {
+  const request = decodeRequest(call, DeleteRangeRequest, message);
+  if (request === undefined) return;
+  const fault = checkDeleteRange(request);
+  if (fault !== undefined) return front.fail(call, fault);
+  propose(front, call, EntryField.deleteRange, message, 0, request.rangeEnd.length > 0);
+}
+
+function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
+  const request = decodeRequest(call, TxnRequest, message, txnMessagesMax(front.limits.txnOperationsMax));
+  if (request === undefined) return;
+  const fault: ServerFault | undefined =
+    findQuotaFault(front, txnCost(request)) ?? checkTxn(request, front.limits.txnOperationsMax);
+  if (fault !== undefined) return front.fail(call, fault);
+  if (!isReadOnly(request))
+    return propose(front, call, EntryField.txn, message, call.roomAroundMessage, hasRange(request));
+  const serializable = isSerializable(request);
+  const trace = call.span?.spanContext();
+  const newestRevision = serializable ? newestRevisionOf(request) : undefined;
+  const asked = { request: new Uint8Array(message), serializable, newestRevision, trace };
+  ask(front, call, { kind: "read-txn", serial: front.expect(call), caller: callerOf(front, call), ...asked });
+}
+
+function hasRange({ compare, success, failure }: TxnRequest): boolean {
+  return compare.some(({ rangeEnd }) => rangeEnd.length > 0) || success.some(isRange) || failure.some(isRange);
+}
+
+function isRange({ request }: RequestOp): boolean {
+  if (request === undefined) return false;
+  if (request.kind === "requestPut") return request.value.ignoreValue;
+  return request.kind === "requestTxn" ? hasRange(request.value) : request.value.rangeEnd.length > 0;
+}
+
+function compact(front: Front, call: UnaryCall, message: Uint8Array): void {
+  const request = decodeRequest(call, CompactionRequest, message);
+  if (request === undefined) return;
+  propose(front, call, EntryField.compaction, message);
+}
+
+/**
+ * Hands a request to the log. Its bytes go in as the client sent them.
+ * @param field which request it is, a number of `EntryField`.
+ * @param room bytes on either side of `body` that belong to it.
+ */
+export function propose(
+  front: Front,
+  call: UnaryCall,
+  field: number,
+  body: Uint8Array,
+  room = 0,
+  coversRange = false,
+): void {
+  if (front.state.applyBacklog > applyBacklogMax) return front.fail(call, { code: "server/too-many-requests" });
+  const serial = front.ids.next();
+  const entry = encodeEntry(field, body, { proposer: front.ids.proposer, serial }, room);
+  // While callers have to say who they are, that comes first, and the core looks at the size.
+  if (entry.length > front.limits.requestBytesMax && !front.state.needsCallers)
+    return front.fail(call, { code: "server/request-too-large" } satisfies Fault);
+  front.expectAs(serial, call);
+  const trace = call.span?.spanContext();
+  const caller = callerOf(front, call);
+  ask(front, call, { kind: "propose", serial, caller, entry, trace, client: clientOf(call), coversRange });
+}
+
+/**
+ * Hands a question to the core. The call keeps it, for the log line that is due when the answer
+ * takes long.
+ */
+function ask(front: Front, call: UnaryCall, question: ToCore): void {
+  call.context = question;
+  front.link.send(question);
+}
+
+/**
+ * Refuses what would not fit any more, and raises the alarm. A request that costs nothing always
+ * passes.
+ */
+export function findQuotaFault(front: Front, cost: number): ServerFault | undefined {
+  const { databaseBytes, quotaBytes, hasRoom } = front.state;
+  if (cost > 0 && !front.state.hasMemory) return { code: "server/too-many-requests" };
+  // The disk of this member is not the whole cluster's business, as the quota is: no alarm.
+  if (cost > 0 && !hasRoom) return { code: "server/no-space" };
+  if (cost === 0 || quotaBytes === undefined || databaseBytes + cost < quotaBytes) return undefined;
+  front.link.send({ kind: "raise-no-space" });
+  return { code: "server/no-space" };
+}

@@ -1,0 +1,95 @@
+import { lengthOf } from "@quorate/state-machine";
+import type { UnaryCall } from "@quorate/transport";
+import type { CoreLink } from "../../core/contract/core-link.js";
+
+/** A call that can take its response in pieces. */
+export type PiecewiseCall = Pick<UnaryCall, "isOver" | "peer" | "sendPiece" | "onDrain" | "onCancel">;
+
+/** The large responses of one connection: the bytes that they hold or have asked for, and those that wait for their turn. */
+type Connection = { bytes: number; readonly waiting: Set<Reply> };
+
+type Reply = { readonly serial: number; readonly connection: Connection; bytes: number; restBytes: number };
+
+/** What a piece is expected to weigh before it has come. */
+const expectedBytesMax = 1_048_576;
+
+/**
+ * Carries large responses from the core to their clients. The next piece is asked for when the last
+ * one has left, and the pieces of one connection have a bound together. So a client that stops
+ * reading holds a part of the memory for responses, and delays only itself.
+ */
+export class LargeReplies {
+  readonly #link: CoreLink;
+  readonly #connectionBytesMax: number;
+  readonly #connections = new WeakMap<object, Connection>();
+  readonly #replies = new Map<number, Reply>();
+
+  constructor(link: CoreLink, options: { responseBytes: number }) {
+    this.#link = link;
+    this.#connectionBytesMax = options.responseBytes / 4;
+  }
+
+  /**
+   * Takes a piece. The first one of a response is empty.
+   * @param ended is called when all of it has left, or the client has gone.
+   */
+  take(
+    call: PiecewiseCall,
+    piece: Readonly<{ serial: number; parts: readonly Uint8Array[]; restBytes: number }>,
+    ended: () => void,
+  ): void {
+    const { serial, parts, restBytes } = piece;
+    const reply = this.#replies.get(serial) ?? this.#begin(call, serial, ended);
+    reply.restBytes = restBytes;
+    this.#hold(reply, lengthOf(parts));
+    if (reply.bytes === 0 || call.sendPiece(parts, restBytes)) this.#drained(reply, ended);
+    else this.#pullWaiting(reply.connection);
+  }
+
+  /** True from the first piece of a response until its last one has left. */
+  has(serial: number): boolean {
+    return this.#replies.has(serial);
+  }
+
+  /** The response has ended, in whatever way. */
+  forget(serial: number): void {
+    const reply = this.#replies.size === 0 ? undefined : this.#replies.get(serial);
+    if (reply === undefined) return;
+    this.#replies.delete(serial);
+    reply.connection.waiting.delete(reply);
+    this.#hold(reply, 0);
+    this.#pullWaiting(reply.connection);
+  }
+
+  #begin(call: PiecewiseCall, serial: number, ended: () => void): Reply {
+    const connection = this.#connections.get(call.peer) ?? { bytes: 0, waiting: new Set<Reply>() };
+    const reply: Reply = { serial, connection, bytes: 0, restBytes: 0 };
+    this.#connections.set(call.peer, connection);
+    this.#replies.set(serial, reply);
+    call.onDrain(() => this.#drained(reply, ended));
+    call.onCancel(ended);
+    return reply;
+  }
+
+  #drained(reply: Reply, ended: () => void): void {
+    if (!this.#replies.has(reply.serial)) return;
+    if (reply.restBytes === 0) return ended();
+    this.#hold(reply, 0);
+    reply.connection.waiting.add(reply);
+    this.#pullWaiting(reply.connection);
+  }
+
+  #pullWaiting(connection: Connection): void {
+    for (const reply of connection.waiting) {
+      if (connection.bytes >= this.#connectionBytesMax) return;
+      connection.waiting.delete(reply);
+      this.#hold(reply, Math.min(reply.restBytes, expectedBytesMax));
+      this.#link.send({ kind: "pull", serial: reply.serial });
+    }
+  }
+
+  #hold(reply: Reply, bytes: number): void {
+    reply.connection.bytes += bytes - reply.bytes;
+    reply.bytes = bytes;
+  }
+}

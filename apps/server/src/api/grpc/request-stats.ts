@@ -1,0 +1,236 @@
+import { formatGoDuration, joinHostPort, type LogFields, quoteGoBytes } from "@quorate/common";
+import {
+  Compare_CompareResult,
+  Compare_CompareTarget,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
+  RequestOp,
+  TxnRequest,
+} from "@quorate/proto";
+import { lengthOf, viewEntry } from "@quorate/state-machine";
+import { type AppLogger, logTime } from "@quorate/telemetry";
+import type { CallInfo } from "@quorate/transport";
+import type { ToCore } from "../../core/contract/core-link.js";
+import { ifSampled, traceField } from "../../core/tracing/sampled.js";
+
+/** A unary call that has ended, and when. */
+export type EndedCall = Readonly<{
+  /** Its context is what the core was asked, if it was. */
+  call: Pick<CallInfo, "path" | "peer" | "context"> & Partial<Pick<CallInfo, "span">>;
+  /** The reply in parts; undefined when the call has failed. */
+  answer: readonly Uint8Array[] | undefined;
+  tookMs: number;
+  /** Milliseconds since the Unix epoch. */
+  endedWallMs: number;
+}>;
+
+/** What the line says of the messages. Sizes are bytes; -1 stands for what is not counted. */
+type Stats = Readonly<{
+  requests: number;
+  requestBytes: number;
+  responses: number;
+  responseBytes: number;
+  content: string;
+}>;
+
+type StatsOfRequest = Omit<Stats, "responseBytes"> & Partial<Stats>;
+
+/** Of a response that was sent in pieces: its first part, its last one, and the bytes of all. */
+const piecewise = new WeakMap<object, { ends: Uint8Array[]; bytes: number }>();
+
+/** Remembers what the line about a call needs to know of a piece of its response. */
+export function notePiece(call: object, parts: readonly Uint8Array[], restBytes: number): void {
+  const [first] = parts;
+  if (first === undefined || first.length === 0) return;
+  const noted = piecewise.get(call) ?? { ends: [first.slice(0, leadingBytes)], bytes: lengthOf(parts) + restBytes };
+  piecewise.set(call, noted);
+  // A copy: the part is freed once it has been sent.
+  if (restBytes === 0) noted.ends.push(Uint8Array.from((parts.at(-1) as Uint8Array).subarray(-trailingBytes)));
+}
+
+/** The header of a response and the field after it fit into this. */
+const leadingBytes = 64;
+/** So do the fields after the keys of a range. */
+const trailingBytes = 64;
+
+/** A line describes this much of a request. Quoting all of a large one would stop the member for seconds. */
+const describedItemsMax = 32;
+const describedKeyBytesMax = 256;
+
+const uncounted: Stats = { requests: -1, requestBytes: -1, responses: -1, responseBytes: -1, content: "" };
+
+/**
+ * Writes etcd's line about a call that took long, or about any call when `level` is debug. Values
+ * are told by their size alone.
+ */
+export function logRequestStats(
+  ended: EndedCall,
+  { logger, level }: { logger: Pick<AppLogger, "write">; level: "warn" | "debug" },
+): void {
+  // All requests of a flood are slow, and the logger's sampling drops nearly all their lines.
+  logger.write(level, "request stats", () => fieldsOf(ended));
+}
+
+function fieldsOf({ call, answer, tookMs, endedWallMs }: EndedCall): LogFields {
+  const pieces = piecewise.get(call);
+  const stats = statsOf(call, pieces?.ends ?? answer ?? [], pieces?.bytes ?? lengthOf(answer ?? []));
+  return {
+    "start time": logTime(endedWallMs - tookMs),
+    "time spent": formatGoDuration(tookMs),
+    remote: joinHostPort(call.peer.remoteAddress, call.peer.remotePort),
+    "response type": call.path,
+    "request count": stats.requests,
+    "request size": stats.requestBytes,
+    "response count": stats.responses,
+    "response size": stats.responseBytes,
+    "request content": stats.content,
+    ...traceField(ifSampled(call.span?.spanContext())?.traceId),
+  };
+}
+
+function statsOf({ path, context }: EndedCall["call"], answer: readonly Uint8Array[], responseBytes: number): Stats {
+  const question = context as ToCore | undefined;
+  const [first = new Uint8Array()] = answer;
+  switch (question?.kind) {
+    case "range": {
+      const request = rangeRequestOf(question);
+      const requestBytes = RangeRequest.encode(request).length;
+      const responses = trailingCount(answer.at(-1) ?? first);
+      return { requests: 0, requestBytes, responses, responseBytes, content: describe(request) };
+    }
+    case "read-txn":
+      return { responseBytes, ...txnStats(question.request, first) };
+    case "propose": {
+      const { start, end } = viewEntry(question.entry);
+      return { responseBytes, ...writeStats(path, question.entry.subarray(start, end), first) };
+    }
+    default:
+      return uncounted;
+  }
+}
+
+function writeStats(path: string, request: Uint8Array, answer: Uint8Array): StatsOfRequest {
+  const requestBytes = request.length;
+  switch (path) {
+    case "/etcdserverpb.KV/Put":
+      return { requests: 1, requestBytes, responses: 0, content: describe(PutRequest.decode(request)) };
+    case "/etcdserverpb.KV/DeleteRange": {
+      const responses = secondField(answer);
+      return { requests: 0, requestBytes, responses, content: describe(DeleteRangeRequest.decode(request)) };
+    }
+    case "/etcdserverpb.KV/Txn":
+      return txnStats(request, answer);
+    default:
+      return uncounted;
+  }
+}
+
+function txnStats(request: Uint8Array, answer: Uint8Array): StatsOfRequest {
+  const txn = TxnRequest.decode(request);
+  const operations = secondField(answer) !== 0 ? txn.success : txn.failure;
+  const requestBytes = operations.reduce((sum, operation) => sum + RequestOp.encode(operation).length, 0);
+  return { requests: operations.length, requestBytes, responses: 0, content: describeTxn(txn) };
+}
+
+/** Field 2 of a response, a number that follows its header. The rest of the response may be missing. */
+function secondField(start: Uint8Array): number {
+  const at = start[0] === 0x0a ? 2 + (start[1] as number) : 0;
+  return start[at] === 0x10 ? varintAt(start, at + 1) : 0;
+}
+
+/** The count with which a `RangeResponse` ends, unless it is 0 and the response has only its header. */
+function trailingCount(end: Uint8Array): number {
+  if (end[0] === 0x0a && end.length === 2 + (end[1] as number)) return 0;
+  let at = end.length - 1;
+  while (at > 0 && (end[at - 1] as number) > 127) at--;
+  return end[at - 1] === 0x20 ? varintAt(end, at) : 0;
+}
+
+function varintAt(bytes: Uint8Array, from: number): number {
+  let value = 0;
+  for (let at = from, scale = 1; at < bytes.length; at++, scale *= 128) {
+    value += ((bytes[at] as number) & 127) * scale;
+    if ((bytes[at] as number) < 128) break;
+  }
+  return value;
+}
+
+/** etcd has a form of its own for transactions, because it has to leave out the values in them. */
+function describeTxn({ compare, success, failure }: TxnRequest, left = { items: describedItemsMax }): string {
+  const listed = <Item>(items: readonly Item[], describeItem: (item: Item) => string): string => {
+    const texts: string[] = [];
+    for (const item of items) if (left.items-- > 0) texts.push(describeItem(item));
+    if (texts.length < items.length) texts.push(`(${items.length - texts.length} more)`);
+    return texts.join(" ");
+  };
+  const describeOperation = (operation: RequestOp): string => {
+    const { request } = operation;
+    if (request?.kind === "requestTxn") return `request_txn:<${describeTxn(request.value, left)}>`;
+    return request?.kind === "requestPut" ? `request_put:<${describe(request.value)}>` : describe(operation);
+  };
+  const conditions = listed(compare, describe);
+  return `compare:<${conditions}> success:<${listed(success, describeOperation)}> failure:<${listed(failure, describeOperation)}>`;
+}
+
+const orders = { none: 0, ascend: 1, descend: 2 } as const;
+const targets = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
+
+/** The request that a query was read from, but for numbers that were out of range. */
+function rangeRequestOf({ query, serializable }: Extract<ToCore, { kind: "range" }>): RangeRequest {
+  const { range, sort } = query;
+  const number = (value: number | undefined): bigint => BigInt(value ?? 0);
+  return RangeRequest.create({
+    key: range.kind === "key" ? range.key : range.start,
+    rangeEnd: range.kind === "key" ? new Uint8Array() : (range.end ?? new Uint8Array(1)),
+    limit: number(query.limit),
+    revision: number(query.revision),
+    sortOrder: orders[sort?.order ?? "none"],
+    sortTarget: targets[sort?.target ?? "key"],
+    serializable,
+    keysOnly: query.keysOnly === true,
+    countOnly: query.countOnly === true,
+    minModRevision: number(query.minMod),
+    maxModRevision: number(query.maxMod),
+    minCreateRevision: number(query.minCreate),
+    maxCreateRevision: number(query.maxCreate),
+  });
+}
+
+/** Names of the numbers that stand for words. */
+const words: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  sortOrder: RangeRequest_SortOrder,
+  sortTarget: RangeRequest_SortTarget,
+  result: Compare_CompareResult,
+  target: Compare_CompareTarget,
+};
+
+/**
+ * A message as Go's protobuf prints it on one line: fields with their default are left out, and
+ * values are told by their size.
+ */
+function describe(message: object): string {
+  return Object.entries(message)
+    .flatMap(([name, value]) => (Array.isArray(value) ? value : [value]).map((one) => describeField(name, one)))
+    .filter((text) => text !== "")
+    .join(" ");
+}
+
+function describeField(name: string, value: unknown): string {
+  const shown = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  if (value instanceof Uint8Array) {
+    if (value.length === 0) return "";
+    if (name === "value") return `value_size:${value.length}`;
+    const rest = value.length > describedKeyBytesMax ? `...(${value.length} bytes)` : "";
+    return `${shown}:${quoteGoBytes(value.subarray(0, describedKeyBytesMax))}${rest}`;
+  }
+  if (typeof value !== "object" || value === null) {
+    const word = Object.entries(words[name] ?? {}).find(([, number]) => number === value)?.[0];
+    return value ? `${shown}:${word ?? String(value)}` : "";
+  }
+  // One of several possible fields: it carries its own name.
+  if ("kind" in value && "value" in value) return describeField(String(value.kind), value.value);
+  return `${shown}:{${describe(value)}}`;
+}

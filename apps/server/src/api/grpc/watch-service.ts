@@ -1,0 +1,97 @@
+import { WatchRequest } from "@quorate/proto";
+import type { Fault } from "@quorate/state-machine";
+import type { StreamCall } from "@quorate/transport";
+import { watchStreamBytesMin } from "../../core/contract/core-options.js";
+import { callerOf, logsInForEachStream } from "./caller.js";
+import { streamChunks } from "./chunk-stream.js";
+import { decodeRequest, type Front } from "./front.js";
+import type { Routes } from "./failover/refusable-routes.js";
+import { tryAnother } from "./failover/refusals.js";
+import { retryHabitOf } from "./failover/retry-habit.js";
+
+/** The watch service: carries requests to the core and answers back, in order. */
+export function registerWatch(services: Routes, front: Front): void {
+  services.bidi("/etcdserverpb.Watch/Watch", (call) => new WatchStream(front, call));
+}
+
+class WatchStream {
+  readonly #front: Front;
+  readonly #call: StreamCall;
+  readonly #stream: number;
+  /**
+   * Bytes that must have left before the core is told. Below the core's lowest bound, so that it never
+   * waits for news it will not get.
+   */
+  readonly #reportBytes: number;
+  #unreported = 0;
+  #isFull = false;
+  #isNew = true;
+
+  constructor(front: Front, call: StreamCall) {
+    this.#front = front;
+    this.#call = call;
+    this.#stream = front.ids.next();
+    this.#reportBytes = watchStreamBytesMin(front.bounds) / 2;
+    front.openWatch(
+      this.#stream,
+      { caller: callerOf(front, call), logsInAgain: logsInForEachStream(call) },
+      {
+        message: (parts, restBytes) => this.#send(parts, restBytes),
+        end: (fault) => {
+          if (fault.code === tryAnother.code) front.failover.streams.moved(call);
+          streamChunks.fail(call, fault);
+        },
+      },
+    );
+    const end = (fault: Fault): void => {
+      front.closeWatch(this.#stream);
+      streamChunks.fail(call, fault);
+    };
+    front.failover.streams.join(call, end, () =>
+      front.link.send({ kind: "watch-move", stream: this.#stream, hasAsked: retryHabitOf(call) === "moves" }),
+    );
+    call.onMessage((message) => this.#take(message));
+    // Events go on after the client has ended its side: only the end of the call ends the watchers.
+    call.onCancel(() => front.closeWatch(this.#stream));
+  }
+
+  #take(message: Uint8Array): void {
+    // Decoded here only to refuse it or its stream; the core reads the bytes again.
+    const request = decodeRequest(this.#call, WatchRequest, message);
+    if (request === undefined || this.#refuseNew(request)) return this.#front.closeWatch(this.#stream);
+    const trace = this.#call.span?.spanContext();
+    this.#front.link.send({ kind: "watch-request", stream: this.#stream, request: new Uint8Array(message), trace });
+  }
+
+  #refuseNew({ requestUnion }: WatchRequest): boolean {
+    const mayMove = this.#isNew && requestUnion?.kind === "createRequest" && requestUnion.value.progressNotify;
+    this.#isNew = false;
+    return mayMove && this.#front.failover.streams.refuseWatch(this.#call);
+  }
+
+  #send(parts: readonly Uint8Array[], restBytes: number | undefined): void {
+    if (this.#call.isOver) return;
+    for (const part of parts) this.#unreported += part.length;
+    const hasRoom = restBytes === undefined ? this.#call.sendParts(parts) : this.#call.sendPiece(parts, restBytes);
+    if (this.#isFull) return;
+    if (hasRoom) {
+      if (this.#unreported >= this.#reportBytes) this.#report();
+      return;
+    }
+    // Who does not read answers may not ask for more of them: they would pile up here. etcd's
+    // streams block the same way.
+    this.#isFull = true;
+    this.#call.pauseReading();
+    this.#call.onDrain(() => {
+      this.#isFull = false;
+      this.#call.resumeReading();
+      this.#report();
+    });
+  }
+
+  #report(): void {
+    const bytes = this.#unreported;
+    this.#unreported = 0;
+    this.#front.link.send({ kind: "watch-drained", stream: this.#stream, bytes });
+  }
+}

@@ -1,0 +1,116 @@
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import type { ConsoleFiles } from "../../ports/console-files.js";
+import { errorText, methodNotAllowed, notFound } from "./answers.js";
+
+/** Whether the web console is served, and whether it offers to change anything. */
+export type ConsoleMode = "on" | "read-only" | "off";
+
+/** What the console's pages need. */
+export type ConsolePorts = Readonly<{
+  files: ConsoleFiles;
+  /** Where clients reach the members. */
+  clientUrls: () => readonly string[];
+}>;
+
+export const consoleRoot = "/console/";
+const firstPage = "index.html";
+
+const types: Readonly<Record<string, string>> = {
+  html: "text/html; charset=utf-8",
+  js: "text/javascript; charset=utf-8",
+  css: "text/css; charset=utf-8",
+  svg: "image/svg+xml",
+  json: "application/json",
+  txt: "text/plain; charset=utf-8",
+};
+
+type Body = Readonly<{ plain: Uint8Array<ArrayBuffer>; gzipped: Uint8Array<ArrayBuffer> }>;
+
+/**
+ * The web console: files that a build has made. Each is read when it is first asked for and kept, compressed as well, so that
+ * a start pays nothing for them. Only names that the build made are served, so a path cannot leave their folder.
+ */
+export class ConsolePages {
+  readonly #mode: ConsoleMode;
+  readonly #ports: ConsolePorts;
+  readonly #bodies = new Map<string, Promise<Body>>();
+  #names: Promise<ReadonlySet<string>> | undefined;
+
+  constructor(mode: ConsoleMode, ports: ConsolePorts) {
+    this.#mode = mode;
+    this.#ports = ports;
+  }
+
+  /** @param path without escapes. @returns undefined for what is none of the console's paths. */
+  page(
+    path: string,
+    request: Readonly<{ method: string; headers: Headers }>,
+  ): Promise<Response> | Response | undefined {
+    if (this.#mode === "off" || !path.startsWith(consoleRoot)) return undefined;
+    if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed();
+    const name = path.slice(consoleRoot.length) || firstPage;
+    if (name === "settings.json") return this.#settings();
+    return this.#file(name, /\bgzip\b/.test(request.headers.get("accept-encoding") ?? ""));
+  }
+
+  #settings(): Response {
+    const headers = { "content-type": "application/json", "cache-control": "no-store" };
+    return new Response(JSON.stringify({ isReadOnly: this.#mode === "read-only" }), { headers });
+  }
+
+  async #file(name: string, takesGzip: boolean): Promise<Response> {
+    this.#names ??= this.#ports.files.names().then((names) => new Set(names));
+    const names = await this.#names;
+    if (!names.has(name)) {
+      return names.size > 0 ? notFound() : errorText(404, "the web console is not part of this build\n");
+    }
+    const body = await this.#body(name);
+    const headers = new Headers({
+      "content-type": types[name.slice(name.lastIndexOf(".") + 1)] ?? "application/octet-stream",
+      // A hash of the content is part of the names in this folder.
+      "cache-control": name.startsWith("assets/") ? "public, max-age=31536000, immutable" : "no-cache",
+      "x-content-type-options": "nosniff",
+      "referrer-policy": "no-referrer",
+      vary: "accept-encoding",
+    });
+    if (name === firstPage) headers.set("content-security-policy", this.#contentPolicy());
+    if (takesGzip) headers.set("content-encoding", "gzip");
+    return new Response(takesGzip ? body.gzipped : body.plain, { headers });
+  }
+
+  #body(name: string): Promise<Body> {
+    const known = this.#bodies.get(name);
+    if (known !== undefined) return known;
+    const read = this.#ports.files.read(name).then(async (bytes) => {
+      const plain = new Uint8Array(bytes);
+      return { plain, gzipped: new Uint8Array(await promisify(gzip)(plain, { level: 9 })) };
+    });
+    this.#bodies.set(name, read);
+    read.catch(() => this.#bodies.delete(name)); // the next visitor may have more luck
+    return read;
+  }
+
+  /**
+   * The page runs its own scripts only, and talks to the members of this cluster only. It needs the others to go on when this
+   * one ends.
+   */
+  #contentPolicy(): string {
+    // A policy has no way to write an IPv6 address, and one stray character would end the directive.
+    const members = this.#ports
+      .clientUrls()
+      .map((url) => /^https?:\/\/[A-Za-z0-9.-]+(?::\d+)?(?=\/?$)/.exec(url)?.[0])
+      .filter((origin) => origin !== undefined);
+    return [
+      "default-src 'none'",
+      "script-src 'self'",
+      "style-src 'self'",
+      "img-src 'self' data:",
+      `connect-src ${["'self'", ...new Set(members)].join(" ")}`,
+      "base-uri 'none'",
+      "form-action 'none'",
+      "frame-ancestors 'none'",
+      "require-trusted-types-for 'script'",
+    ].join("; ");
+  }
+}

@@ -1,0 +1,88 @@
+import type { MemberId } from "@quorate/common";
+import type { HttpHandler } from "@quorate/transport";
+import { errorText, methodNotAllowed, notFound } from "./answers.js";
+import { etcdRefusal } from "./etcd-refusal.js";
+import { type HealthPorts, healthPage } from "./health-page.js";
+import type { Member } from "../../lifecycle/member/member.js";
+
+const paths: readonly string[] = ["/version", "/members", "/health"];
+const leasePaths: readonly string[] = ["/leases", "/leases/internal"];
+
+/** Names the process that has answered `/version`, so that a joining member can tell whether a URL leads to itself. */
+export const instanceHeader = "x-quorate-instance";
+
+type PeerPorts = HealthPorts & Readonly<{ instance?: string | undefined }>;
+
+/** The routes of etcd's peer protocol, which a migrating member serves. */
+export interface EtcdPages {
+  /** False once the migration is finished. */
+  readonly isOpen: boolean;
+  claimedVersion(): string;
+  /** @returns undefined for other paths. */
+  serve(request: Request, body: ReadableStream<Uint8Array> | undefined): Promise<Response> | undefined;
+}
+
+/** How the peer port treats etcd. */
+export type EtcdSide = Readonly<{
+  /** "starting" while it is not known yet whether the member migrates. */
+  pages(): EtcdPages | "starting" | undefined;
+  /** An etcd member with that ID was turned away. */
+  refused(peer: string): void;
+}>;
+
+/**
+ * What the peer port answers over HTTP: which version this is, who the members are, and how this
+ * one is. etcd's own protocol between members is spoken only during a migration.
+ */
+export function createPeerHandler(ports: PeerPorts, member: () => Member | undefined, etcd?: EtcdSide): HttpHandler {
+  return (request, info, body) => {
+    const { pathname: path, searchParams } = new URL(request.url);
+    const pages = etcd?.pages();
+    const migration = pages !== "starting" && pages?.isOpen === true ? pages : undefined;
+    if (!paths.includes(path)) {
+      const served = migration?.serve(request, body);
+      if (served !== undefined) return served;
+      if (pages === "starting") return errorText(503, "not started\n");
+      // etcd reads any 404 here as "lease not found" and passes that on to the lease's holder.
+      if (info.method === "POST" && leasePaths.includes(path)) return errorText(503, "not serving etcd members\n");
+      const caller = request.headers.get("x-server-from");
+      if (caller === null || !path.startsWith("/raft")) return notFound();
+      etcd?.refused(caller);
+      reportEtcdCall(request.headers, member());
+      return errorText(404, `${etcdRefusal}\n`);
+    }
+    if (info.method !== "GET") return methodNotAllowed();
+    if (path === "/health") return healthPage(searchParams, request.signal, ports);
+    if (path === "/version") return versionPage(ports, migration, member());
+    const running = member();
+    if (running === undefined) return errorText(503, "not started\n");
+    // Ids are numbers of 64 bits here, which JSON.stringify cannot write.
+    const members = running.state.membership.known().map(({ id, peerURLs, name, clientURLs, isLearner }) => {
+      const rest = JSON.stringify({ peerURLs, ...(isLearner ? { isLearner } : {}), name, clientURLs });
+      return `{"id":${id},${rest.slice(1)}`;
+    });
+    const headers = { "content-type": "application/json", "x-etcd-cluster-id": running.cluster.toString(16) };
+    return new Response(`[${members.join(",")}]\n`, { headers });
+  };
+}
+
+/** A member that has lost its data during a migration no longer knows of it, and only etcd members may call. */
+function reportEtcdCall(headers: Headers, member: Member | undefined): void {
+  const [from, to] = ["x-server-from", "x-raft-to"]
+    .map((name) => headers.get(name) ?? "")
+    .map((text) => (/^[0-9a-f]{1,16}$/.test(text) ? (BigInt(`0x${text}`) as MemberId) : undefined));
+  if (member === undefined || from === undefined || to === undefined) return;
+  const isSameCluster = headers.get("x-etcd-cluster-id") === member.cluster.toString(16);
+  member.core.refusedCall({ from, to, isSameCluster, claim: undefined });
+}
+
+function versionPage(ports: PeerPorts, migration: EtcdPages | undefined, member: Member | undefined): Response {
+  const { server, cluster, storage } = ports.member.versions();
+  const versions = { etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" };
+  const claim = migration && { etcdserver: migration.claimedVersion(), quorate: server, migrating: true };
+  // The header tells a migrating member which protocol to speak with this one.
+  const headers = new Headers({ "content-type": "application/json", "x-quorate-server": server });
+  if (ports.instance !== undefined) headers.set(instanceHeader, ports.instance);
+  if (member !== undefined) headers.set("x-quorate-data-format", String(member.state.mvcc.format));
+  return new Response(JSON.stringify({ ...versions, ...claim }), { headers });
+}

@@ -1,0 +1,46 @@
+import type { Clock } from "@quorate/common";
+import { AlarmType } from "@quorate/proto";
+import type { MemberView } from "./member-view.js";
+import type { Member } from "../../lifecycle/member/member.js";
+
+const alarmNames: Readonly<Record<number, string>> = { [AlarmType.NOSPACE]: "NOSPACE", [AlarmType.CORRUPT]: "CORRUPT" };
+
+/** Shows a running member to the HTTP pages. */
+export function viewMember(
+  member: Member,
+  versions: { server: string; storage: string },
+  ports: { clock: Clock; probed: (isDone: boolean, seconds: number) => void },
+): MemberView {
+  const { state, front, core } = member;
+  const probe = async (isLinearizable: boolean, signal: AbortSignal): Promise<string | undefined> => {
+    const startMs = ports.clock.monotonicMs();
+    const error = await front.probe({ isLinearizable }, signal);
+    ports.probed(error === undefined, (ports.clock.monotonicMs() - startMs) / 1000);
+    return error;
+  };
+  return {
+    versions: () => {
+      const { clusterVersion: cluster, downgrade } = state.membership;
+      // The procedure for a downgrade waits until the storage has the target version, here or in Status.
+      const storage = cluster === undefined || cluster === downgrade?.target ? cluster : versions.storage;
+      return { server: versions.server, cluster, storage };
+    },
+    // Liveness probes use this read. A member that applies no entries still votes, so it must not be restarted.
+    serializableRead: async (signal) => (core.integrity.condition().halted ? undefined : probe(false, signal)),
+    // The read alone would succeed as long as nothing new is committed.
+    linearizableRead: async (signal) =>
+      core.stall === undefined ? probe(true, signal) : `the disk of the ${core.stall} is stalled or full`,
+    // The text is etcd's, without its wait. A stalled disk has its own.
+    refusal: () => {
+      const { cause } = front.state.service;
+      return front.failover.canServe || cause.startsWith("disk-") ? undefined : "etcdserver: request timed out";
+    },
+    alarms: () => [...new Set(state.alarms.list(AlarmType.NONE).map(({ alarm }) => alarmNames[alarm] ?? "UNKNOWN"))],
+    clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),
+    hasLeader: () => core.facts().leader !== undefined,
+    isLearner: () => front.state.isLearner,
+    isDiskFull: () => !front.state.hasRoom,
+    needsCallers: () => front.state.needsCallers,
+    raftStatus: () => ({ id: member.id, ...core.facts() }),
+  };
+}

@@ -1,0 +1,72 @@
+import { readFileSync } from "node:fs";
+import { type Clock, readTlsFiles, type TlsFiles } from "@quorate/common";
+import { type CertificateExpiry, expiriesIn } from "../../certificates/expiry.js";
+import { type ClientSighting, RecentClients } from "../../certificates/recent-clients.js";
+import type { Config } from "../../config/config.js";
+import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";
+import { keepLastGood } from "./last-good.js";
+import { type ClientObserver, observeClients } from "./observe-clients.js";
+import { holdTheSame } from "./tls-context.js";
+
+/** Files that are loaded together, and the flags that name the certificate and the authorities. */
+export type CertificateFiles = TlsPaths & Readonly<{ certFlag: string; caFlag: string }>;
+
+/** The certificates whose expiry would hurt: those in a process's files, and those of its recent clients. */
+export class CertificateInventory {
+  /** For the listeners of this thread. */
+  readonly observeClient: ClientObserver;
+  readonly #clients: RecentClients;
+  readonly #readers: readonly (() => readonly CertificateExpiry[])[];
+
+  constructor(files: readonly CertificateFiles[], clock: Clock) {
+    this.#clients = new RecentClients(clock);
+    this.observeClient = observeClients(this.recordClient, clock);
+    this.#readers = files.map(expiryReader);
+  }
+
+  /** For what other threads observe. */
+  readonly recordClient = (sighting: ClientSighting): void => this.#clients.record(sighting);
+
+  /** Reads the files as a handshake would, so a renewal shows without one. Call it once when they are first loaded. */
+  readonly list = (): CertificateExpiry[] => [...this.#readers.flatMap((read) => read()), ...this.#clients.list()];
+}
+
+export function certificateFilesOf({ tls, peerTls, bootstrap }: Config): CertificateFiles[] {
+  const all: CertificateFiles[] = [];
+  if (tls !== undefined) all.push({ ...tls, certFlag: "cert-file", caFlag: "trusted-ca-file" });
+  if (peerTls !== undefined) all.push({ ...peerTls, certFlag: "peer-cert-file", caFlag: "peer-trusted-ca-file" });
+  if (peerTls !== undefined && peerTls.clientCertFile !== peerTls.certFile) {
+    const { clientCertFile: certFile, clientKeyFile: keyFile } = peerTls;
+    all.push({ certFile, keyFile, certFlag: "peer-client-cert-file", caFlag: "" });
+  }
+  // These are needed only when the member replaces itself, which is the worst time to find them expired.
+  const { cert, key, ca } = bootstrap.join?.tls ?? {};
+  if (cert !== undefined && cert.file !== tls?.certFile) {
+    all.push({ certFile: cert.file, keyFile: key?.file ?? "", certFlag: "join-cert", caFlag: "" });
+  }
+  if (ca !== undefined && ca.file !== tls?.trustedCaFile) {
+    all.push({ certFile: "", keyFile: "", trustedCaFile: ca.file, certFlag: "", caFlag: "join-cacert" });
+  }
+  return all;
+}
+
+/** Like the listeners, it keeps the last usable files. They log the problem, so this does not. */
+function expiryReader(paths: CertificateFiles): () => readonly CertificateExpiry[] {
+  const read = keepLastGood<{ files: TlsFiles; expiries: CertificateExpiry[] }>(
+    (last) => {
+      const files = loadTlsFiles(paths, readFileSync);
+      if (last !== undefined && holdTheSame(files, last.files)) return last;
+      const { cert = "", ca = "" } = readTlsFiles(files);
+      const own = expiriesIn(cert, paths.certFlag, paths.certFile, { isChain: true });
+      return { files, expiries: [...own, ...expiriesIn(ca, paths.caFlag, paths.trustedCaFile ?? "")] };
+    },
+    () => {},
+  );
+  return () => {
+    try {
+      return read().expiries;
+    } catch {
+      return []; // The files have never been usable, so nothing is loaded from them.
+    }
+  };
+}

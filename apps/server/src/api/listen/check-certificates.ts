@@ -1,0 +1,141 @@
+import { readFileSync } from "node:fs";
+import { duplexPair } from "node:stream";
+import { checkServerIdentity, connect, createServer, type SecureContextOptions } from "node:tls";
+import {
+  authoritiesOf,
+  certificatesIn,
+  findIncompatibilities,
+  loadPeerVerifier,
+  type Logger,
+  matchesHostname,
+  presentedCertificates,
+  readTlsFiles,
+  subjectAltNames,
+} from "@quorate/common";
+import { findEtcdFiles } from "@quorate/datadir";
+import type { Config, PeerTlsSettings, TlsSettings } from "../../config/config.js";
+import { loadTlsFiles } from "../../config/tls-paths.js";
+import { discoveryFailed, type StartFailure, withAdvice } from "../../failure/start-failure.js";
+
+type Use = Parameters<typeof findIncompatibilities>[1];
+
+/**
+ * Looks for what etcd accepts and Quorate refuses in the member's certificate files, before the member changes anything. It stops a
+ * migration, and a member that could trust nobody. Other findings are logged, since an unused authority may stay in a CA file.
+ * @param beginsMigration by default, whether the member is about to convert etcd's directory.
+ */
+export async function checkCertificates(
+  config: Config,
+  { logger }: { logger: Logger },
+  beginsMigration = config.migrateFromEtcd && findEtcdFiles(config) === "member",
+): Promise<StartFailure | undefined> {
+  const { tls, peerTls, advertisedClientUrls } = config;
+  const given = [tls, peerTls].filter((one) => one !== undefined && one.ownCertificate === undefined);
+  const files = new Map<string, readonly [string | undefined, Use]>();
+  const add = (path: string | undefined, use: Use): unknown => files.set(`${use} ${path}`, [path, use]);
+  for (const settings of given) add(settings?.certFile, "server");
+  if (given.includes(peerTls) && peerTls?.clientCertFile !== peerTls?.certFile) add(peerTls?.clientCertFile, "client");
+  for (const settings of given) add(settings?.trustedCaFile, "authorities");
+
+  for (const [file, use] of files.values()) {
+    const certificates = readCertificates(file);
+    const found = certificates.length === 0 ? [] : await findIncompatibilities(certificates, use);
+    const certain = found.filter(({ isCertain }) => isCertain);
+    const trustsNobody = use === "authorities" && certain.length === certificates.length;
+    let refusal = beginsMigration || trustsNobody ? certain[0]?.reason : undefined;
+    const isOfPeers = [peerTls?.certFile, peerTls?.clientCertFile, peerTls?.trustedCaFile].includes(file);
+    if (beginsMigration && found.length > 0 && isOfPeers && peerTls !== undefined && !(await acceptsItself(peerTls))) {
+      refusal ??= found[0]?.reason;
+    }
+    if (refusal !== undefined) {
+      const advice = `Replace the certificate in ${file}, or remove it if it is an unused authority, on every member. No data was changed.`;
+      return withAdvice(discoveryFailed(`${file}: ${refusal}`), advice);
+    }
+    for (const { reason } of found) logger.warn(mayFail, { file, reason });
+  }
+  const reason = whyLegacyName(tls, advertisedClientUrls);
+  if (reason !== undefined) logger.warn(mayFail, { file: tls?.certFile, reason });
+  return undefined;
+}
+
+const mayFail = "connections that need this certificate may fail";
+
+/**
+ * Stops a member whose certificate names its host in a way that only earlier releases accept. Peers of those releases can still
+ * connect to it, so a rolling upgrade would look healthy until its last step, and then lose the quorum.
+ * @param peerUrls the member's own, from the member list.
+ */
+export function checkPeerName(
+  { peerTls }: Pick<Config, "peerTls">,
+  { peerUrls, hasPeers }: { peerUrls: readonly string[]; hasPeers: boolean },
+  { logger }: { logger: Logger },
+): StartFailure | undefined {
+  const [file, reason] = [peerTls?.certFile, whyLegacyName(peerTls, peerUrls)];
+  if (reason === undefined) return undefined;
+  if (!hasPeers) return void logger.warn(mayFail, { file, reason });
+  const advice = `Other members of this release could not connect to this one. Replace the certificate in ${file}, and those like it on the other members, before you upgrade them; running members need no restart for that.`;
+  return withAdvice(discoveryFailed(`${file}: ${reason}`), advice);
+}
+
+/** Finds a host that the certificate names by Node's rules, which 0.2 applied, and not by Go's. */
+function whyLegacyName(settings: TlsSettings | undefined, urls: readonly string[]): string | undefined {
+  const [certificate] = settings?.ownCertificate === undefined ? readCertificates(settings?.certFile) : [];
+  if (certificate === undefined) return undefined;
+  const host = urls
+    .filter((url) => url.startsWith("https:"))
+    .map((url) => URL.parse(url)?.hostname ?? "")
+    .find(
+      (one) =>
+        checkServerIdentity(one, certificate.toLegacyObject()) === undefined &&
+        !matchesHostname(certificate.subjectAltName, one),
+    );
+  if (host === undefined) return undefined;
+  return `the certificate is not valid for ${host}, because its common name and partial wildcards do not count: reissue it with the subjectAltName DNS:${host}`;
+}
+
+/** The settings' own checks have reported files that are needed and cannot be read. */
+export function readCertificates(name: string | undefined): ReturnType<typeof certificatesIn> {
+  try {
+    return name ? certificatesIn(readTlsFiles({ authorities: { name, bytes: readFileSync(name) } }).ca ?? "") : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Whether a peer with the same files would be admitted: a handshake in memory. */
+async function acceptsItself(settings: PeerTlsSettings): Promise<boolean> {
+  const verify = await loadPeerVerifier();
+  const optionsOf = (certFile: string, keyFile: string): SecureContextOptions => ({
+    ...readTlsFiles(loadTlsFiles({ ...settings, certFile, keyFile }, readFileSync)),
+    ...(settings.maxVersion === undefined ? {} : { maxVersion: settings.maxVersion }),
+  });
+  const serving = optionsOf(settings.certFile, settings.keyFile);
+  const dialing = optionsOf(settings.clientCertFile, settings.clientKeyFile);
+  const authorities = authoritiesOf(serving);
+  const [near, far] = duplexPair();
+  // The dialing end can trust a partial chain, which Node's server cannot, so it is the one that judges.
+  createServer(serving).emit("connection", far);
+  const socket = connect({ ...dialing, socket: near, rejectUnauthorized: false, checkServerIdentity: () => undefined });
+  return new Promise<boolean>((resolve) => {
+    socket.on("error", () => resolve(false));
+    far.on("close", () => resolve(false));
+    socket.on("secureConnect", () => {
+      const presented = presentedCertificates(socket);
+      const hostnames = namedHosts(presented[0]?.subjectAltName);
+      const isAuthorized = socket.authorized;
+      resolve(
+        authorities === undefined ||
+          verify({ role: "server", hostnames, presented, isAuthorized, authorities }) === undefined,
+      );
+    });
+  }).finally(() => {
+    socket.destroy();
+    far.destroy();
+  });
+}
+
+/** Any host that the certificate names will do: etcd has already compared them with the peer URLs. */
+function namedHosts(subjectAltName: string | undefined): string[] {
+  const { hosts, addresses } = subjectAltNames(subjectAltName);
+  return [...addresses, ...hosts];
+}

@@ -1,0 +1,116 @@
+import type { X509Certificate } from "node:crypto";
+import type { TLSSocket } from "node:tls";
+import {
+  commonNameOf,
+  type Logger,
+  lookUpAddresses,
+  lookUpNames,
+  matchesHostname,
+  presentedCertificates,
+  subjectAltNames,
+  unmappedAddress,
+  withoutZone,
+} from "@quorate/common";
+import type { TlsSettings } from "../../config/config.js";
+import { serialOf } from "../../certificates/revocation-list.js";
+import { revocationReader } from "./revocations.js";
+
+/** How names and addresses are looked up. */
+export interface NameService {
+  /** Names of an address. Empty, or a rejection, when there is none. */
+  namesOf(address: string): Promise<readonly string[]>;
+  addressesOf(name: string): Promise<readonly string[]>;
+}
+
+const systemNames: NameService = { namesOf: lookUpNames, addressesOf: lookUpAddresses };
+
+/** Looks at a certificate whose chain is verified. @returns why it is refused, in etcd's words, or undefined. */
+export type CertificateCheck = (
+  socket: TLSSocket,
+  deviates?: () => boolean,
+) => string | undefined | Promise<string | undefined>;
+
+/** A check of what the settings demand of a client's certificate beyond its chain; undefined when that is nothing. */
+export function clientCertificateCheck(
+  settings: TlsSettings,
+  { logger, names = systemNames }: { logger: Logger; names?: NameService },
+): CertificateCheck | undefined {
+  const { allowedCommonNames, allowedHostnames, checksClientAddress, revocationFile } = settings;
+  const isRestricted = allowedCommonNames.length > 0 || allowedHostnames.length > 0;
+  if (!isRestricted && !checksClientAddress && revocationFile === undefined) return undefined;
+  const revoked = revocationFile === undefined ? undefined : revocationReader(revocationFile, { logger });
+  return (socket, deviates) => {
+    const presented = presentedCertificates(socket);
+    const [certificate] = presented;
+    if (certificate === undefined) return undefined; // none was needed
+    const commonName = commonNameOf(socket.getPeerCertificate());
+    // Only Go ignores a final dot, so such a name admits no chain that only OpenSSL accepts.
+    const isFor = (name: string): boolean =>
+      matchesHostname(certificate.subjectAltName, name) && !(name.endsWith(".") && deviates?.());
+    if (!isAllowed(settings, { commonName, isFor })) return notAllowed;
+    const serial = revoked === undefined ? undefined : revokedSerial(presented, revoked());
+    if (serial !== undefined) return `transport: certificate serial ${serial} revoked`;
+    if (!checksClientAddress || socket.remoteAddress === undefined) return undefined;
+    return whyElsewhere(certificate, withoutZone(unmappedAddress(socket.remoteAddress)), names);
+  };
+}
+
+/** The first revoked certificate of those that a client presented. */
+function revokedSerial(presented: readonly X509Certificate[], revoked: ReadonlySet<string>): string | undefined {
+  const serial = presented.map(({ serialNumber }) => serialOf(serialNumber)).find((one) => revoked.has(one));
+  // Go writes whole bytes.
+  return serial?.padStart(serial.length + (serial.length % 2), "0");
+}
+
+/** etcd's words. */
+export const notAllowed = "client certificate authentication failed";
+
+/** Whether somebody with these names may connect, or be connected to. */
+export function isAllowed(
+  { allowedCommonNames, allowedHostnames }: Pick<TlsSettings, "allowedCommonNames" | "allowedHostnames">,
+  { commonName, isFor }: { commonName: string | undefined; isFor(name: string): boolean },
+): boolean {
+  if (allowedCommonNames.length > 0) return commonName !== undefined && allowedCommonNames.includes(commonName);
+  return allowedHostnames.length === 0 || allowedHostnames.some(isFor);
+}
+
+/**
+ * Whether somebody at `address` may show this certificate: one that names addresses or hosts must name that one, by a lookup in either direction.
+ * @returns why not, in etcd's words, or undefined.
+ */
+export async function whyElsewhere(
+  certificate: X509Certificate,
+  address: string,
+  names: NameService,
+): Promise<string | undefined> {
+  const { hosts, addresses } = subjectAltNames(certificate.subjectAltName);
+  if (matchesHostname(certificate.subjectAltName, address)) return undefined;
+  if (hosts.length === 0) {
+    if (addresses.length === 0) return undefined;
+    return `x509: certificate is valid for ${addresses.join(", ")}, not ${address}`;
+  }
+  if (await isHostOf(hosts, address, names)) return undefined;
+  return `tls: "${address}" does not match any of DNSNames [${hosts.map((host) => JSON.stringify(host)).join(" ")}]`;
+}
+
+/** All lookups run at once, and the first match ends the wait: a slow name must not delay one that is known. */
+function isHostOf(hosts: readonly string[], address: string, names: NameService): Promise<boolean> {
+  const forward = hosts
+    .filter((host) => !host.startsWith("*."))
+    .map(async (host) => (await names.addressesOf(host).catch(none)).includes(address));
+  return new Promise((resolve, reject) => {
+    const checks = [...forward, hasName(address, hosts, names)].map(async (check) => (await check) && resolve(true));
+    Promise.all(checks).then(() => resolve(false), reject);
+  });
+}
+
+/** As in etcd, a wildcard covers any depth here: `*.etcd.svc` admits `pod.peers.etcd.svc`. */
+async function hasName(address: string, hosts: readonly string[], names: NameService): Promise<boolean> {
+  const own = (await names.namesOf(address).catch(none)).map((name) => name.toLowerCase().replace(/\.$/, ""));
+  return hosts
+    .map((host) => host.toLowerCase())
+    .some((host) => own.some((name) => (host.startsWith("*.") ? name.endsWith(host.slice(1)) : name === host)));
+}
+
+/** The result of a lookup that failed. */
+const none = (): readonly string[] => [];

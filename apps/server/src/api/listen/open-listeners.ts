@@ -1,0 +1,86 @@
+import type { Logger } from "@quorate/common";
+import {
+  createListener,
+  type Listener,
+  type ListenerOptions,
+  type ListenerPorts,
+  type TlsOptions,
+} from "@quorate/transport";
+import type { Config, ListenerPlan, TlsSettings } from "../../config/config.js";
+import { type ListenerKind, listenerPolicy } from "../../config/listener-policy.js";
+import { listenFailed } from "../../failure/listen-failure.js";
+import type { StartFailure } from "../../failure/start-failure.js";
+import { type CertificateCheck, clientCertificateCheck, type NameService } from "./client-certificate.js";
+import type { ClientObserver } from "./observe-clients.js";
+import { tlsContextReader } from "./tls-context.js";
+
+/** A listener with the plan it was opened for. */
+export type OpenListener = Readonly<{ plan: ListenerPlan; listener: Listener }>;
+
+/**
+ * Opens a socket for each plan. Those that were opened are kept in `opened` even when a later one
+ * fails.
+ */
+export async function openListeners(
+  wanted: Readonly<{
+    kind: ListenerKind;
+    plans: readonly ListenerPlan[];
+    optionsFor(plan: ListenerPlan): ListenerOptions;
+  }>,
+  opened: OpenListener[],
+  ports: ListenerPorts,
+): Promise<StartFailure | undefined> {
+  for (const plan of wanted.plans) {
+    const listener = createListener(wanted.optionsFor(plan), ports);
+    try {
+      await listener.listen(plan.address);
+    } catch (error) {
+      return listenFailed(wanted.kind, plan.address, error);
+    }
+    opened.push({ plan, listener });
+  }
+  return undefined;
+}
+
+/** The policy of a port, as options of its listener. The caller adds the handlers. */
+export function listenerOptions(
+  config: Config,
+  kind: ListenerKind,
+  plan: ListenerPlan,
+  ports: Parameters<typeof tlsOptionsOf>[2],
+): ListenerOptions {
+  const { tls, ...options } = listenerPolicy(config, kind, plan);
+  return tls === undefined ? options : { ...options, tls: tlsOptionsOf(tls, plan, ports) };
+}
+
+/** TLS of a listener, with files that are read again at each handshake. */
+export function tlsOptionsOf(
+  settings: TlsSettings,
+  plan: ListenerPlan,
+  ports: { logger: Logger; names?: NameService; observeClient?: ClientObserver | undefined },
+): TlsOptions {
+  const unasked = settings.trustedCaFile === undefined ? "none" : "ifGiven";
+  const clientCertificate = settings.requiresClientCertificate ? "verify" : unasked;
+  const context = tlsContextReader(settings, { trustsSystem: clientCertificate !== "none" }, ports);
+  // The machine's authorities take a while to read: that is for the start, not for the first client.
+  context();
+  const checkClient = observed(clientCertificateCheck(settings, ports), ports.observeClient);
+  const options = { context, clientCertificate, allowsPlain: plan.takesPlain } as const;
+  return checkClient === undefined ? options : { ...options, checkClient };
+}
+
+/** Adds the observer to a check. It gets only the connections that pass. */
+function observed(
+  check: CertificateCheck | undefined,
+  observe: ClientObserver | undefined,
+): CertificateCheck | undefined {
+  if (observe === undefined) return check;
+  return (socket, deviates) => {
+    const pass = (refusal: string | undefined): string | undefined => {
+      if (refusal === undefined) observe(socket);
+      return refusal;
+    };
+    const verdict = check?.(socket, deviates);
+    return verdict instanceof Promise ? verdict.then(pass) : pass(verdict);
+  };
+}

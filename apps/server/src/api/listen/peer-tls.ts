@@ -1,0 +1,25 @@
+import { commonNameOf, type Logger, matchesHostname, trustedBySystem } from "@quorate/common";
+import type { PeerTls } from "@quorate/transport";
+import type { Config } from "../../config/config.js";
+import { isAllowed, notAllowed } from "./client-certificate.js";
+import { tlsContextReader } from "./tls-context.js";
+
+/** How this member speaks with peers at `https` URLs. Without settings: by the machine's authorities, and without a certificate. */
+export function peerTlsOf({ peerTls }: Pick<Config, "peerTls">, ports: { logger: Logger }): PeerTls {
+  if (peerTls === undefined) return { context: () => ({ ca: trustedBySystem(), allowPartialTrustChain: true }) };
+  const { clientCertFile: certFile, clientKeyFile: keyFile } = peerTls;
+  const verifiesServer = peerTls.ownCertificate === undefined;
+  return {
+    context: tlsContextReader({ ...peerTls, certFile, keyFile }, { trustsSystem: verifiesServer }, ports),
+    verifiesServer,
+    checkServer: (certificate) => {
+      const commonName = commonNameOf(certificate);
+      const isFor = (name: string): boolean => matchesHostname(certificate.subjectaltname, name);
+      if (isAllowed(peerTls, { commonName, isFor })) return undefined;
+      const flag = `--peer-cert-allowed-${peerTls.allowedCommonNames.length > 0 ? "cn" : "hostname"}`;
+      return new Error(
+        `${notAllowed}: ${flag} does not allow the peer's certificate (common name "${commonName ?? ""}")`,
+      );
+    },
+  };
+}

@@ -1,0 +1,58 @@
+import { readFileSync } from "node:fs";
+import type { SecureContextOptions } from "node:tls";
+import { equalBytes, type Logger, readTlsFiles, type TlsFiles, trustedBySystem } from "@quorate/common";
+import type { TlsSettings } from "../../config/config.js";
+import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";
+import { keepLastGood } from "./last-good.js";
+
+type ContextSettings = TlsPaths & Pick<TlsSettings, "minVersion" | "maxVersion" | "ciphers">;
+
+/**
+ * Reads the files anew at each call, so that they can be exchanged under a running member. The
+ * answer is the same object as long as the files hold the same. When they have gone bad, that is
+ * logged once and the last good ones stay in use.
+ * @param options `trustsSystem`: without a file of authorities, those of the machine count.
+ * @returns a function that throws only as long as there have been no good files.
+ */
+export function tlsContextReader(
+  settings: ContextSettings,
+  options: { trustsSystem: boolean },
+  { logger }: { logger: Logger },
+): () => SecureContextOptions {
+  const read = keepLastGood<{ files: TlsFiles; context: SecureContextOptions }>(
+    (last) => {
+      const files = loadTlsFiles(settings, readFileSync);
+      if (last !== undefined && holdTheSame(files, last.files)) return last;
+      return { files, context: contextOf(files, settings, options) };
+    },
+    (problem) => {
+      logger.warn("certificate files cannot be used; the last good ones stay in use", {
+        "cert-file": settings.certFile,
+        "key-file": settings.keyFile,
+        error: problem,
+      });
+    },
+  );
+  return () => read().context;
+}
+
+function contextOf(
+  files: TlsFiles,
+  { minVersion, maxVersion, ciphers }: ContextSettings,
+  { trustsSystem }: { trustsSystem: boolean },
+): SecureContextOptions {
+  const material = readTlsFiles(files);
+  return {
+    ...material,
+    ...(material.ca === undefined && trustsSystem ? { ca: trustedBySystem() } : {}),
+    ...(minVersion === undefined ? {} : { minVersion }),
+    ...(maxVersion === undefined ? {} : { maxVersion }),
+    ciphers,
+  };
+}
+
+export function holdTheSame(files: TlsFiles, others: TlsFiles): boolean {
+  const kinds = ["certificate", "key", "authorities"] as const;
+  const nothing = new Uint8Array();
+  return kinds.every((kind) => equalBytes(files[kind]?.bytes ?? nothing, others[kind]?.bytes ?? nothing));
+}

@@ -1,0 +1,236 @@
+import { AssertionError, type Clock, type Logger } from "@quorate/common";
+import { Mirror, type MirrorPlace, MvccError, recordsNeeded } from "@quorate/mvcc";
+import { encodeRangeReply, lengthOf } from "@quorate/state-machine";
+import type { FromCore, ToCore } from "../../core/contract/core-link.js";
+import { isSampled } from "../../core/tracing/sampled.js";
+import { ReadDemand } from "./read-demand.js";
+
+type Range = Extract<ToCore, { kind: "range" }>;
+
+export type OwnReadsPorts = Readonly<{
+  clock: Clock;
+  logger: Logger;
+  /** Numbers for questions. */
+  ids: { next(): number };
+  /** Asks the core, at the end of this turn. */
+  ask(message: ToCore): void;
+  /** Has `leave` called at the end of this turn. */
+  wake(): void;
+  answer(message: FromCore): void;
+  /** Clients need no rights, of which only the core knows. */
+  isOpenToAll(): boolean;
+  /** The client wants to know where the time of this request goes, which the core remembers. */
+  isTraced(serial: number): boolean;
+  /** False while the thread's unsent responses fill its share of the memory. */
+  hasMemory(): boolean;
+  ranged(seconds: number, isDone: boolean): void;
+  served(range: Range, sentBytes: number, ms: number): void;
+}>;
+
+/** A range that is probably larger is left to the core, which reads it in slices: this thread has others to answer. */
+const rangeBytesMax = 4_194_304;
+/** So many keys have to be read in one turn: to take news costs as much as the core has work with fewer. */
+const keysMin = 8;
+/** What a span counts for, whatever is in it. */
+const spanKeys = 64;
+/** What one batch may take of the thread, and add to its unsent responses. The core serves the rest in fair order. */
+const batchMax = { ms: 4, bytes: 4_194_304 };
+/** After a failure the core answers all reads for so long. */
+const pauseMs = 60_000;
+
+/**
+ * Ranges of one kind. Those of a turn share one question for news, and those that come while it is on its way wait for the next: so a question leaves after
+ * the reads that it is for.
+ */
+type Line = {
+  readonly isSerializable: boolean;
+  coming: Map<number, Range>;
+  asked: { readonly serial: number; readonly ranges: Map<number, Range> } | undefined;
+};
+
+/**
+ * Answers ranges in a front thread, from a mirror of the store. The core only says what has changed, once for all reads of a turn, and for linearizable
+ * ones when that is enough. Whatever is unusual goes to the core as it came. The mirror is there while much is read.
+ */
+export class OwnReads {
+  readonly #cacheBytes: number;
+  readonly #place: MirrorPlace;
+  readonly #ports: OwnReadsPorts;
+  readonly #demand: ReadDemand;
+  /** A serializable read does not wait for a leader, so the two do not wait for each other. */
+  readonly #lines: readonly Line[] = [true, false].map((isSerializable) => ({
+    isSerializable,
+    coming: new Map(),
+    asked: undefined,
+  }));
+  #mirror: Mirror | undefined;
+  #pausedUntilMs = 0;
+  #answered = 0;
+
+  constructor(place: MirrorPlace, ports: OwnReadsPorts, cacheBytes = 67_108_864) {
+    this.#cacheBytes = cacheBytes;
+    this.#place = place;
+    this.#ports = ports;
+    this.#demand = new ReadDemand(ports.clock, () => this.close());
+  }
+
+  /** Ranges that were answered here. */
+  get answered(): number {
+    return this.#answered;
+  }
+
+  /** Looks at what goes to the core. @returns true when it waits here until `leave`, or need not go. */
+  take(message: ToCore): boolean {
+    if (message.kind === "range") return this.#takeRange(message);
+    if (message.kind !== "cancel" && message.kind !== "give-up") return false;
+    const range = this.#remove(message.serial);
+    if (range === undefined) return false;
+    if (message.kind === "cancel") return true;
+    this.#ports.ask(range); // only the core knows why there is no answer
+    return false;
+  }
+
+  /** The turn is over: asks for news, or has the core answer. */
+  leave(): void {
+    const isOpenToAll = this.#ports.isOpenToAll();
+    for (const line of this.#lines) {
+      const keys = keysIn(line.coming);
+      if (keys === 0) continue;
+      if (keys >= keysMin) this.#demand.note(keys);
+      if (keys < keysMin || !isOpenToAll || !this.#demand.isHigh || !this.#openMirror()) this.#passOn(line);
+      else if (line.asked === undefined) this.#askForNews(line);
+    }
+  }
+
+  /** Looks at what the core says. @returns true when it is for nobody else. */
+  receive(message: FromCore): boolean {
+    if (message.kind !== "reply" && message.kind !== "fail") return false;
+    const line = this.#lines.find(({ asked }) => asked?.serial === message.serial);
+    if (line?.asked === undefined) return false;
+    const ranges = [...line.asked.ranges.values()];
+    line.asked = undefined;
+    if (message.kind === "reply") this.#answer(ranges, message.parts[0] as Uint8Array);
+    else for (const range of ranges) this.#ports.ask(range);
+    if (line.coming.size > 0) this.#ports.wake();
+    return true;
+  }
+
+  /** Reads go to the core until there are many again. */
+  close(): void {
+    this.#mirror?.close();
+    this.#mirror = undefined;
+    for (const line of this.#lines) this.#passOn(line);
+  }
+
+  /** The core answers these. */
+  #passOn({ coming }: Line): void {
+    for (const range of coming.values()) this.#ports.ask(range);
+    coming.clear();
+  }
+
+  #takeRange(range: Range): boolean {
+    const { isTraced, wake } = this.#ports;
+    if (isTraced(range.serial) || (range.trace !== undefined && isSampled(range.trace))) return false;
+    const line = this.#lines[range.serializable ? 0 : 1] as Line;
+    line.coming.set(range.serial, range);
+    wake();
+    return true;
+  }
+
+  #openMirror(): boolean {
+    const { clock } = this.#ports;
+    if (this.#mirror === undefined && clock.monotonicMs() >= this.#pausedUntilMs) {
+      this.#mirror = new Mirror(this.#place, { cacheBytes: this.#cacheBytes }, { clock });
+    }
+    return this.#mirror !== undefined;
+  }
+
+  #askForNews(line: Line): void {
+    const { ids, ask } = this.#ports;
+    const { state: seen } = this.#mirror as Mirror;
+    const serial = ids.next();
+    line.asked = { serial, ranges: line.coming };
+    line.coming = new Map();
+    ask({ kind: "store-news", serial, serializable: line.isSerializable, seen });
+  }
+
+  #remove(serial: number): Range | undefined {
+    for (const { coming, asked } of this.#lines) {
+      for (const ranges of [coming, asked?.ranges]) {
+        const range = ranges?.get(serial);
+        if (range === undefined) continue;
+        ranges?.delete(serial);
+        return range;
+      }
+    }
+    return undefined;
+  }
+
+  /** @param news the header for answers behind its length, and the news for the mirror. */
+  #answer(ranges: readonly Range[], news: Uint8Array): void {
+    const headerEnd = 1 + (news[0] as number);
+    const header = news.subarray(1, headerEnd);
+    let answered = 0;
+    try {
+      if (this.#mirror?.take(news.subarray(headerEnd)) === true && this.#ports.hasMemory()) {
+        const { clock } = this.#ports;
+        const untilMs = clock.monotonicMs() + batchMax.ms;
+        for (let bytes = 0; answered < ranges.length && bytes < batchMax.bytes; answered++) {
+          const startMs = clock.monotonicMs();
+          if (startMs >= untilMs) break;
+          const range = ranges[answered] as Range;
+          const sentBytes = this.#read(this.#mirror, range, header, startMs);
+          if (sentBytes === undefined) this.#ports.ask(range);
+          else bytes += sentBytes;
+        }
+      }
+    } catch (error) {
+      if (error instanceof AssertionError) throw error;
+      this.#pause(error);
+    }
+    this.#mirror?.rest();
+    for (const range of ranges.slice(answered)) this.#ports.ask(range);
+  }
+
+  /** @returns the bytes of the response; undefined if the core has to serve the range. */
+  #read(mirror: Mirror, range: Range, header: Uint8Array, startMs: number): number | undefined {
+    const { clock, answer, ranged, served } = this.#ports;
+    const { serial, query } = range;
+    // Filters and sorts scan the whole range, and how large the newest values are is not known before they are read.
+    const scansAll = query.range.kind === "span" && recordsNeeded({ ...query, limit: 0 }) > 1;
+    if (scansAll || mirror.isLarger(query, rangeBytesMax)) return undefined;
+    let parts: Uint8Array[];
+    try {
+      parts = encodeRangeReply(
+        header,
+        mirror.range(query.range.kind === "key" ? query : { ...query, bytesMax: rangeBytesMax }),
+      );
+      if (lengthOf(parts) >= rangeBytesMax) return undefined;
+    } catch (error) {
+      if (error instanceof MvccError) return undefined; // it may have to wait for its revision
+      throw error;
+    }
+    const tookMs = clock.monotonicMs() - startMs;
+    ranged(tookMs / 1000, true);
+    served(range, lengthOf(parts), tookMs);
+    this.#answered++;
+    answer({ kind: "reply", serial, parts });
+    return lengthOf(parts);
+  }
+
+  #pause(error: unknown): void {
+    const { clock, logger } = this.#ports;
+    logger.warn("a front thread cannot read the database; the main thread answers all reads for a while", {
+      error: error instanceof Error ? error.message : String(error),
+    });
+    this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
+    this.close();
+  }
+}
+
+/** Keys that are to be read, roughly. */
+function keysIn(ranges: ReadonlyMap<number, Range>): number {
+  let keys = 0;
+  for (const { query } of ranges.values()) keys += query.range.kind === "key" ? 1 : spanKeys;
+  return keys;
+}

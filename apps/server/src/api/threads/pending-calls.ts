@@ -1,0 +1,50 @@
+import { IdMap } from "@quorate/common";
+import type { FromCore, ToCore } from "../../core/contract/core-link.js";
+import type { Flow, Flows } from "../../core/schedule/flows.js";
+
+type Count = { calls: number };
+
+/**
+ * The reads and writes of an API thread that wait in the core, by connection. They count toward the bound of the
+ * thread's queue, so it stops reading from the connections that flood the core. A call stops counting with the first
+ * piece of its response: the rest may need input, such as a larger HTTP/2 window.
+ */
+export class PendingCalls {
+  readonly #flows: Flows;
+  readonly #calls = new IdMap<Count>();
+  readonly #counts = new WeakMap<Flow, Count>();
+
+  constructor(flows: Flows) {
+    this.#flows = flows;
+  }
+
+  get size(): number {
+    return this.#calls.size;
+  }
+
+  sizeOf(flow: Flow): number {
+    return this.#counts.get(flow)?.calls ?? 0;
+  }
+
+  asked(message: ToCore): void {
+    if (message.kind === "cancel") return this.#end(message.serial);
+    if (message.kind !== "propose" && message.kind !== "range" && message.kind !== "read-txn") return;
+    const { connection } = message.caller;
+    if (connection === undefined) return;
+    const flow = this.#flows.latestOf(connection);
+    const count = this.#counts.get(flow) ?? { calls: 0 };
+    if (count.calls++ === 0) this.#counts.set(flow, count);
+    this.#calls.set(message.serial, count);
+  }
+
+  answered(message: FromCore): void {
+    if ("serial" in message) this.#end(message.serial);
+  }
+
+  #end(serial: number): void {
+    const count = this.#calls.get(serial);
+    if (count === undefined) return;
+    count.calls--;
+    this.#calls.delete(serial);
+  }
+}

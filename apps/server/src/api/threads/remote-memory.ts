@@ -1,0 +1,58 @@
+import type { ToCore } from "../../core/contract/core-link.js";
+import { type EndedRequest, RequestShelves } from "../../features/diagnosis/request-shelves.js";
+import type { EndedCall, RequestMemory, RequestStages } from "../grpc/call-recorder.js";
+
+const noBytes = new Uint8Array(0);
+
+/**
+ * Requests that the core of another thread remembers. The slowest of all threads are among the
+ * slowest of their own, so only those are told.
+ */
+export class RemoteMemory implements RequestMemory {
+  readonly #slowest = new RequestShelves<EndedRequest>();
+  readonly #waiting = new Map<number, (stages: RequestStages) => void>();
+  readonly #tell: (call: EndedCall) => void;
+  readonly #ask: (id: number, call: EndedCall) => void;
+  #last = 0;
+
+  constructor(ports: { tell(call: EndedCall): void; ask(id: number, call: EndedCall): void }) {
+    this.#tell = ports.tell;
+    this.#ask = ports.ask;
+  }
+
+  isSlow(path: string, endMs: number, tookMs: number): boolean {
+    return this.#slowest.isSlow(path, endMs, tookMs);
+  }
+
+  keep(call: EndedCall): void {
+    const { path, startMs, endMs, code } = call;
+    const tookMs = endMs - startMs;
+    if (code === 0 && this.isSlow(path, endMs, tookMs)) {
+      this.#slowest.add({ path, endMs, tookMs, hasFailed: false });
+    }
+    this.#tell(withoutContent(call));
+  }
+
+  stagesNow(call: EndedCall, take: (stages: RequestStages) => void): void {
+    const id = ++this.#last;
+    this.#waiting.set(id, take);
+    this.#ask(id, withoutContent(call));
+  }
+
+  answered(id: number, stages: RequestStages): void {
+    const take = this.#waiting.get(id);
+    this.#waiting.delete(id);
+    take?.(stages);
+  }
+}
+
+/** Only the number of a question counts for what is remembered, and what kind it was. */
+function withoutContent({ question, ...call }: EndedCall): EndedCall {
+  return { ...call, question: question === undefined ? undefined : shortened(question) };
+}
+
+function shortened(question: ToCore): ToCore {
+  if (question.kind === "propose") return { ...question, entry: noBytes, trace: undefined };
+  if (question.kind === "read-txn") return { ...question, request: noBytes, trace: undefined };
+  return question.kind === "range" ? { ...question, trace: undefined } : question;
+}

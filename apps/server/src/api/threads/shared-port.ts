@@ -1,0 +1,53 @@
+import { connect, createServer } from "node:net";
+import { bindHost, listenOn } from "@quorate/transport";
+import type { ListenerPlan } from "../../config/config.js";
+import { codeOf } from "../../failure/system-error.js";
+
+type Address = ListenerPlan["address"];
+type Port = Extract<Address, { port: number }>;
+
+/** Whether several threads can listen on one port here: Linux and some others spread connections over them. */
+export async function canSharePorts(): Promise<boolean> {
+  try {
+    await listenOnce({ host: "127.0.0.1", port: 0, sharesPort: true });
+    return true;
+  } catch (error) {
+    if (codeOf(error) === "ENOTSUP" || codeOf(error) === "ENOPROTOOPT") return false;
+    throw error;
+  }
+}
+
+/**
+ * Chooses the port that threads are to share. Whoever shares a port does not notice another process
+ * that does so, too: two members that were given the same port by mistake would both serve. So it
+ * is bound for a moment by this process alone.
+ * @throws the system's error: EADDRINUSE, EACCES, ...
+ */
+export async function claimPort(address: Port): Promise<Port> {
+  if (address.port === 0) return { ...address, port: await listenOnce(address), sharesPort: true };
+  if (address.sharesPort !== true) await bindHost(address.host, (host) => bindUnseen(host, address.port));
+  return { ...address, sharesPort: true };
+}
+
+/**
+ * Binds without listening: whoever waits for the port would find it open, and then be refused until
+ * the threads have started. Node does that only for a socket that connects, here to where nobody can be.
+ */
+async function bindUnseen(address: string, port: number): Promise<void> {
+  const loopback = address.includes(":") ? "::1" : "127.0.0.1";
+  const socket = connect({ localAddress: address, localPort: port, host: loopback, port: 0 });
+  await new Promise((resolve, reject) => {
+    socket.once("connectionAttempt", () => queueMicrotask(() => socket.destroy()));
+    socket.once("error", (error: NodeJS.ErrnoException) => {
+      if (error.syscall === "bind") reject(error);
+    });
+    socket.once("close", resolve);
+  });
+}
+
+async function listenOnce(address: Port): Promise<number> {
+  const server = createServer((socket) => socket.destroy());
+  const port = await listenOn(server, address);
+  await new Promise((resolve) => server.close(resolve));
+  return port;
+}

@@ -1,0 +1,502 @@
+import { readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { Passwords } from "@quorate/auth";
+import { type ClusterId, type MemberId, silentMeter, type Timer } from "@quorate/common";
+import { type Directories, directoriesOf, MemberFiles } from "@quorate/datadir";
+import type { MemberState } from "@quorate/state-machine";
+import { createMeter } from "@quorate/telemetry";
+import { createPeerNetwork, type GrpcPeerNetwork, peerLimitsFor } from "@quorate/transport";
+import { RealDisk } from "@quorate/wal";
+import { serverVersion } from "../config/usage.js";
+import type { loadMixedNetwork, MixedNetwork } from "../etcd-peers/mixed-network.js";
+import { addMember, emptyDirectories, replaceOrRestore } from "../failure/advice.js";
+import { FailedStart, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
+import { codeOf, reasonOf } from "../failure/system-error.js";
+import type { Readiness } from "../api/grpc/health-service.js";
+import { etcdRefusalLog } from "../api/http/etcd-refusal.js";
+import { viewMember } from "../api/http/show-member.js";
+import { checkPeerName } from "../api/listen/check-certificates.js";
+import { checkGeneratedCertificate } from "../api/listen/generated-peer-certificate.js";
+import { peerTlsOf } from "../api/listen/peer-tls.js";
+import { hasPeerUrls } from "./member/force-new-cluster.js";
+import type { Member } from "./member/member.js";
+import type { MemberPorts } from "./member/member-options.js";
+import { openTokens } from "./member/open-tokens.js";
+import { exemplarsOf } from "../metrics/call-metrics.js";
+import { collectBackup } from "../metrics/collect-backup.js";
+import { collectIntegrity } from "../metrics/collect-integrity.js";
+import { collectLoad } from "../metrics/collect-load.js";
+import { collectMember } from "../metrics/collect-member.js";
+import { collectMemory } from "../metrics/collect-memory.js";
+import { collectClientLoad, sumOfLoads } from "../metrics/collect-traffic.js";
+import { collectWitness } from "../metrics/collect-witness.js";
+import { observeCore } from "../metrics/observe-core.js";
+import { WatchedPrefixes } from "../metrics/watched-prefixes.js";
+import { watchCpuLimit } from "../ports/cpu-limit.js";
+import { readThreadUsage } from "../ports/thread-usage.js";
+import { measureWorkTime } from "../ports/work-time.js";
+import { openNoteFile } from "../ports/note-file.js";
+import { ResidentFile } from "../ports/resident-file.js";
+import { batchBackgroundThreads } from "./process/batch-threads.js";
+import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
+import { DiskRoom } from "./process/disk-room.js";
+import { lazyWitnessStores } from "./process/lazy-witness-store.js";
+import { type ListenerWorld, MemberListeners } from "./process/member-listeners.js";
+import { checkBlockFile } from "./process/member-memory.js";
+import { memberSettings, shownQuota, storageVersion } from "./process/member-settings.js";
+import { realRuntime } from "./process/real-runtime.js";
+import { Runtime } from "./process/runtime.js";
+import { createLogDirectory, hasLog, postponeLogDirectory, type Prepared } from "./start/prepare-start.js";
+import { DaemonHost } from "./process/start-host.js";
+import { askPeer } from "./start/cluster/ask-peer.js";
+import { watchUnreachablePeers } from "./start/cluster/watch-unreachable-peers.js";
+import type { PeerRepair } from "./start/peer-repair.js";
+import { failureOfStart } from "./start/explain-refusal.js";
+import { firstContactMs } from "./start/first-contact.js";
+import { runStart } from "./start/run.js";
+import type { RepairEnd } from "./start/host.js";
+
+/** The world of a member that a process does not pass on by itself. */
+export type ComposePorts = ListenerWorld &
+  Readonly<{
+    /** The process is an application's, so its memory is left alone. */
+    sharesProcess?: boolean;
+    /** Absent: `createPeerNetwork`. */
+    createNetwork?: typeof createPeerNetwork;
+    /** Awaited before the client ports open, and again when a member that opened them without a quorum is ready. */
+    beforeServing?: (member: Member) => Promise<void>;
+  }>;
+
+/** The oldest server that this one can be in a cluster with. */
+const minClusterVersion = "3.0.0";
+/** Election timeouts after which a starting member stops expecting a leader. An election takes at most two. */
+const quorumWaitElections = 3;
+
+/**
+ * Says how a member is started: bind its ports, take its directory, open log and database, and
+ * serve when it has found a leader or given up waiting for one. What was opened is closed again when a later step fails.
+ */
+export function memberStarter(ports: ComposePorts): StartMember {
+  return async (context) => {
+    const serving = new ServingMember(context, ports);
+    try {
+      const failure = await serving.start();
+      if (failure === undefined) return serving;
+      await serving.close();
+      return failure;
+    } catch (error) {
+      await serving.close();
+      throw error;
+    }
+  };
+}
+
+class ServingMember implements RunningMember {
+  readonly ready: Promise<void>;
+  readonly ended: Promise<StartFailure | undefined>;
+  readonly #context: StartContext;
+  readonly #ports: ComposePorts;
+  readonly #listeners: MemberListeners;
+  readonly #directories: Directories;
+  readonly #files: MemberFiles;
+  readonly #room: DiskRoom;
+  readonly #host: DaemonHost;
+  #prepared: Prepared | undefined;
+  #member: Member | undefined;
+  #repair: PeerRepair | undefined;
+  #resident: ResidentFile | undefined;
+  readonly #cpuLimit: ReturnType<typeof watchCpuLimit>;
+  readonly #runtime: Runtime | undefined;
+  #batching: Timer | undefined;
+  #network: GrpcPeerNetwork | undefined;
+  #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
+  #mixed: MixedNetwork | undefined;
+  #etcdWatch: Timer | undefined;
+  #quorumTimer: Timer | undefined;
+  #isReady = false;
+  #isEnding = false;
+  #tellReady: () => void = () => {};
+  #tellEnded: (failure: StartFailure | undefined) => void = () => {};
+
+  constructor(context: StartContext, ports: ComposePorts) {
+    this.#context = context;
+    this.#ports = ports;
+    const { config, logger } = context;
+    this.#listeners = new MemberListeners(context, ports, {
+      member: () => this.#member,
+      etcdPages: () => this.#mixed,
+      history: () => this.#host.history?.(),
+    });
+    this.#cpuLimit = watchCpuLimit(ports.clock);
+    if (ports.sharesProcess !== true) {
+      const { threads, clients } = this.#listeners;
+      const resized = (): void => {
+        clients.resized();
+        threads.resized();
+      };
+      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads, resized });
+      this.#runtime = new Runtime(host, { clock: ports.clock, logger });
+    }
+    this.#directories = directoriesOf(config.dataDir, config.walDir);
+    this.#files = new MemberFiles(this.#directories);
+    this.#room = new DiskRoom([this.#directories.member, this.#directories.log], { clock: ports.clock, logger });
+    this.#host = new DaemonHost(context, {
+      files: this.#files,
+      instance: this.#listeners.instance,
+      lock: () => this.#lock(),
+      createLogDirectory: () => createLogDirectory(this.#directories),
+      checkBeforeJoiningEtcd: () => this.#listeners.checkBeforeJoiningEtcd(),
+      repair: (repair) => this.#serveRepair(repair),
+    });
+    this.ready = new Promise((resolve) => {
+      this.#tellReady = resolve;
+    });
+    this.ended = new Promise((resolve) => {
+      this.#tellEnded = resolve;
+    });
+  }
+
+  /** @returns why it cannot start, or undefined when it runs. */
+  async start(): Promise<StartFailure | undefined> {
+    const { config, metrics, life } = this.#context;
+    const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
+    const createBackup =
+      config.backup &&
+      (await import("../features/backup/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
+    if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
+    const failure = checkBlockFile(config) ?? (await this.#checkNewPeer());
+    if (failure !== undefined) return failure;
+    const prefixes = new WatchedPrefixes(config.metrics.prefixes, metrics);
+    collectIntegrity(metrics, () => (this.#member?.core.integrity ?? this.#repair)?.condition());
+    const member = await runStart(
+      memberSettings(config, this.#directories, this.#ports.process.heapBytesMax?.()),
+      { ...this.#memberPorts(prefixes), createBackup, files: this.#files, logDisk: new RealDisk() },
+      this.#host,
+    );
+    this.#member = member;
+    const unreachable = this.#checkPeerName(member);
+    if (unreachable !== undefined) return unreachable;
+    this.#mixed?.open(member);
+    this.#watchMemory(member);
+    if (config.store.staysInMemory) {
+      const failure = await this.#keepInMemory(this.#directories.database);
+      if (failure !== undefined) return failure;
+    }
+    const versions = { server: serverVersion, storage: storageVersion };
+    const probed = (isDone: boolean, seconds: number): void => this.#listeners.clients.calls.probed(isDone, seconds);
+    this.#listeners.view.open(viewMember(member, versions, { clock: this.#ports.clock, probed }));
+    this.#listeners.clients.cpuLimit = this.#cpuLimit;
+    this.#listeners.clients.join(member.front, member.register, member.core.scheduling);
+    this.#listeners.threads.join(member);
+    collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
+    collectMember(metrics, { member, quotaBytes: shownQuota(config) });
+    collectLoad(metrics, member);
+    collectWitness(metrics, member.core);
+    if (member.core.backup !== undefined) collectBackup(metrics, member.core.backup);
+    metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list(), { isExporting: config.tracing !== undefined }));
+    metrics.onCollect(() => prefixes.collect(member.state.mvcc));
+    life.identified(member, this.#prepared?.isInitialised === true);
+    life.listening(member.id);
+    member.removed
+      .then(
+        () => this.#removed(),
+        (error: Error) => this.#refuseToServe(error),
+      )
+      .catch(this.#context.crash);
+    // A learner would refuse most requests, so a joining member serves once it votes.
+    member.joined
+      .then(() => this.#awaitFirstContact(member))
+      .then(
+        () => this.#serve(member, "ready"),
+        (error: Error) => this.#refuseToServe(error),
+      )
+      .catch(this.#context.crash);
+    this.#awaitQuorum(member);
+    return undefined;
+  }
+
+  /** A member that its peers could not call is refused before it converts etcd's files or joins a cluster. */
+  async #checkNewPeer(): Promise<StartFailure | undefined> {
+    const { config } = this.#context;
+    const { isNewCluster, join, forcesNewCluster } = config.bootstrap;
+    if (forcesNewCluster) return undefined;
+    const isJoining = (!isNewCluster || join !== undefined) && !hasLog(this.#directories.log);
+    if (config.migrateFromEtcd && this.#host.etcd.find() === "member") return this.#listeners.checkMigration();
+    return isJoining ? checkGeneratedCertificate(config) : undefined;
+  }
+
+  /** A port in use is reported at once, whereas a directory in use is waited for. */
+  async #lock(): Promise<void> {
+    const { config, life } = this.#context;
+    await this.#listeners.open();
+    const prepared = await this.#context.prepare();
+    if (prepared.kind === "failure") throw new FailedStart(prepared);
+    this.#prepared = prepared;
+    await this.#room.start();
+    postponeLogDirectory(prepared);
+    life.starting(prepared.directories, prepared.isInitialised);
+    if (config.migrateFromEtcd) this.#mix = await (await import("../etcd-peers/mixed-network.js")).loadMixedNetwork();
+  }
+
+  #serveRepair(repair: PeerRepair): Promise<RepairEnd> {
+    this.#repair = repair;
+    const ports = { ...this.#ports, logger: this.#context.logger, meter: silentMeter };
+    return this.#listeners.serveRepair(repair, (onRemoved) =>
+      (this.#ports.createNetwork ?? createPeerNetwork)({ ...this.#networkOptions(repair.identity), onRemoved }, ports),
+    );
+  }
+
+  #memberPorts(prefixes: WatchedPrefixes): MemberPorts {
+    const { config, metrics } = this.#context;
+    const flush = (): void => {
+      this.#network?.flush();
+      this.#listeners.clients.flush();
+      this.#listeners.threads.flush();
+    };
+    const tracer = this.#context.tracing?.tracer("@quorate/server");
+    return {
+      ...this.#ports,
+      logger: this.#context.logger,
+      meter: createMeter(metrics),
+      observe: observeCore(metrics, prefixes),
+      tracer,
+      verboseTracer: config.tracing?.isVerbose === true ? tracer : undefined,
+      tracerOf: this.#context.tracing?.tracer,
+      fatal: this.#context.crash,
+      restart: (cause, options) => {
+        flush();
+        this.#context.restart(cause, options);
+      },
+      divertClients: (isDiverted) => this.#listeners.divertClients(isDiverted),
+      tokens: openTokens(
+        config.auth.tokens,
+        { ...this.#ports, logger: this.#context.logger, readFile: readFileSync },
+        config.memory,
+      ),
+      passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
+      certificates: this.#listeners.certificates.list,
+      confirmForce: this.#host.confirmForce,
+      connect: (self, state) => this.#connect(self, state),
+      openWitness: lazyWitnessStores(config.s3),
+      hasRoom: () => this.#room.hasRoom(),
+      freeDiskBytes: () => this.#room.freeBytes(),
+      measureFreeBytes: () => this.#room.look().then(() => this.#room.freeBytes()),
+      cpuLimit: this.#cpuLimit,
+      workTime: measureWorkTime(),
+      threadUsage: readThreadUsage,
+      memoryGauge: {
+        pressure: () => this.#runtime?.guard.pressure ?? "none",
+        unsentBytes: () => this.#listeners.clients.unsentBytes(),
+        dropStalled: (stalledMs) => this.#listeners.clients.dropStalled(stalledMs),
+        allocated: (bytes) => this.#runtime?.guard.allocated(bytes),
+        receivingSnapshot: () => this.#runtime?.receivingSnapshot(),
+      },
+      noteFile: openNoteFile(join(this.#directories.member, "changes")),
+      // What a turn has to say leaves with it: left to the next one, it would wait for the event loop to look at all sockets again.
+      turn: (run, after) =>
+        this.#ports.turn(() => {
+          run();
+          flush();
+          this.#runtime?.guard.worked();
+        }, after),
+    };
+  }
+
+  fail(error: Error): void {
+    (this.#member?.fail ?? this.#context.crash)(error);
+  }
+
+  #watchMemory(member: Member): void {
+    const { config, metrics } = this.#context;
+    if (this.#runtime !== undefined) {
+      this.#runtime.opened(member.state.mvcc, member.core.availability);
+      process.on("worker", this.#runtime.guard.threadStarts);
+      this.#batching = batchBackgroundThreads(this.#ports.clock);
+    }
+    const transport = () => ({
+      requestBytes: this.#listeners.clients.requestBytes(),
+      unsentBytes: this.#listeners.clients.unsentBytes(),
+    });
+    collectMemory(metrics, { budget: config.memory, member, guard: this.#runtime?.guard, transport });
+  }
+
+  async #refuseToServe(error: Error): Promise<void> {
+    if (this.#isEnding) return;
+    await this.close();
+    this.#tellEnded(failureOfStart(error, this.#context.config));
+  }
+
+  async #awaitFirstContact({ state }: Member): Promise<void> {
+    const { config, logger } = this.#context;
+    const isNewAndAlone = this.#prepared?.isInitialised === false && state.membership.known().length === 1;
+    const waitMs = isNewAndAlone && !this.#isEnding ? firstContactMs(config.bootstrap) : 0;
+    if (waitMs === 0) return;
+    logger.info("waiting for calls from an existing cluster before serving a new one", { wait: `${waitMs / 1000}s` });
+    this.#quorumTimer?.cancel();
+    await new Promise<void>((resolve) => {
+      this.#quorumTimer = this.#ports.clock.after(waitMs, resolve);
+    });
+  }
+
+  /** A member that finds no leader opens its client ports all the same: operators need its status and diagnosis. */
+  #awaitQuorum(member: Member): void {
+    this.#quorumTimer = this.#ports.clock.after(quorumWaitElections * this.#context.config.raft.electionMs, () => {
+      if (this.#isReady) return;
+      if (member.canServeLocally()) this.#serve(member, "no-quorum").catch(this.#context.crash);
+      else this.#awaitQuorum(member);
+    });
+  }
+
+  /** Opens the client ports. A member that opened them without a quorum comes here again when it is ready. */
+  async #serve(member: Member, readiness: Readiness): Promise<void> {
+    const { config, life } = this.#context;
+    const isChecked = config.checksDataAtStart && !this.#isEnding;
+    const differing = isChecked ? await member.core.corruptionCheck.findDifferences() : [];
+    if (differing.length === 0 && !this.#isEnding) await this.#ports.beforeServing?.(member);
+    if (this.#isEnding || this.#isReady) return;
+    if (differing.length > 0) {
+      await this.close();
+      return this.#tellEnded(this.#dataDiffers(member, differing));
+    }
+    member.reportReadiness("no-quorum");
+    this.#listeners.clients.open();
+    this.#listeners.threads.open("no-quorum");
+    this.#listeners.view.clientPortsOpened();
+    // Also without a leader: if all members have moved, that is why there is none.
+    this.#checkPeerUrls(member);
+    if (readiness === "no-quorum") return life.servingWithoutQuorum(member.id);
+    this.#isReady = true;
+    // A rolling restart goes on when this member says that it is ready, so it must first have caught up.
+    await member.core.caughtUp();
+    if (this.#isEnding) return;
+    this.#checkS3Endpoint(member);
+    member.reportReadiness("ready");
+    this.#listeners.threads.open("ready");
+    for (const plan of config.clientListeners) life.servingClients(plan);
+    this.#tellReady();
+  }
+
+  #checkPeerName({ id, state: { membership } }: Member): StartFailure | undefined {
+    const { config } = this.#context;
+    const peerUrls = membership.get(id)?.peerURLs ?? config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
+    const hasPeers = membership.known().some((one) => one.id !== id);
+    const failure = hasPeers ? checkGeneratedCertificate(config) : undefined;
+    return failure ?? checkPeerName(config, { peerUrls, hasPeers }, this.#context);
+  }
+
+  /** Only a member that has caught up knows whether its cluster has a witness. */
+  #checkS3Endpoint({ state }: Member): void {
+    const { config, logger } = this.#context;
+    const isUsed = config.backup !== undefined || state.membership.witness !== undefined;
+    if (config.s3.endpoint === undefined || isUsed) return;
+    logger.warn("--backup-s3-endpoint is set without --backup-url, so this member makes no backup", {
+      advice: "Set --backup-url, unless the endpoint is for a witness that you will add.",
+    });
+  }
+
+  /** The settings do not move a member: the others go on dialing the URLs in the member list. */
+  #checkPeerUrls({ id, state }: Member): void {
+    const listed = state.membership.get(id);
+    const advertised = this.#context.config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
+    if (listed === undefined || hasPeerUrls(listed, advertised)) return;
+    this.#context.life.listedElsewhere(listed);
+  }
+
+  /** @see etcd 3.7.1, where the database cannot be opened when it cannot be locked. */
+  async #keepInMemory(path: string): Promise<StartFailure | undefined> {
+    const { logger } = this.#context;
+    try {
+      this.#resident = await ResidentFile.hold(path, { clock: this.#ports.clock, logger });
+      return undefined;
+    } catch (error) {
+      const reason = codeOf(error) === undefined && error instanceof Error ? error.message : reasonOf(error);
+      const advice = "a process may lock as much as LimitMEMLOCK= of its unit, or ulimit -l, says";
+      return panic("failed to open database", { path, error: `mlock error: ${reason} (${advice})` });
+    }
+  }
+
+  #dataDiffers(member: Member, from: readonly MemberId[]): StartFailure {
+    const failure = fatal("checkInitialHashKV failed", {
+      error: `${member.id.toString(16)} found data inconsistency with peers`,
+      "different-member-ids": from.map((id) => id.toString(16)),
+    });
+    const compare = 'Compare the running members with "quoratectl endpoint hashkv"';
+    return withAdvice(failure, `${compare}. ${replaceOrRestore(this.#context.config, "they agree")}`);
+  }
+
+  #networkOptions(self: Readonly<{ member: MemberId; cluster: ClusterId }>) {
+    const { config, logger } = this.#context;
+    return {
+      self: self.member,
+      cluster: self.cluster,
+      version: { server: serverVersion, minCluster: minClusterVersion },
+      tls: { ...peerTlsOf(config, { logger }), serverName: this.#host.peerServerName },
+      limits: {
+        ...peerLimitsFor(config.limits.requestBytesMax).network,
+        keepAliveTimeoutMs: config.raft.writeTimeoutMs,
+      },
+      isRemoved: (member: MemberId) => this.#member?.state.membership.isGone(member) === true,
+      onRemoved: (by: MemberId) => {
+        const core = this.#member?.core;
+        if (core?.believesRemoval(by) === true) core.cluster.wasRemoved();
+      },
+    };
+  }
+
+  #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState): GrpcPeerNetwork {
+    const { config, logger, metrics } = this.#context;
+    const options = this.#networkOptions(self);
+    const ports = { ...this.#ports, logger, meter: createMeter(metrics) };
+    const own = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);
+    if (state.compatibility.isMigrating) this.#mixed = this.#mix?.({ own, options, state, config }, ports);
+    else {
+      const ask = (url: string) => askPeer(url, { timeoutMs: 2000, tls: options.tls });
+      this.#etcdWatch = watchUnreachablePeers({ state, network: own, ask, foundEtcd: etcdRefusalLog(ports) }, ports);
+    }
+    const network = this.#mixed ?? own;
+    network.register(this.#listeners.peerServices);
+    this.#network = network;
+    return network;
+  }
+
+  /** This member is not part of its cluster any more: it ends, and does not start again. */
+  #removed(): void {
+    const { config, logger } = this.#context;
+    logger.warn("server error", { error: "the member has been permanently removed from the cluster" });
+    logger.warn("data-dir used by this member must be removed", {
+      advice: `To join the cluster again, ${emptyDirectories(config)}, ${addMember(config)} (if the member has been added again already, only start it).`,
+    });
+    this.#isEnding = true;
+    this.#tellEnded(undefined);
+  }
+
+  /** Ends streams at once, gives unary calls the request timeout, and closes all files. */
+  async stop(): Promise<void> {
+    this.#isEnding = true;
+    this.#listeners.view.stopping();
+    await this.#member?.handOver();
+    this.#member?.endStreams();
+    this.#listeners.threads.endStreams();
+    await this.#listeners.stopClients({ graceMs: this.#context.config.limits.requestTimeoutMs });
+    await this.close();
+  }
+
+  /** Closes whatever is open, in the reverse order of the start. */
+  async close(): Promise<void> {
+    this.#isEnding = true;
+    this.#quorumTimer?.cancel();
+    this.#etcdWatch?.cancel();
+    this.#listeners.view.stopping();
+    this.#batching?.cancel();
+    this.#runtime?.stop();
+    if (this.#runtime !== undefined) process.off("worker", this.#runtime.guard.threadStarts);
+    this.#cpuLimit.cancel();
+    await this.#listeners.stopClients({ graceMs: 0 });
+    await this.#member?.stop();
+    this.#resident?.stop();
+    await this.#network?.stop();
+    this.#prepared?.lock.release();
+    await this.#listeners.stopOthers();
+  }
+}

@@ -1,0 +1,196 @@
+import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
+import type { LogMark, MemberFiles, MemberRecord } from "@quorate/datadir";
+import type { Mvcc } from "@quorate/mvcc";
+import {
+  decodeConfChange,
+  decodeEntry,
+  decodeHardState,
+  encodeConfChange,
+  encodeEntry,
+  encodeHardState,
+  type Entry,
+  entryKindOf,
+  type HardState,
+} from "@quorate/raft";
+import {
+  applyToTable,
+  decodeMemberChanges,
+  encodeMemberChange,
+  findMemberFault,
+  type MemberChange,
+  Membership,
+} from "@quorate/state-machine";
+import type { Recovered, Wal } from "@quorate/wal";
+import { readConfChange } from "../../core/wire/conf-change-id.js";
+import { markRecovered } from "../../origin/machine.js";
+import { writeMarkers } from "./load-origin.js";
+import { readOutdated } from "./outdated-log.js";
+import type { MemberPorts } from "./member-options.js";
+import { RecoverError } from "./recover-error.js";
+
+/** The content of `forced` while the flag has been set ever since the directory was empty, which shows no intent to recover. */
+export const leftOverMark = "left over\n";
+
+/** What the disk of a member has. */
+type Remains = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; mark: LogMark | undefined }>;
+type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
+
+/**
+ * Makes a cluster of one from what one member of a lost cluster has: its whole log, and behind it the
+ * removal of all others and its own new peer URLs, committed. Each entry is applied as any other, so
+ * that a later start needs nothing special.
+ *
+ * Nobody can tell any more which of the last entries were committed. Those that clients were told of
+ * may be among them, so all stay, as they would if this member had been elected. etcd drops what it
+ * does not know to be committed.
+ * @throws RecoverError "recover/not-a-member", before anything is written.
+ */
+export async function forceNewCluster(
+  remains: Remains,
+  survivor: Survivor,
+  ports: Pick<MemberPorts, "logger" | "confirmForce"> & Readonly<{ files: MemberFiles }>,
+): Promise<Recovered> {
+  const { wal, mvcc, recovered, mark } = remains;
+  const { member, cluster } = survivor;
+  const state = recovered.state === undefined ? undefined : decodeHardState(recovered.state);
+  const term = state?.term ?? mark?.term;
+  // A peer's call can stop a new member before its first write. The operator has answered that, so it bootstraps on purpose.
+  if (term === undefined && readOutdated(ports.files)?.isSecondStore === true) {
+    await ports.confirmForce?.({ cluster, others: [] });
+    await writeMarkers([markRecovered], ports);
+    return recovered;
+  }
+  if (term === undefined) {
+    ports.logger.warn("--force-new-cluster has no effect: the data directory holds no data of a cluster");
+    await ports.files.ensure("forced", leftOverMark);
+    return recovered;
+  }
+  const stored = recovered.entries.map(({ data }) => decodeEntry(data));
+  const kept = stored.map((entry) => (entry.index > mvcc.applied.index ? withoutRemovalOf(member, entry) : entry));
+  const membership = membershipAfter(kept, mvcc, cluster);
+  const members = membership.list();
+  const self = members.find(({ id }) => id === member);
+  if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
+  const others = members.filter(({ id }) => id !== member);
+  if (others.length > 0 || ports.files.read("forced") !== leftOverMark) {
+    if ((await ports.confirmForce?.({ cluster, others })) === false) return recovered;
+    await writeMarkers([markRecovered], ports);
+  }
+
+  const last = kept.at(-1) ?? mark ?? mvcc.applied;
+  const forcedTerm = Math.max(last.term, term) as Term;
+  const added = changesToBeAlone(self, membership, survivor.peerURLs).map((change, at): Entry => {
+    const encoded = encodeMemberChange(change);
+    const index = (last.index + 1 + at) as LogIndex;
+    return { index, term: forcedTerm, kind: entryKindOf(encoded), data: encodeConfChange(encoded) };
+  });
+  const vote = forcedTerm === term ? state?.vote : undefined;
+  const hardState: HardState = { term: forcedTerm, vote, commit: (last.index + added.length) as LogIndex };
+  const firstChanged = kept.findIndex((entry, at) => entry !== stored[at]);
+  const unchanged = firstChanged === -1 ? kept.length : firstChanged;
+  const entries = [...kept.slice(unchanged), ...added].map((entry) => ({
+    index: entry.index,
+    data: encodeEntry(entry),
+  }));
+  const encodedState = encodeHardState(hardState);
+  await new Promise<void>((resolve) => {
+    wal.append({ entries, state: encodedState, mustSync: true }, () => resolve());
+  });
+  ports.logger.info("forcing restart member", {
+    "cluster-id": cluster.toString(16),
+    "local-member-id": member.toString(16),
+    "commit-index": hardState.commit,
+    "removed-member-ids": others.map(({ id }) => id.toString(16)),
+  });
+  const all = [...recovered.entries.slice(0, unchanged), ...entries];
+  return { ...recovered, entries: all, state: encodedState };
+}
+
+/**
+ * The members that committed, unapplied entries remove until this one is alone. They are read
+ * from the log, because a crash may come before the database has stored a forced start's removals.
+ */
+export function findExpelled(
+  { entries, commit }: Readonly<{ entries: readonly Entry[]; commit: number }>,
+  mvcc: Mvcc,
+  { member, cluster }: Pick<Survivor, "member" | "cluster">,
+): readonly MemberId[] {
+  const pending = entries.filter(
+    ({ kind, index }) => kind !== "normal" && index > mvcc.applied.index && index <= commit,
+  );
+  if (pending.length === 0) return [];
+  const membership = new Membership(cluster, mvcc);
+  const removed: MemberId[] = [];
+  let expelled: readonly MemberId[] = [];
+  for (const entry of pending) {
+    for (const change of applyChanges(entry, membership)) {
+      if (change.kind !== "remove") continue;
+      removed.push(change.id);
+      if (membership.list().length === 1 && membership.get(member) !== undefined) expelled = [...removed];
+    }
+  }
+  return expelled;
+}
+
+/** Who may be a member after these entries, judged without the database. Only a committed removal is certain. */
+export function possibleMembers(
+  before: readonly MemberId[],
+  { entries, commit }: Readonly<{ entries: readonly Entry[]; commit: number }>,
+): readonly MemberId[] {
+  const [added, removed] = [new Set(before), new Set<MemberId>()];
+  for (const entry of entries) {
+    for (const change of changesOf(entry)) {
+      if (change.kind === "add") added.add(change.record.id);
+      else if (change.kind === "remove" && entry.index <= commit) removed.add(change.id);
+    }
+  }
+  return [...added].filter((id) => !removed.has(id));
+}
+
+function changesOf(entry: Entry): readonly MemberChange[] {
+  if (entry.kind === "normal") return [];
+  return decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change);
+}
+
+/** A pending removal of the survivor would leave no member: it becomes an empty entry. */
+function withoutRemovalOf(member: MemberId, entry: Entry): Entry {
+  const isRemoval = changesOf(entry).some((change) => change.kind === "remove" && change.id === member);
+  return isRemoval ? { index: entry.index, term: entry.term, kind: "normal", data: new Uint8Array(0) } : entry;
+}
+
+/** The members once these entries are applied. Changes that apply will refuse do not count. */
+export function membershipAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): Membership {
+  const membership = new Membership(cluster, mvcc);
+  for (const entry of entries) if (entry.index > mvcc.applied.index) applyChanges(entry, membership);
+  return membership;
+}
+
+/** Changes only the table in memory. @returns the changes that took effect. */
+function applyChanges(entry: Entry, membership: Membership): readonly MemberChange[] {
+  const changes = changesOf(entry);
+  if (changes.some((change) => findMemberFault(membership, change) !== undefined)) return [];
+  for (const change of changes) applyToTable(membership, { setBucket: () => {} }, change);
+  return changes;
+}
+
+function changesToBeAlone(
+  self: MemberRecord,
+  membership: Membership,
+  peerURLs: readonly string[] | undefined,
+): readonly MemberChange[] {
+  const changes: MemberChange[] = [];
+  if (membership.witness !== undefined) changes.push({ kind: "witness", witness: undefined });
+  // There has to be a voter at each step.
+  if (self.isLearner) changes.push({ kind: "promote", id: self.id });
+  for (const { id } of membership.list()) if (id !== self.id) changes.push({ kind: "remove", id });
+  // Last, because the new URL may be that of a removed member.
+  if (peerURLs !== undefined && !hasPeerUrls(self, peerURLs)) {
+    changes.push({ kind: "update", record: { ...self, peerURLs: peerURLs.toSorted() } });
+  }
+  return changes;
+}
+
+/** Whether the cluster lists a member at exactly these URLs, in any order. */
+export function hasPeerUrls(member: MemberRecord, urls: readonly string[]): boolean {
+  return member.peerURLs.toSorted().join() === urls.toSorted().join();
+}

@@ -1,0 +1,63 @@
+import type { Clock, Logger } from "@quorate/common";
+import type { GrpcServices } from "@quorate/transport";
+import { featureRpcs } from "../../features/feature-rpcs.js";
+import { registerAbsent } from "../../api/grpc/absent-services.js";
+import { registerAuth } from "../../api/grpc/auth-service.js";
+import { registerCluster } from "../../api/grpc/cluster-service.js";
+import { registerElection } from "../../api/grpc/concurrency/election-service.js";
+import { registerLock } from "../../api/grpc/concurrency/lock-service.js";
+import { WaitingCalls } from "../../api/grpc/concurrency/waiting-calls.js";
+import { refusableRoutes } from "../../api/grpc/failover/refusable-routes.js";
+import type { Front } from "../../api/grpc/front.js";
+import { HealthService, type Readiness } from "../../api/grpc/health-service.js";
+import { registerKv } from "../../api/grpc/kv-service.js";
+import { registerLease } from "../../api/grpc/lease-service.js";
+import { registerMaintenance } from "../../api/grpc/maintenance-service.js";
+import { registerRpcs } from "../../api/grpc/register-rpcs.js";
+import { registerWatch } from "../../api/grpc/watch-service.js";
+
+/** All services that clients call, answered by way of one front. */
+export class FrontServices {
+  readonly #front: Front;
+  readonly #ports: { clock: Clock; logger: Logger };
+  readonly #health = new HealthService();
+  #readiness: Readiness = "ready";
+
+  constructor(front: Front, ports: { clock: Clock; logger: Logger }) {
+    this.#front = front;
+    this.#ports = ports;
+    front.onStateChanged = () => this.reportReadiness(this.#readiness);
+    front.onStateChanged();
+  }
+
+  register(services: GrpcServices): void {
+    const front = this.#front;
+    const refusable = refusableRoutes(services, front.failover, front.limits.txnOperationsMax);
+    registerKv(refusable, front);
+    registerWatch(refusable, front);
+    registerLease(refusable, front);
+    registerMaintenance(services, front);
+    registerCluster(refusable, front);
+    registerAuth(refusable, front);
+    const waiting = new WaitingCalls(front, this.#ports);
+    registerLock(refusable, waiting);
+    registerElection(refusable, waiting);
+    this.#health.register(services);
+    registerRpcs(services, front, featureRpcs);
+    registerAbsent(services);
+  }
+
+  reportReadiness(readiness: Readiness): void {
+    this.#readiness = readiness;
+    // These are the checks of /readyz. An ordinary election does not fail them, because a read waits for its end.
+    const { failover, state } = this.#front;
+    const canRead = failover.canServe && !state.service.endsLeaderStreams && !state.isImpaired;
+    this.#health.report(readiness === "ready" && canRead && !state.isLearner && state.hasRoom);
+  }
+
+  /** Ends all streams, and says on the health service that calls are not taken any more. Unary calls go on. */
+  endStreams(): void {
+    this.#health.stop();
+    this.#front.endStreams();
+  }
+}

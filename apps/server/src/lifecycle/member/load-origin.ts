@@ -1,0 +1,64 @@
+// Reads a data directory for `origin/machine.ts`, and carries out the writes that it asks for during a start.
+import { existsSync } from "node:fs";
+import type { Logger } from "@quorate/common";
+import {
+  DatadirError,
+  type Fingerprint,
+  fingerprintOf,
+  type LogMark,
+  type MemberFiles,
+  OwnDatabase,
+  readMeta,
+} from "@quorate/datadir";
+import type { Recovered } from "@quorate/wal";
+import type { OriginRecord } from "../../origin/driver/origin-check.js";
+import { type Directory, openDirectory, staleMarkers, type Write } from "../../origin/machine.js";
+import { RecoverError } from "./recover-error.js";
+
+type Ports = Readonly<{ files: MemberFiles; logger: Logger }>;
+
+/** Call it before the database is opened, which resumes an unfinished compaction. */
+export async function loadOrigin(
+  { log, mark }: Readonly<{ log: Recovered; mark: LogMark | undefined }>,
+  ports: Ports & Readonly<{ fatal(error: Error): void }>,
+): Promise<OriginRecord> {
+  const shape = { hasHardState: log.state !== undefined, snapshot: mark, hasEntries: log.entries.length > 0 };
+  await writeMarkers(staleMarkers(shape), ports);
+  const { record, writes } = openDirectory(shape, directoryOf(ports.files, mark));
+  await writeMarkers(writes, ports);
+  return { found: record, abandon: (code, reason) => ports.fatal(new RecoverError({ code, reason })) };
+}
+
+/** @param mark the snapshot record of the log, which only the fingerprint needs. */
+export function directoryOf(files: MemberFiles, mark?: LogMark): Directory {
+  const { database } = files.places;
+  return {
+    markers: files,
+    hasDatabase: existsSync(database),
+    fingerprint: () => mark && fingerprintAt(database, mark),
+  };
+}
+
+export async function writeMarkers(writes: readonly Write[], { files, logger }: Ports): Promise<void> {
+  for (const { file, text, isOptional } of writes) {
+    try {
+      await files.ensure(file, text);
+    } catch (error) {
+      if (isOptional !== true) throw error;
+      logger.warn("failed to record the origin of the data", { error: String(error) });
+    }
+  }
+}
+
+function fingerprintAt(path: string, mark: LogMark): Fingerprint | undefined {
+  let database: OwnDatabase | undefined;
+  try {
+    database = new OwnDatabase(path);
+    return readMeta(database).appliedIndex === mark.index ? fingerprintOf(database) : undefined;
+  } catch (error) {
+    // The store's own error has the advice that fits: a file that cannot be opened is not damaged.
+    throw error instanceof DatadirError ? (error.cause ?? error) : error;
+  } finally {
+    database?.close();
+  }
+}

@@ -1,0 +1,37 @@
+import type { LogIndex } from "@quorate/common";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
+import { EntryField, fieldOf, type MemberState } from "@quorate/state-machine";
+import type { Service } from "../../core/contract/service-level.js";
+import type { OriginRecord } from "../../origin/driver/origin-check.js";
+import { isVerified } from "../../origin/machine.js";
+
+type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
+
+/**
+ * Whether a member that is not ready may open its client ports, for its status and diagnosis. A
+ * member that is still joining or replaying its log may not: its status would be outdated, and it
+ * might not know yet that authentication is enabled.
+ * @param recoveredIndex the end of its log when it started.
+ */
+export function canServeLocally(parts: Parts, { cause }: Service, recoveredIndex: LogIndex): boolean {
+  const { state, raft, log } = parts;
+  // Over a faulty link, a member can hear a leader with which it cannot catch up.
+  // A long backlog delays the leader's reports and so looks the same, but then its first entries have arrived.
+  const isCutOff = cause === "no-quorum" && log.lastIndex === recoveredIndex;
+  if (raft.leader !== undefined && !isCutOff) return false;
+  // Imported data is not served before it has been compared with that of a quorum.
+  if (!isVerified(parts.origin.found)) return false;
+  const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";
+  const hasReplayed = state.mvcc.applied.index >= raft.status().commit;
+  return hasServedBefore && hasReplayed && !isAuthenticationPending(parts);
+}
+
+/** The commit index is not synced, so an entry beyond it may have been acknowledged before a crash. */
+function isAuthenticationPending({ state, log }: Parts): boolean {
+  if (state.auth.isEnabled) return false;
+  for (let index = state.mvcc.applied.index + 1; index <= log.lastIndex; index++) {
+    const entry = log.at(index as LogIndex);
+    if (entry?.kind === "normal" && entry.data.length > 0 && fieldOf(entry.data) === EntryField.authEnable) return true;
+  }
+  return false;
+}

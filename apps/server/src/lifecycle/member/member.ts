@@ -1,0 +1,219 @@
+import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
+import { type ClusterId, type Disk, type MemberId, Pacing } from "@quorate/common";
+import type { MemberFiles } from "@quorate/datadir";
+import { LeaseSpans, Lessor } from "@quorate/lease";
+import { isDamage, MvccError, WatchHub } from "@quorate/mvcc";
+import { loadState, type MemberState, type StoredMigration } from "@quorate/state-machine";
+import type { GrpcServices } from "@quorate/transport";
+import type { BackupSource } from "../../features/backup/backup-port.js";
+import type { FromCore } from "../../core/contract/core-link.js";
+import { responseBoundsOf } from "../../core/contract/core-options.js";
+import { openKernel } from "../../core/kernel.js";
+import { checkpointIntervalMinSeconds } from "../../core/lease/lease-log.js";
+import type { CorePorts } from "../../core/contract/core-options.js";
+import { MemberCore } from "../../core/member-core.js";
+import type { Watch } from "../../core/watch/watch-streams.js";
+import { layerTracer } from "../../core/tracing/layer-tracer.js";
+import { RequestIds } from "../../core/wire/request-ids.js";
+import { writeDamageNoteNow } from "../../features/integrity/damage-note.js";
+import { type DamageResponse, reasonOfDamage } from "../../features/integrity/damage-response.js";
+import { type FeatureAccess, openFeatures } from "../../features/open-features.js";
+import { Front } from "../../api/grpc/front.js";
+import type { Readiness } from "../../api/grpc/health-service.js";
+import { FrontRouter } from "./front-router.js";
+import { FrontServices } from "./front-services.js";
+import { importMigration, loadMigration } from "../../features/migration/load-migration.js";
+import { canServeLocally } from "./local-service.js";
+import type { MemberPorts, MemberSettings } from "./member-options.js";
+import { recoverMember, type RecoveredMember } from "./recover.js";
+
+/** Bytes of history that watchers are given in one piece. */
+const historyBytesMax = 8_388_608;
+
+/** A running member without its ports: log, database, core and one front. */
+export type Member = Readonly<{
+  id: MemberId;
+  cluster: ClusterId;
+  state: MemberState;
+  files: MemberFiles;
+  core: MemberCore & FeatureAccess;
+  /** The front in this thread. */
+  front: Front;
+  /** When this member was started, in milliseconds since the Unix epoch. Request ids begin with it. */
+  startMs: number;
+  /** Says who takes the answers for a front in another thread. Its questions go to `core`. */
+  joinFront(place: number, receive: (message: FromCore) => void): void;
+  hub: WatchHub<Watch>;
+  /** Resolves when clients may be served. */
+  ready: Promise<void>;
+  /** Whether clients may be answered from this member's own data while it reaches no leader. */
+  canServeLocally(): boolean;
+  /** Sets what the health service of gRPC reports. */
+  reportReadiness(readiness: Readiness): void;
+  /** Registers the services that clients call. */
+  register(services: GrpcServices): void;
+  /**
+   * Ends all streams and says on the health service that calls are not taken any more. Unary calls
+   * go on.
+   */
+  endStreams(): void;
+  /**
+   * Lets another voter lead, if this member does. To be called first when a member is to stop;
+   * takes no longer than a request may.
+   */
+  handOver(): Promise<void>;
+  /** Takes an error that nobody has caught. Corruption may lead to a repair; anything else is fatal. */
+  fail(error: Error): void;
+  /** Answers what waits, writes down what a restart should not forget, and closes all files. */
+  stop(): Promise<void>;
+}>;
+
+type OpeningPorts = MemberPorts & Readonly<{ files: MemberFiles; logDisk: Disk }>;
+
+/**
+ * Opens a member's log and database as they are, and starts it. `lifecycle/start/plan.ts` decides when.
+ * @throws WalError, MvccError, RecoverError.
+ */
+export async function startMember(
+  settings: MemberSettings,
+  given: OpeningPorts,
+  options: Readonly<{ readsWholeLog: boolean }>,
+): Promise<Member> {
+  let damage: DamageResponse | undefined;
+  const fatal = (error: Error): void => {
+    if (damage?.failed(error) === true) return;
+    // The next start then checks the whole database.
+    if (isDamage(error)) writeDamageNoteNow(given.files, { reason: reasonOfDamage(error) });
+    given.fatal(error);
+  };
+  const damaged: NonNullable<CorePorts["damaged"]> = (error, options) => damage?.found(error, options);
+  const storeFailed = (error: Error): void => {
+    if (damage?.storeFailed(error) !== true) fatal(error);
+  };
+  const pacing = new Pacing(given);
+  const ports = { ...given, fatal, storeFailed, pacing, damaged };
+  const { recovered, state } = await recoverState(settings, ports, options);
+  const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
+  const { member, cluster } = recovered.identity;
+  const recoveredIndex = recovered.log.lastIndex;
+  const startMs = ports.clock.wallMs();
+  const ids = new RequestIds(member, startMs, { front: 0, fronts: 1 + (settings.frontThreads ?? 0) });
+  const hub = new WatchHub<Watch>(recovered.mvcc, {
+    bytesMax: Math.min(historyBytesMax, responseBoundsOf(settings).watchBytes / 4),
+    revisionBytesMax: responseBoundsOf(settings).watchRevisionBytes,
+  });
+  const router = new FrontRouter(ids);
+  const network = ports.network ?? ports.connect?.({ member, cluster }, state);
+  // A write that has failed for lack of space counts, whatever the file system reports.
+  const hasRoom = (): boolean =>
+    (ports.hasRoom?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
+  const { createBackup } = ports;
+  const archived = {
+    files: ports.files,
+    walDirectory: settings.walDirectory,
+    minLeaseTtlSeconds: minLeaseTtlSeconds(settings),
+    startsTimeline: settings.bootstrap.forcesNewCluster === true,
+  };
+  const backup = createBackup && ((source: BackupSource) => createBackup(source, archived, ports));
+  const { files, logDisk: disk } = ports;
+  const kernel = openKernel(
+    { ...recovered, state, hub, ids, walDirectory: settings.walDirectory, disk, files, pacing },
+    settings,
+    { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
+    (message) => router.receive(screenDamage(message, state, ports)),
+  );
+  const { features, access } = openFeatures(kernel, {
+    origin: recovered.origin,
+    openMigration,
+    createBackup: backup,
+    restart: ports.restart,
+    divertClients: ports.divertClients,
+    checkpointLog: (): Promise<void> => core.checkpointLog(),
+  });
+  const core = Object.assign(new MemberCore(kernel, features), access);
+  damage = access.integrity.damage;
+  const front = new Front({ link: core, ids, memory: core.traces }, settings, ports);
+  router.join(0, (message) => front.receive(message));
+  const clients = new FrontServices(front, ports);
+  core.start();
+  return {
+    id: member,
+    cluster,
+    state,
+    files: ports.files,
+    core,
+    front,
+    startMs,
+    joinFront: (place, receive) => router.join(place, receive),
+    hub,
+    ready: core.ready,
+    canServeLocally: () => canServeLocally({ ...recovered, state }, front.state.service, recoveredIndex),
+    reportReadiness: (readiness) => clients.reportReadiness(readiness),
+    register: (services) => clients.register(services),
+    endStreams: () => clients.endStreams(),
+    handOver: () => core.handOver(),
+    fail: fatal,
+    stop: async () => {
+      await core.stop();
+      front.stop();
+      await recovered.mvcc.close();
+      await recovered.wal.close();
+      await files.settled();
+      pacing.stop();
+    },
+  };
+}
+
+/** Opens log and database, and reads what is kept in memory of them. */
+async function recoverState(
+  settings: MemberSettings,
+  ports: OpeningPorts,
+  options: Readonly<{ readsWholeLog: boolean }>,
+): Promise<{ recovered: RecoveredMember; state: MemberState }> {
+  const migration = loadMigration(ports.files, ports);
+  const recovered = await recoverMember(settings, { ...ports, writeBarrier: migration?.saving }, options);
+  try {
+    return { recovered, state: stateOf(settings, { ...recovered, migration }, ports) };
+  } catch (error) {
+    await Promise.allSettled([recovered.mvcc.close(), recovered.wal.close()]);
+    throw error;
+  }
+}
+
+/** Reports a request that has met corruption. Its error names keys only while all clients may read all keys. */
+function screenDamage(message: FromCore, state: MemberState, ports: { damaged(error: Error): void }): FromCore {
+  if (message.kind !== "fail" || message.fault.code !== "mvcc/corrupt") return message;
+  ports.damaged(new MvccError(message.fault));
+  return state.auth.isEnabled
+    ? { ...message, fault: { ...message.fault, reason: "its log has the details" } }
+    : message;
+}
+
+function minLeaseTtlSeconds({ raft }: MemberSettings): number {
+  return Math.ceil((raft.heartbeatMs * Math.floor((3 * raft.electionTicks) / 2)) / 1000);
+}
+
+function stateOf(
+  settings: MemberSettings,
+  recovered: RecoveredMember & { migration: StoredMigration | undefined },
+  ports: MemberPorts,
+): MemberState {
+  const { mvcc, identity } = recovered;
+  const minTtlSeconds = minLeaseTtlSeconds(settings);
+  const [authTracer, leaseTracer] = [layerTracer(ports, "auth"), layerTracer(ports, "lease")];
+  const leaseSpans = leaseTracer && new LeaseSpans(leaseTracer);
+  const lessor = new Lessor(
+    { minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, checkpointIntervalMinSeconds },
+    leaseSpans,
+  );
+  const auth = new AuthStore({ tokens: ports.tokens ?? new SimpleTokens({}, ports) });
+  return loadState(
+    { ...identity, mvcc, lessor, auth, authSpans: authTracer && new AuthSpans(authTracer), leaseSpans },
+    {
+      // An --initial-cluster that has changed since the bootstrap derives the IDs of members that never existed.
+      knownMembers: settings.identity.cluster === identity.cluster ? settings.knownMembers : undefined,
+      expelled: recovered.expelled,
+      migration: recovered.migration,
+    },
+  );
+}

@@ -1,0 +1,39 @@
+import { Metadata } from "@quorate/proto";
+import { openWal } from "@quorate/wal";
+import { layerTracer } from "../../core/tracing/layer-tracer.js";
+import type { MemberPorts, MemberSettings } from "./member-options.js";
+
+type LogPorts = Pick<MemberPorts, "clock" | "random" | "logger" | "meter" | "disk" | "fatal" | "tracer">;
+
+/**
+ * Upper bound of a log record's size relative to its entry. The log asserts its limit of pending
+ * bytes, so that limit must be this much above raft's, which refuses entries instead.
+ */
+const recordFactor = 4;
+
+export function uncommittedBytesMax(settings: MemberSettings): number {
+  return settings.raft.uncommittedBytesMax ?? 268_435_456;
+}
+
+/** @param isWhole all entries are wanted. If old segments are gone, those after the snapshot are given. */
+export function openLog(
+  settings: MemberSettings,
+  ports: LogPorts,
+  { isWhole }: { isWhole: boolean },
+): ReturnType<typeof openWal> {
+  const { member, cluster } = settings.identity;
+  return openWal(
+    {
+      directory: settings.walDirectory,
+      metadata: Metadata.encode({ NodeID: member, ClusterID: cluster }),
+      segmentsKept: settings.raft.logFilesKept,
+      segmentBytesMax: settings.raft.segmentBytesMax ?? settings.memory?.segmentBytes,
+      pendingBytesMax: uncommittedBytesMax(settings) * recordFactor,
+      thread: settings.hasLogThread,
+      lock: false,
+      unsafeNoSync: settings.store.unsafeNoSync,
+      isWhole,
+    },
+    { ...ports, tracer: layerTracer(ports, "wal") },
+  );
+}

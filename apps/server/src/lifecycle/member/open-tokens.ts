@@ -1,0 +1,95 @@
+import { AuthError, JwtTokens, noTokens, SimpleTokens, type TokenProvider } from "@quorate/auth";
+import { type Clock, equalBytes, type Logger } from "@quorate/common";
+import type { ReadFile } from "../../config/config-file.js";
+import { type JwtKeyPaths, readKeyFiles, type TokenPlan } from "../../config/token-plan.js";
+
+/** How often key files are looked at, at most. */
+const lookMs = 1000;
+/** A simple token takes a quarter of this, so tokens get a quarter of what leases get. */
+const heapBytesPerToken = 1024;
+const tokensMax = 1_000_000;
+
+type KeyFiles = ReturnType<typeof readKeyFiles>;
+
+/**
+ * Makes what the settings ask for.
+ * @throws AuthError "auth/invalid-key", and what `readFile` throws.
+ */
+export function openTokens(
+  plan: TokenPlan,
+  ports: { clock: Clock; logger: Logger; readFile: ReadFile },
+  budget: Readonly<{ heapBytes: number }> = { heapBytes: Number.POSITIVE_INFINITY },
+): TokenProvider {
+  switch (plan.kind) {
+    case "none":
+      return noTokens;
+    case "simple":
+      ports.logger.warn("simple token is not cryptographically signed");
+      return new SimpleTokens(
+        {
+          ...plan,
+          get tokensMax() {
+            return Math.min(Math.floor(budget.heapBytes / heapBytesPerToken), tokensMax);
+          },
+        },
+        ports,
+      );
+    case "jwt": {
+      const files = readKeyFiles(plan.keyFiles, ports.readFile);
+      return refreshed(new JwtTokens(plan, files, ports), { files, paths: plan.keyFiles }, ports);
+    }
+  }
+}
+
+/** Goes on with new keys when their files change. When they have gone bad, that is logged once and the last good ones stay in use. */
+function refreshed(
+  tokens: JwtTokens,
+  first: { files: KeyFiles; paths: JwtKeyPaths },
+  { clock, logger, readFile }: { clock: Clock; logger: Logger; readFile: ReadFile },
+): Required<TokenProvider> {
+  let { files } = first;
+  let nextLookMs = clock.monotonicMs() + lookMs;
+  let lastProblem: string | undefined;
+  const refresh = (): void => {
+    const nowMs = clock.monotonicMs();
+    if (nowMs < nextLookMs) return;
+    nextLookMs = nowMs + lookMs;
+    try {
+      const found = readKeyFiles(first.paths, readFile);
+      if (!holdTheSame(found, files)) {
+        tokens.replaceKeys(found);
+        files = found;
+        logger.info("keys for tokens have changed");
+      }
+      lastProblem = undefined;
+    } catch (error) {
+      const isKeyProblem = error instanceof AuthError && error.fault.code === "auth/invalid-key";
+      const problem = isKeyProblem && "reason" in error.fault ? error.fault.reason : String(error);
+      if (problem !== lastProblem) {
+        logger.warn("key files for tokens cannot be used; the last good ones stay in use", { error: problem });
+      }
+      lastProblem = problem;
+    }
+  };
+  return {
+    isShared: tokens.isShared,
+    isVerifyOnly: tokens.isVerifyOnly,
+    issue: (login) => {
+      refresh();
+      return tokens.issue(login);
+    },
+    identify: (token) => {
+      refresh();
+      return tokens.identify(token);
+    },
+    entryOf: () => undefined,
+    endUser: () => {},
+    endAll: () => {},
+  };
+}
+
+function holdTheSame(files: KeyFiles, others: KeyFiles): boolean {
+  const nothing = new Uint8Array();
+  const kinds = ["publicKey", "privateKey"] as const;
+  return kinds.every((kind) => equalBytes(files[kind] ?? nothing, others[kind] ?? nothing));
+}

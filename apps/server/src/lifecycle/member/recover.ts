@@ -1,0 +1,222 @@
+import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
+import { decodeMark, type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
+import { type Mvcc, type MvccPorts, openMvcc } from "@quorate/mvcc";
+import { Metadata } from "@quorate/proto";
+import {
+  type ConfState,
+  decodeEntry,
+  decodeHardState,
+  type Entry,
+  type HardState,
+  MemoryLog,
+  RaftNode,
+  type RaftStart,
+  type Snapshot,
+} from "@quorate/raft";
+import { loadConfState } from "@quorate/state-machine";
+import type { Recovered, Wal } from "@quorate/wal";
+import type { OriginRecord } from "../../origin/driver/origin-check.js";
+import { purgeReceived } from "../../core/snapshot/received-file.js";
+import { isRecovered } from "../../origin/machine.js";
+import { defragmentAtStart } from "./defragment-at-start.js";
+import { layerTracer } from "../../core/tracing/layer-tracer.js";
+import { openLog, uncommittedBytesMax } from "./open-log.js";
+import { findExpelled, forceNewCluster } from "./force-new-cluster.js";
+import { loadOrigin } from "./load-origin.js";
+import type { MemberPorts, MemberSettings } from "./member-options.js";
+import { databaseBehindLog, RecoverError } from "./recover-error.js";
+import { refuseCopy } from "./refuse-copy.js";
+import { raftMemoryOf, storeMemoryOf } from "./memory-shares.js";
+
+/** A member's parts as its disk left them. */
+export type RecoveredMember = Readonly<{
+  wal: Wal;
+  mvcc: Mvcc;
+  raft: RaftNode;
+  log: MemoryLog;
+  identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
+  /** The last snapshot that the log knows of; 0 when there is none. */
+  markedIndex: LogIndex;
+  origin: OriginRecord;
+  /** Members that a forced start has removed, in entries that are not applied yet. */
+  expelled: readonly MemberId[];
+}>;
+
+/** Checksums make small records larger. Converting them must not raise the NOSPACE alarm. */
+const conversionQuotaShare = 0.9;
+
+/**
+ * Opens log and database and brings the consensus core to where it was. Entries the database has
+ * not seen come out of the core again, committed, to be applied.
+ * @throws WalError, MvccError, RecoverError; what was opened is closed again.
+ */
+export async function recoverMember(
+  settings: MemberSettings,
+  ports: MemberPorts & Pick<MvccPorts, "writeBarrier"> & Readonly<{ files: MemberFiles }>,
+  { readsWholeLog }: Readonly<{ readsWholeLog: boolean }>,
+): Promise<RecoveredMember> {
+  const { wal, recovered } = await openLog(settings, ports, { isWhole: readsWholeLog });
+  try {
+    const mark = recovered.snapshot === undefined ? undefined : decodeMark(recovered.snapshot);
+    purgeReceived(settings.databasePath, ports.logger);
+    const origin = await loadOrigin({ log: recovered, mark }, ports);
+    const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
+    const mvcc = openMvcc(
+      {
+        path: settings.databasePath,
+        lock: false, // The member holds the lock on its directory.
+        checks: false,
+        storeThread: settings.hasStoreThread,
+        // In format 1, which does not compress, the data of a cluster that has agreed on 2 may exceed the quota.
+        format: ports.files.has("format") && settings.store.dataFormatMax !== 1 ? 2 : 1,
+        conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * conversionQuotaShare,
+        quotaBytes: settings.store.quotaBytes,
+        ...storeMemoryOf(settings),
+        ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),
+        ...(headBytesMax === undefined ? {} : { headBytesMax, flushBytes: headBytesMax / 2 }),
+        compactionBatchLimit: settings.store.compactionBatchLimit,
+        compactionSleepMs: settings.store.compactionSleepMs,
+        compactionRewriteBytes: settings.store.compactionRewriteBytes,
+        compactionVerifyBytes: settings.store.compactionVerifyBytes,
+      },
+      { ...ports, fatal: ports.storeFailed ?? ports.fatal, tracer: layerTracer(ports, "mvcc") },
+    );
+    try {
+      await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);
+      const parts = { wal, mvcc, recovered, mark, origin };
+      if (settings.bootstrap.forcesNewCluster === true) {
+        // Nothing is appended to a log that does not fit its database.
+        checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
+        const survivor = { ...identityOf(recovered), peerURLs: settings.peerURLs };
+        parts.recovered = await forceNewCluster(parts, survivor, ports);
+      }
+      const member = assemble(settings, ports, parts);
+      await refuseCopy(member, settings, ports);
+      return member;
+    } catch (error) {
+      await mvcc.close();
+      throw error;
+    }
+  } catch (error) {
+    await wal.close();
+    throw error;
+  }
+}
+
+type FoundLog = Readonly<{ recovered: Recovered; mark: LogMark | undefined }>;
+
+function identityOf(recovered: Recovered): RecoveredMember["identity"] {
+  const metadata = Metadata.decode(recovered.metadata);
+  return { member: (metadata.NodeID ?? 0n) as MemberId, cluster: (metadata.ClusterID ?? 0n) as ClusterId };
+}
+
+/**
+ * A log without a state and a snapshot is of a member that promised nobody anything yet, whatever
+ * founding entries it holds: it begins again.
+ */
+function isUnborn({ recovered, mark }: FoundLog): boolean {
+  return recovered.state === undefined && mark === undefined;
+}
+
+function entriesOf(found: FoundLog): readonly Entry[] {
+  return isUnborn(found) ? [] : found.recovered.entries.map((entry) => decodeEntry(entry.data));
+}
+
+function assemble(
+  settings: MemberSettings,
+  ports: MemberPorts & Readonly<{ files: MemberFiles }>,
+  parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "origin">,
+): RecoveredMember {
+  const { wal, mvcc, recovered, mark, origin } = parts;
+  const identity = identityOf(recovered);
+  const entries = entriesOf(parts);
+  // Raft only needs to know which entry a snapshot would cover. The copy itself is made when it is
+  // sent.
+  const snapshot = (): Snapshot | undefined => snapshotOf(mvcc, raft);
+  const log = new MemoryLog(mark === undefined ? { entries, snapshot } : { base: mark, entries, snapshot });
+  checkTogether(mvcc, { mark, entries, databasePath: settings.databasePath });
+  const hardState =
+    recovered.state === undefined ? undefined : raisedTo(decodeHardState(recovered.state), mvcc.applied.index);
+  // A member on a disk that its host provides keeps no mark.
+  const isForced = isRecovered(ports.files) || settings.bootstrap.forcesNewCluster === true;
+  const expelled = isForced ? findExpelled({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity) : [];
+  const start = isUnborn(parts) ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
+  const raft = new RaftNode(
+    {
+      id: identity.member,
+      start,
+      electionTicks: settings.raft.electionTicks,
+      isPreVoteOn: settings.raft.isPreVoteOn,
+      readConfirmations: "few",
+      isCommitForetold: true,
+      sendsProbeEntriesOnce: true,
+      copiesInput: false,
+      isTracingOn: false,
+      uncommittedBytesMax: uncommittedBytesMax(settings),
+      ...raftMemoryOf(settings),
+      ...(settings.raft.messageBytesMax === undefined ? {} : { messageBytesMax: settings.raft.messageBytesMax }),
+    },
+    { random: ports.random, log },
+  );
+  return { wal, mvcc, raft, log, identity, origin, expelled, markedIndex: mark?.index ?? (0 as LogIndex) };
+}
+
+/**
+ * Begins a cluster.
+ * @throws RecoverError when the log was made for another member than the settings found.
+ */
+function foundingOf(settings: MemberSettings, member: MemberId): RaftStart {
+  if (settings.isJoining === true) return { kind: "restart", hardState: undefined, confState: noMembers };
+  if (!settings.initialMembers.some(({ id }) => id === member)) {
+    throw new RecoverError({ code: "recover/not-a-founder", member });
+  }
+  const peers = settings.initialMembers.map(({ id, peerURLs }) => ({
+    member: id,
+    context: Buffer.from(memberToJson({ id, name: "", peerURLs, clientURLs: [], isLearner: false })),
+  }));
+  return { kind: "bootstrap", peers };
+}
+
+function restartOf(mvcc: Mvcc, found: { mark: LogMark | undefined; hardState: HardState | undefined }): RaftStart {
+  const { mark, hardState } = found;
+  const confState = loadConfState({ bucket: (name) => mvcc.bucket(name) }) ?? mark?.confState ?? noMembers;
+  return { kind: "restart", hardState, confState, applied: mvcc.applied.index };
+}
+
+const noMembers: ConfState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+
+/**
+ * The commit index is not synced by itself. What the database has applied was committed, whatever
+ * the log says.
+ */
+function raisedTo(hardState: HardState, applied: LogIndex): HardState {
+  return applied > hardState.commit ? { ...hardState, commit: applied } : hardState;
+}
+
+function snapshotOf(mvcc: Mvcc, raft: RaftNode): Snapshot | undefined {
+  const { index, term } = mvcc.applied;
+  return index === 0 ? undefined : { index, term, confState: raft.confState, data: noData };
+}
+
+const noData = new Uint8Array(0);
+
+/**
+ * The database must have seen all that the log has dropped, and nothing that the log does not have.
+ */
+function checkTogether(
+  mvcc: Mvcc,
+  found: { mark: LogMark | undefined; entries: readonly Entry[]; databasePath: string },
+): void {
+  const { mark, entries } = found;
+  const applied = mvcc.applied.index;
+  const base = mark?.index ?? 0;
+  if (mark !== undefined && applied < base) throw databaseBehindLog(found.databasePath, { applied, base: mark.index });
+  const last = entries.at(-1)?.index ?? base;
+  if (applied > last) throw new RecoverError({ code: "recover/log-behind-database", applied, lastKept: last });
+  const appliedTerm = mvcc.applied.term;
+  const logTerm = (applied === base ? mark : entries[applied - (entries[0]?.index ?? 0)])?.term ?? appliedTerm;
+  if (logTerm !== appliedTerm) {
+    throw new RecoverError({ code: "recover/log-of-other-database", applied, appliedTerm, logTerm });
+  }
+  assert(entries.length === 0 || (entries[0] as Entry).index <= base + 1, "the log begins where its snapshot ends");
+}

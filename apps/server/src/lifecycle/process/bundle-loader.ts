@@ -1,0 +1,93 @@
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { compileFunction } from "node:vm";
+import type * as WorkerThreads from "node:worker_threads";
+import { assert } from "@quorate/common";
+import type { InstalledFiles } from "../../ports/installation.js";
+import { leaveDeletedDirectory } from "../../ports/working-directory.js";
+import { nameSources, readPlaces } from "./bundle-places.js";
+import { awaitData, EarlyThreads, type Handover } from "./early-threads.js";
+import { KeptCode } from "./kept-code.js";
+import { withSharedAddons } from "./native-addons.js";
+
+/** The file of the bundle that has this code and `run-bundled.ts`. It requires no other file. */
+const loaderFile = "program.js";
+
+/** Only the single executable has this file (`scripts/release/binary`). It stands in for `node_modules`. */
+const embeddedRequireFile = "embedded-require.js";
+
+/**
+ * Prepares the calling thread to run the bundle from memory. Nothing that it or a thread of it
+ * loads later comes from the bundle's directory.
+ * @param directory of the bundle.
+ * @param isEarly this thread was started by `EarlyThreads`.
+ * @returns what runs its files, the `require` for what lies outside of it, and what starts threads ahead of their use.
+ */
+export function openBundle(
+  directory: string,
+  files: InstalledFiles,
+  isEarly = false,
+): Readonly<{ code: KeptCode; outside: (id: string) => unknown; early: EarlyThreads }> {
+  const url = pathToFileURL(`${directory}/`).href;
+  nameSources(url, (file) => readPlaces(files.get(join(directory, `${file}.places.json`))));
+  // Node has getters for these two, which V8 calls at each use. Values it compiles into the code.
+  for (const name of ["Buffer", "performance"] as const) {
+    Object.defineProperty(globalThis, name, { value: globalThis[name], writable: true });
+  }
+  const bytesOf = (file: string): Uint8Array => {
+    const bytes = files.get(`${directory}/${file}`);
+    assert(bytes !== undefined, `the bundle has the file ${file}`);
+    return bytes;
+  };
+  const read = (file: string): string => Buffer.from(bytesOf(file)).toString("latin1");
+  const isSingle = files.has(join(directory, embeddedRequireFile));
+  const outside = isSingle
+    ? embeddedRequire(read(embeddedRequireFile))
+    : withSharedAddons(createRequire(join(directory, loaderFile)));
+  const { threads, early } = threadsFromMemory(directory, read);
+  if (isEarly) deferData(threads);
+  const require = (id: string): unknown => (id === "node:worker_threads" ? threads : outside(id));
+  const embedded = isSingle ? files.get : undefined;
+  const code = new KeptCode({ directory, read: bytesOf, embedded, require, cache: process.env.NODE_COMPILE_CACHE });
+  return { code, outside, early };
+}
+
+function embeddedRequire(text: string): (id: string) => unknown {
+  const run = compileFunction(`${text}\nreturn exports.requireEmbedded;`, ["exports", "require"]);
+  return run({}, process.getBuiltinModule);
+}
+
+/** `node:worker_threads` with a `Worker` that takes a file of the bundle from memory, so that packages need not know of this. */
+function threadsFromMemory(
+  directory: string,
+  read: (file: string) => string,
+): Readonly<{ threads: typeof WorkerThreads; early: EarlyThreads }> {
+  const threads = process.getBuiltinModule("node:worker_threads");
+  const spawn = (file: string, options: WorkerThreads.WorkerOptions, isEarly: boolean): WorkerThreads.Worker => {
+    leaveDeletedDirectory();
+    const place = JSON.stringify({ directory, file, isEarly });
+    const loader = `(function (exports, __dirname) {${read(loaderFile)}\nreturn exports;\n})`;
+    const text = `${loader}({}, ${JSON.stringify(directory)}).runThread(${place});`;
+    return new threads.Worker(text, { ...options, eval: true });
+  };
+  const early = new EarlyThreads((file, options) => spawn(file, options, true));
+  const Worker = new Proxy(threads.Worker, {
+    construct: (_, [url, options = {}]: [string | URL, WorkerThreads.WorkerOptions?]) => {
+      if (options.eval === true) {
+        leaveDeletedDirectory();
+        return new threads.Worker(url, options);
+      }
+      const file = fileURLToPath(url).slice(directory.length + 1);
+      return early.take(file, options) ?? spawn(file, options, false);
+    },
+  });
+  return { threads: { ...threads, Worker }, early };
+}
+
+/** A thread's file loads its modules before it reads `workerData`, so that is where an early thread waits. */
+function deferData(threads: typeof WorkerThreads): void {
+  const handover = threads.workerData as Handover;
+  let data: unknown;
+  Object.defineProperty(threads, "workerData", { get: () => (data ??= awaitData(handover)) });
+}

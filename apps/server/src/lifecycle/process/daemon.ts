@@ -1,0 +1,255 @@
+import { type Clock, CodedError } from "@quorate/common";
+import type { Resolve } from "@quorate/datadir";
+import {
+  type AppLogger,
+  createLogger,
+  LogOutputError,
+  type LogOutputPorts,
+  type Metrics,
+  type MetricsExport,
+  startMetricsExport,
+  startTracing,
+  type Tracing,
+} from "@quorate/telemetry";
+import type { Config } from "../../config/config.js";
+import { type LogLine, writeLines } from "../../config/log-line.js";
+import type { LogSettings } from "../../config/log-settings.js";
+import { withoutSecrets } from "../../config/secrets.js";
+import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "../../config/read-config.js";
+import { backupStopMsMax } from "../../features/backup/backup-port.js";
+import type { Restart } from "../../features/integrity/damage-response.js";
+import { checkCertificates } from "../../api/listen/check-certificates.js";
+import { createDaemonMetrics } from "../../metrics/daemon-metrics.js";
+import { identifyDataDirectory } from "../start/data-directory.js";
+import { explainFailure } from "../start/explain-failure.js";
+import { failureOfStart } from "../start/explain-refusal.js";
+import type { AskPeer } from "../start/cluster/ask-peer.js";
+import { type NotifyInit, noticeReady, noticeStopping } from "./init-notice.js";
+import { LifeLog } from "./life-log.js";
+import type { OpenRegistry } from "../start/cluster/discover-cluster.js";
+import { type Prepared, prepareStart } from "../start/prepare-start.js";
+import type { ResolveService } from "../start/cluster/srv-discovery.js";
+import { endOnSignalsAsFirstProcess, type SignalPort, stopOnSignals } from "./signals.js";
+import { exitCodes, fatal, type StartFailure } from "../../failure/start-failure.js";
+import { reasonOf } from "../../failure/system-error.js";
+
+/** The process around a member, as real or as simulated as a test wants it. */
+export type ProcessWorld = ConfigInput &
+  Readonly<{
+    clock: Clock;
+    resolve: Resolve;
+    resolveService: ResolveService;
+    openRegistry: OpenRegistry;
+    askPeer: AskPeer;
+    /** Where `--log-outputs=systemd/journal` goes. */
+    journal?: LogOutputPorts["journal"];
+    /** Log files are written in the thread pool while the member serves, so that a stalled disk does not block it. */
+    defersLog?: boolean | undefined;
+    signals: SignalPort;
+    /** Tells the init system; absent when it did not ask. */
+    notifyInit?: NotifyInit | undefined;
+    writeOut: (text: string) => void;
+    writeError: (text: string) => void;
+    /** Says what to do with an error that nobody caught. */
+    onUncaught: (run: (error: Error) => void) => void;
+    /** Gets the lines that say why the member is about to end, wherever its log goes. */
+    onFailure?: (lines: readonly LogLine[]) => void;
+    /** Ends a process in which nothing else runs yet. */
+    exit: (code: number) => void;
+    /** Ends the process at once, whatever its threads do. */
+    end: (code: number) => void;
+    /** Starts the member again from nothing but its settings and its files. Returns, without a call of `beforeEnd`, only if it cannot. */
+    restart?: ((beforeEnd: () => void) => void) | undefined;
+  }>;
+
+/** What a member is started with. */
+export type StartContext = Readonly<{
+  config: Config;
+  logger: AppLogger;
+  metrics: Metrics;
+  tracing: Tracing | undefined;
+  metricsExport: MetricsExport | undefined;
+  life: LifeLog;
+  world: Pick<ProcessWorld, "clock" | "resolve" | "resolveService" | "openRegistry" | "askPeer" | "notifyInit">;
+  /** Makes the directories and waits for their lock. Call it when the sockets are open. */
+  prepare: () => Promise<Prepared | StartFailure>;
+  /** Ends the process: a promise cannot be kept any more. */
+  crash: (error: Error) => void;
+  /** Starts the member again, unless it is stopping. If that fails, it ends with `cause`. */
+  restart: Restart;
+}>;
+
+/** A member whose log and database are open. */
+export interface RunningMember {
+  /** Resolves when it has joined its cluster and serves all requests. Without a quorum it stays pending. */
+  readonly ready: Promise<void>;
+  /** Resolves when it ends by itself: undefined when it was removed from its cluster, else why. */
+  readonly ended: Promise<StartFailure | undefined>;
+  /** Lets what runs finish, then closes everything. */
+  stop(): Promise<void>;
+  /** Takes an error that nobody has caught. Absent: it ends the process. */
+  fail?(error: Error): void;
+}
+
+/** Starts a member. What it throws is told as a failed bootstrap. */
+export type StartMember = (context: StartContext) => Promise<RunningMember | StartFailure>;
+
+/** How long a stop may take over the time that one request has. */
+const stopMarginMs = 2000;
+
+/** Runs a member from its settings to its end. Returns when it serves, or has failed to. */
+export async function runDaemon(world: ProcessWorld, start: StartMember): Promise<void> {
+  const result = readConfig(world);
+  return result.kind === "exit" ? leave(world, result) : runConfigured(world, result, start);
+}
+
+/** The same for settings that have been read. */
+export async function runConfigured(world: ProcessWorld, result: ConfigRun, start: StartMember): Promise<void> {
+  const { config } = result;
+  // Around the start and the end of a member, a line must be written before the process goes on.
+  let isServing = (): boolean => false;
+  const logger = openLogger(config.log, world, () => isServing());
+  if (logger === undefined) return;
+  writeLines(logger, result.lines);
+  logger.info("Running: ", { args: withoutSecrets(world.argv) });
+  let running: RunningMember | undefined;
+  let isOver = (): boolean => false;
+  world.onUncaught((error) =>
+    running?.fail === undefined ? crash(world, { logger, config }, error) : running.fail(error),
+  );
+  const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
+  const unsupported = (config.tls ?? config.peerTls) && (await checkCertificates(config, { logger }));
+  if (unsupported !== undefined) return fail(world, logger, unsupported);
+  const directory = identifyDataDirectory(config.dataDir);
+  if (directory.kind === "failure") return fail(world, logger, directory);
+  writeLines(logger, directory.lines);
+  const tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing, { logger });
+  const metrics = createDaemonMetrics(config, world.runtime.version);
+  const sent = config.metrics.export;
+  const context: StartContext = {
+    config,
+    logger,
+    tracing,
+    metrics,
+    metricsExport: sent && (await startMetricsExport({ ...sent, metrics, wallMs: () => world.clock.wallMs() })),
+    life: new LifeLog(config, { runtime: world.runtime, logger }),
+    world,
+    prepare: () => prepareStart(config, { ...world, logger }),
+    crash: (error) => crash(world, { logger, config }, error),
+    restart: (cause, options) => {
+      const restart = (): void => {
+        if (!isOver()) world.restart?.(() => logger.close());
+        crash(world, { logger, config }, cause);
+      };
+      if (options?.isUrgent === true || world.signals.afterPending === undefined) return restart();
+      world.signals.afterPending(() => (isOver() ? undefined : restart()));
+    },
+  };
+  const member = await start(context).catch((error: unknown) => failureOfStart(error, config));
+  if ("kind" in member) {
+    restoreSignals();
+    await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
+    return fail(world, logger, member);
+  }
+  running = member;
+  isOver = supervise(world, context, member);
+  // Only now, because Node discards a queued signal with its last listener.
+  restoreSignals();
+  isServing = () => world.defersLog === true && !isOver();
+  const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
+  if (isReady && !isOver()) await noticeReady(world.notifyInit, { logger, isOver });
+}
+
+/** Logs and writes what an early end has to say, then ends. */
+function leave(world: ProcessWorld, exit: ConfigExit): void {
+  if (exit.lines.length > 0) {
+    const logger = openLogger(exit.log, world);
+    if (logger === undefined) return;
+    writeLines(logger, exit.lines);
+    logger.close();
+  }
+  if (exit.stdout !== "") world.writeOut(exit.stdout);
+  if (exit.stderr !== "") world.writeError(exit.stderr);
+  world.exit(exit.exitCode);
+}
+
+/** Opens the log. When it cannot be opened that is said on stderr, and the process ends. */
+function openLogger(log: LogSettings, world: ProcessWorld, isDeferred?: () => boolean): AppLogger | undefined {
+  try {
+    return createLogger(log, { clock: world.clock, journal: world.journal, isDeferred });
+  } catch (error) {
+    if (!(error instanceof LogOutputError)) throw error;
+    const { fault } = error;
+    const reason =
+      fault.code === "telemetry/log-sink"
+        ? `open sink ${JSON.stringify(fault.path)}: open ${fault.path}: ${reasonOf(error.cause)}`
+        : `can't find journal (${error.cause === undefined ? fault.reason : reasonOf(error.cause)})`;
+    const logger = createLogger({ level: "info", format: "json", outputs: ["default"] }, world);
+    logger.warn("failed to verify flags", { error: reason });
+    world.onFailure?.([{ level: "warn", message: "failed to verify flags", fields: { error: reason } }]);
+    world.exit(exitCodes.start);
+    return undefined;
+  }
+}
+
+function fail(world: ProcessWorld, logger: AppLogger, failure: StartFailure): void {
+  world.onFailure?.(failure.lines);
+  writeLines(logger, failure.lines);
+  logger.close();
+  if (failure.stderr !== "") world.writeError(failure.stderr);
+  world.end(failure.exitCode);
+}
+
+function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logger" | "config">, error: Error): void {
+  const explanation = explainFailure(error, config);
+  // Lost data is no defect of the program: a stack would only hide the advice. The status is etcd's.
+  if (
+    error instanceof CodedError &&
+    ["raft/log-lost", "recover/log-lost", "recover/second-store", "migration/stopped", "migration/over-quota"].includes(
+      error.fault.code,
+    )
+  ) {
+    return fail(world, logger, { ...fatal("member cannot go on", explanation), exitCode: exitCodes.panic });
+  }
+  const fields = { ...explanation, cause: String(error.cause ?? ""), stack: error.stack };
+  world.onFailure?.([{ level: "panic", message: "member cannot go on", fields }]);
+  logger.panic("member cannot go on", fields);
+  logger.close();
+  world.writeError(`panic: ${error.message}\n`);
+  world.end(exitCodes.panic);
+}
+
+/** Waits for a signal, or for the member's own end. @returns whether one of them has come. */
+function supervise(world: ProcessWorld, context: StartContext, member: RunningMember): () => boolean {
+  const { config, logger, life, tracing } = context;
+  let stopped: Promise<void> | undefined;
+  let isFailed = false;
+  const stop = (): Promise<void> => {
+    stopped ??= (async () => {
+      life.closing();
+      await Promise.all([noticeStopping(world.notifyInit, logger), member.stop()]);
+      await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
+      life.closed();
+    })();
+    return stopped;
+  };
+  const deadlineMs =
+    config.limits.requestTimeoutMs + stopMarginMs + (config.backup === undefined ? 0 : backupStopMsMax);
+  // The last lines may still be queued behind a deferred write.
+  const beforeEnd = (): void => (world.defersLog === true ? logger.close() : undefined);
+  stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock: world.clock, logger, beforeEnd });
+  const ended = async (): Promise<void> => {
+    const failure = await member.ended;
+    if (stopped !== undefined) return; // the signal that asked for it ends the process
+    if (failure === undefined) {
+      await stop();
+      beforeEnd();
+      return world.end(exitCodes.ok);
+    }
+    isFailed = true;
+    await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
+    fail(world, logger, failure);
+  };
+  ended().catch((error: unknown) => crash(world, context, error instanceof Error ? error : new Error(String(error))));
+  return () => stopped !== undefined || isFailed;
+}

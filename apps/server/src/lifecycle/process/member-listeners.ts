@@ -1,0 +1,238 @@
+import { type Clock, type MemberId, type Random, silentLogger, silentMeter } from "@quorate/common";
+import { createMeter } from "@quorate/telemetry";
+import {
+  type GrpcPeerNetwork,
+  GrpcServices,
+  type HttpHandler,
+  type ListenerOptions,
+  type ListenerPorts,
+} from "@quorate/transport";
+import { ensureOwnCertificate } from "../../certificates/self-signed.js";
+import { ClientSide } from "../../api/connections/client-side.js";
+import type { ListenerPlan } from "../../config/config.js";
+import { httpPolicy } from "../../config/listener-policy.js";
+import { serverVersion } from "../../config/usage.js";
+import { repairPath } from "../../failure/advice.js";
+import { discoveryFailed, FailedStart, type StartFailure, withAdvice } from "../../failure/start-failure.js";
+import { reasonOf } from "../../failure/system-error.js";
+import { historyPath, type PeerHistory } from "../../origin/claim.js";
+import { strayCallPage } from "../../api/gateway/gateway.js";
+import type { ProcessView } from "../../api/http/debug-pages.js";
+import { etcdRefusalLog } from "../../api/http/etcd-refusal.js";
+import type { HealthPorts } from "../../api/http/health-page.js";
+import { createClientHandler, createMetricsHandler } from "../../api/http/http-handler.js";
+import { monitoringCalls } from "../../api/http/monitoring-calls.js";
+import { LateView } from "../../api/http/late-view.js";
+import { createPeerHandler, type EtcdPages } from "../../api/http/peer-pages.js";
+import type { Wait } from "../../api/http/profiles.js";
+import { CertificateInventory, certificateFilesOf } from "../../api/listen/certificate-inventory.js";
+import { type ConnectionRooms, connectionRooms } from "../../api/listen/connection-rooms.js";
+import { checkCertificates } from "../../api/listen/check-certificates.js";
+import { listenerOptions, type OpenListener, openListeners } from "../../api/listen/open-listeners.js";
+import type { Member } from "../member/member.js";
+import { collectCertificates } from "../../metrics/collect-certificates.js";
+import { realConsoleFiles } from "../../ports/console-files.js";
+import type { Turn } from "../../ports/turn.js";
+import type { PeerRepair } from "../start/peer-repair.js";
+import type { RepairEnd } from "../start/host.js";
+import { FrontThreads } from "../../api/threads/front-threads.js";
+import type { StartContext } from "./daemon.js";
+import { serveRepair } from "./serve-repair.js";
+
+export type ListenerWorld = Readonly<{ clock: Clock; random: Random; turn: Turn; wait: Wait; process: ProcessView }>;
+
+/** What the peer port serves, once the member is open. */
+type Served = Readonly<{
+  member(): Member | undefined;
+  etcdPages(): EtcdPages | undefined;
+  history(): PeerHistory | undefined;
+}>;
+
+/** The peer, client and metrics ports of a member. They open before its directory does. */
+export class MemberListeners {
+  readonly peerServices = new GrpcServices({ borrowsMessages: true });
+  readonly clients: ClientSide;
+  readonly threads: FrontThreads;
+  readonly certificates: CertificateInventory;
+  readonly view: LateView;
+  /** Names this process on its peer port. */
+  readonly instance: string;
+  readonly #context: StartContext;
+  readonly #ports: ListenerWorld;
+  readonly #served: Served;
+  readonly #others: OpenListener[] = [];
+  readonly #rooms: ConnectionRooms;
+
+  constructor(context: StartContext, ports: ListenerWorld, served: Served) {
+    this.#context = context;
+    this.#ports = ports;
+    this.#served = served;
+    const { config, logger, metrics, tracing, crash: fatal } = context;
+    const counts = {
+      clients: config.clientListeners.length,
+      peers: config.peerListeners.length,
+      metrics: config.metricsListeners.length,
+    };
+    this.#rooms = connectionRooms(ports.process.fileDescriptorLimit(), counts, config.frontThreads);
+    this.instance = Buffer.from(ports.random.bytes(16)).toString("hex");
+    const room = this.#rooms.clients;
+    this.view = new LateView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
+    const pages = this.#clientPages();
+    const tracer = tracing?.tracer("@quorate/transport");
+    this.certificates = new CertificateInventory(certificateFilesOf(config), ports.clock);
+    const { observeClient, recordClient, list } = this.certificates;
+    collectCertificates(metrics, list);
+    this.clients = new ClientSide(config, { ...ports, logger, metrics, tracer, pages, room, observeClient });
+    this.threads = new FrontThreads(config, { ...ports, logger, metrics, pages, room, fatal, recordClient });
+  }
+
+  /** @throws FailedStart. */
+  async open(): Promise<void> {
+    const failure = (await this.#makeCertificates()) ?? (await this.#listen());
+    if (failure !== undefined) throw new FailedStart(failure);
+  }
+
+  /** Tests the peer port of a member that is about to take part in a migration. Call it before `open`. */
+  async checkMigration(): Promise<StartFailure | undefined> {
+    const { config, logger } = this.#context;
+    const { checkMigration } = await import("../start/check-migration.js");
+    return (await this.#makeCertificates()) ?? checkMigration(config, { ...this.#ports, logger, meter: silentMeter });
+  }
+
+  /** The checks of a migration for a member without data, which learns only from its peers that they run etcd. @throws FailedStart. */
+  async checkBeforeJoiningEtcd(): Promise<void> {
+    await this.stopClients({ graceMs: 0 });
+    await this.stopOthers();
+    const failure =
+      (await checkCertificates(this.#context.config, { logger: silentLogger }, true)) ??
+      (await this.checkMigration()) ??
+      (await this.#listen());
+    if (failure !== undefined) throw new FailedStart(failure);
+  }
+
+  /** Lends the ports to a repair, and opens them again afterwards. @throws FailedStart. */
+  async serveRepair(
+    repair: PeerRepair,
+    connect: (onRemoved: (by: MemberId) => void) => GrpcPeerNetwork,
+  ): Promise<RepairEnd> {
+    await this.stopClients({ graceMs: 0 });
+    await this.stopOthers();
+    const end = await serveRepair(repair, this.#context, {
+      ...this.#ports,
+      room: this.#rooms.clients,
+      connect,
+      peerOptions: (plan, http) => this.#peerOptions(plan, http),
+      metricsOptions: (plan, http) => this.#metricsOptions(plan, http),
+    });
+    if (typeof end !== "string") throw new FailedStart(end);
+    const failure = await this.#listen();
+    if (failure !== undefined) throw new FailedStart(failure);
+    return end;
+  }
+
+  /** Closes the peer and metrics ports. */
+  async stopOthers(): Promise<void> {
+    await Promise.all(this.#others.splice(0).map(({ listener }) => listener.stop({ graceMs: 0 })));
+  }
+
+  divertClients(isDiverted: boolean): void {
+    this.clients.divert(isDiverted);
+    this.threads.divert(isDiverted);
+  }
+
+  async stopClients(options: { graceMs: number }): Promise<void> {
+    await Promise.all([this.clients.stop(options), this.threads.stop(options)]);
+  }
+
+  async #makeCertificates(): Promise<StartFailure | undefined> {
+    const { config, logger } = this.#context;
+    try {
+      for (const tls of [config.peerTls, config.tls]) {
+        if (tls?.ownCertificate === undefined) continue;
+        await ensureOwnCertificate(tls.ownCertificate, { ...this.#ports, logger });
+      }
+    } catch (error) {
+      const reason = reasonOf(error);
+      return withAdvice(discoveryFailed(`could not get certs: ${reason}`), repairPath(config.dataDir, reason));
+    }
+    return undefined;
+  }
+
+  async #listen(): Promise<StartFailure | undefined> {
+    const { config, life } = this.#context;
+    const ports = this.#listenerPorts();
+    this.certificates.list(); // It must know the files that the listeners load, in case they become unusable.
+    const { member, etcdPages } = this.#served;
+    const health = this.#healthPorts();
+    const peerPages = createPeerHandler({ ...health, instance: this.instance }, member, {
+      pages: () => (config.migrateFromEtcd && member() === undefined ? "starting" : etcdPages()),
+      refused: etcdRefusalLog(ports),
+    });
+    const peerHandler: HttpHandler = (request, info, body) => {
+      const history = info.method === "GET" && request.url.endsWith(historyPath) ? this.#served.history() : undefined;
+      return history === undefined ? peerPages(request, info, body) : new Response(JSON.stringify(history));
+    };
+    const metricsHandler = createMetricsHandler(health);
+    const failure =
+      (await openListeners(
+        { kind: "peer", plans: config.peerListeners, optionsFor: (plan) => this.#peerOptions(plan, peerHandler) },
+        this.#others,
+        ports,
+      )) ??
+      (await this.#listenToClients()) ??
+      (await openListeners(
+        {
+          kind: "metrics",
+          plans: config.metricsListeners,
+          optionsFor: (plan) => ({ ...this.#metricsOptions(plan, metricsHandler), httpCalls: monitoringCalls(health) }),
+        },
+        this.#others,
+        ports,
+      ));
+    if (failure === undefined) for (const plan of config.metricsListeners) life.servingMetrics(plan);
+    return failure;
+  }
+
+  async #listenToClients(): Promise<StartFailure | undefined> {
+    const { clientListeners } = this.#context.config;
+    const shared = await this.threads.choosePlans(clientListeners);
+    const own = clientListeners.filter((plan) => !shared.includes(plan));
+    return (await this.clients.listen(own)) ?? this.threads.listen(shared);
+  }
+
+  /** What is served to clients beside the calls of methods. */
+  #clientPages(): HttpHandler {
+    const health = this.#healthPorts();
+    const { process, wait } = this.#ports;
+    return createClientHandler(httpPolicy(this.#context.config), {
+      ...health,
+      process,
+      wait,
+      strayCalls: strayCallPage,
+      console: { files: realConsoleFiles, clientUrls: () => health.member.clientUrls() },
+    });
+  }
+
+  #healthPorts(): HealthPorts {
+    const { metrics, logger } = this.#context;
+    return { member: this.view, metrics, logger };
+  }
+
+  #listenerPorts(): ListenerPorts {
+    const { clock, random } = this.#ports;
+    const { logger, metrics, tracing } = this.#context;
+    const ports = { clock, random, logger, meter: createMeter(metrics) };
+    return tracing === undefined ? ports : { ...ports, tracer: tracing.tracer("@quorate/transport") };
+  }
+
+  #peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
+    const options = listenerOptions(this.#context.config, "peer", plan, this.#context);
+    return { ...options, services: this.peerServices, http, room: this.#rooms.peers };
+  }
+
+  #metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
+    const { config, logger } = this.#context;
+    const { observeClient } = this.certificates;
+    return { ...listenerOptions(config, "metrics", plan, { logger, observeClient }), http, room: this.#rooms.metrics };
+  }
+}

@@ -1,0 +1,37 @@
+import { accessSync, constants, statfsSync, statSync } from "node:fs";
+import type { Config } from "../../config/config.js";
+import { resizable } from "../../config/memory-budget.js";
+import type { MemoryOptions } from "../../core/contract/core-options.js";
+import { bootstrapFailed, type StartFailure } from "../../failure/start-failure.js";
+import { reasonOf } from "../../failure/system-error.js";
+
+/** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
+const memoryFileSystems = [0x01021994, 0x858458f6];
+
+/** @returns why the directory of `--block-file-dir` cannot be used. */
+export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): StartFailure | undefined {
+  if (directory === undefined || bytesMax === 0) return undefined;
+  try {
+    if (!statSync(directory).isDirectory()) return bootstrapFailed(`--block-file-dir ${directory} is not a directory`);
+    accessSync(directory, constants.W_OK);
+    return undefined;
+  } catch (error) {
+    return bootstrapFailed(`cannot use --block-file-dir ${directory}: ${reasonOf(error)}`);
+  }
+}
+
+/** The budget as a member takes it. A block file in memory is no larger than the block cache. */
+export function memoryOptionsOf({ memory, blockFile }: Config, memberDirectory: string): MemoryOptions {
+  const bytesMax = isInMemory(blockFile.directory ?? memberDirectory) ? memory.blockCacheBytes : blockFile.bytesMax;
+  const options = { ...memory, blockFile: { ...blockFile, bytesMax: Math.min(bytesMax, blockFile.bytesMax) } };
+  for (const name of resizable) Object.defineProperty(options, name, { get: () => memory[name] });
+  return options;
+}
+
+function isInMemory(directory: string): boolean {
+  try {
+    return memoryFileSystems.includes(statfsSync(directory).type);
+  } catch {
+    return false; // opening the database reports what is wrong with its directory
+  }
+}

@@ -1,0 +1,63 @@
+import type { ClusterId, MemberId } from "@quorate/common";
+import type { Directories } from "@quorate/datadir";
+import type { Config } from "../../config/config.js";
+import { serverVersion } from "../../config/usage.js";
+import type { MemberSettings } from "../member/member-options.js";
+import { memoryOptionsOf } from "./member-memory.js";
+
+export const storageVersion = "3.7.0";
+
+/** The quota as people are shown it: what was given when that means that there is none. */
+export function shownQuota(config: Config): number {
+  const { quotaBytes, quotaGiven } = config.store;
+  return quotaBytes ?? quotaGiven;
+}
+
+const defaultPeerUrl = "http://localhost:2380";
+
+/** The start derives the identity of a new member, and a log that exists says itself whose it is. */
+const unknown = { identity: { member: 0n as MemberId, cluster: 0n as ClusterId }, initialMembers: [] };
+
+/** Watchers and leases each take less than half of this, so that V8's heap keeps space for all else. */
+const heapBytesEach = 2048;
+
+/** Groups of settings go as they are to the parts of the member that declare them. */
+export function memberSettings(
+  config: Config,
+  directories: Directories,
+  heapBytesMax: number | undefined,
+): MemberSettings {
+  const { name, raft, store, limits, bootstrap, maintenance } = config;
+  const countMax = Math.floor((heapBytesMax ?? Number.POSITIVE_INFINITY) / heapBytesEach);
+  const peerURLs = bootstrap.advertisedPeerUrls.map(({ text }) => text);
+  return {
+    name,
+    // The default must not replace an address at which other machines can reach the member.
+    peerURLs: peerURLs.join() === defaultPeerUrl ? undefined : peerURLs,
+    ...unknown,
+    clientURLs: config.advertisedClientUrls,
+    frontThreads: config.frontThreads,
+    walDirectory: directories.log,
+    databasePath: directories.database,
+    hasLogThread: true,
+    hasStoreThread: true,
+    version: serverVersion,
+    storageVersion,
+    quotaShown: shownQuota(config),
+    raft,
+    store,
+    memory: memoryOptionsOf(config, directories.member),
+    limits: {
+      ...limits,
+      watchersMax: countMax,
+      leasesMax: countMax,
+      get heapShareBytes() {
+        return config.memory.heapBytes;
+      },
+    },
+    bootstrap,
+    auth: config.auth,
+    maintenance,
+    integrity: config.integrity,
+  };
+}

@@ -1,0 +1,37 @@
+import { type ObjectStore, openObjectStore, StoreError } from "@quorate/backup";
+import { assert } from "@quorate/common";
+import type { S3Settings } from "../../config/backup-settings.js";
+import type { WitnessStore } from "../../core/contract/witness-store.js";
+
+const objectBytesMax = 4096;
+
+/** @throws StoreError "store/bad-url". */
+export function openWitnessStore(url: string, s3: S3Settings): WitnessStore {
+  return witnessStoreIn(openObjectStore(url, { ...s3, purpose: "witness" }));
+}
+
+export function witnessStoreIn(store: ObjectStore): WitnessStore {
+  assert(store.create !== undefined, "both kinds of store create conditionally");
+  assert(store.identify !== undefined, "both kinds of store identify themselves");
+  return {
+    async read(name, signal) {
+      let bytes = Buffer.alloc(0);
+      try {
+        for await (const chunk of store.get(name, signal)) {
+          if (bytes.length + chunk.length > objectBytesMax) {
+            throw new Error(`object ${name} is too large for a witness: it has more than ${objectBytesMax} bytes`);
+          }
+          bytes = Buffer.concat([bytes, chunk]);
+        }
+        return bytes;
+      } catch (error) {
+        if (error instanceof StoreError && error.fault.code === "store/not-found") return undefined;
+        throw error;
+      }
+    },
+    create: store.create.bind(store),
+    replace: (name, bytes, signal) => store.put(name, bytes, signal),
+    identify: store.identify.bind(store),
+    close: () => store.close?.(),
+  };
+}

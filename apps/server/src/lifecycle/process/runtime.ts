@@ -1,0 +1,104 @@
+import type { Clock, Logger, Timer } from "@quorate/common";
+import type { Mvcc } from "@quorate/mvcc";
+import { type GuardedMemory, MemoryGuard } from "../../ports/memory-guard.js";
+import {
+  type Decision,
+  decideRuntime,
+  type LoadSample,
+  type RuntimeLimits,
+  type RuntimeSettings,
+} from "./runtime-policy.js";
+
+/** The process of a member. */
+export type RuntimeHost = Omit<GuardedMemory, "evict"> &
+  Readonly<{
+    limits(): RuntimeLimits;
+    cpuMs(): number;
+    cpuWaitMs(): number;
+    isThrottled(): boolean;
+    apply(settings: RuntimeSettings): void;
+    /** Returns the allocator's free memory to the system, without stopping the thread. */
+    release(): void;
+  }>;
+
+type Store = Pick<Mvcc, "applied" | "uncompressedBytes" | "keyCount" | "releasePages" | "evictCaches">;
+type Shortage = Pick<LoadSample, "isStarved" | "wasPaused">;
+
+const sampleEveryMs = 500;
+/** Counting keys reads the database, so it is repeated only when the store's size has changed by this much. */
+const recountAfterBytes = 64 * 1024 * 1024;
+
+/** Carries out the runtime policy and guards the memory. Create it before the member's threads start. */
+export class Runtime {
+  readonly guard: MemoryGuard;
+  readonly #host: RuntimeHost;
+  readonly #clock: Clock;
+  #store: Store | undefined;
+  #shortage: Shortage = {};
+  #history: Decision["history"] | undefined;
+  #timer: Timer | undefined;
+  #isReceivingSnapshot = false;
+  #counted = { bytes: 0, bytesPerKey: 0 };
+
+  constructor(host: RuntimeHost, ports: { clock: Clock; logger: Logger }) {
+    this.#host = host;
+    this.#clock = ports.clock;
+    this.guard = new MemoryGuard({ ...host, evict: () => this.#store?.evictCaches() }, ports);
+    this.#decide();
+  }
+
+  opened(store: Store, shortage: Shortage = {}): void {
+    this.#shortage = shortage;
+    this.#store = store;
+    this.#history = undefined; // The work of the start says nothing about the load.
+    this.#decide();
+  }
+
+  /** Holds until the next sample. */
+  receivingSnapshot(): void {
+    this.#isReceivingSnapshot = true;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.guard.stop();
+  }
+
+  #bytesPerKey(store: Store): number {
+    const bytes = store.uncompressedBytes();
+    if (Math.abs(bytes - this.#counted.bytes) >= recountAfterBytes)
+      this.#counted = { bytes, bytesPerKey: bytes < recountAfterBytes ? 0 : bytes / store.keyCount() };
+    return this.#counted.bytesPerKey;
+  }
+
+  #decide(): void {
+    const [host, store, limits] = [this.#host, this.#store, this.#host.limits()];
+    this.#timer?.cancel();
+    this.#timer = this.#clock.after(sampleEveryMs, () => this.#decide(), "coarse");
+    const phase = this.#isReceivingSnapshot ? "receiving-snapshot" : store === undefined ? "opening" : "running";
+    this.#isReceivingSnapshot = false;
+    const sample = {
+      atMs: this.#clock.monotonicMs(),
+      entries: store?.applied.index ?? 0,
+      cpuMs: host.cpuMs(),
+      activeMs: host.activeMs(),
+      cpuWaitMs: host.cpuWaitMs(),
+      isThrottled: host.isThrottled(),
+      isStarved: this.#shortage.isStarved === true,
+      wasPaused: this.#shortage.wasPaused === true,
+      usedBytes: host.usedBytes(),
+      bufferBytes: host.bufferBytes,
+      bytesPerKey: store === undefined ? 0 : this.#bytesPerKey(store),
+    };
+    const { settings, action, history } = decideRuntime(limits, phase, sample, this.#history);
+    this.#history = history;
+    host.apply(settings);
+    this.guard.configure(limits.memoryBytes, {
+      collectsInSteps: settings.collectsInSteps,
+      usedBytes: sample.usedBytes,
+    });
+    if (action !== "none") store?.releasePages();
+    if (action === "collect") host.shrinkInSteps();
+    if (action === "release") host.release();
+  }
+}

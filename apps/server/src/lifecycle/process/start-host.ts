@@ -1,0 +1,115 @@
+import { findEtcdFiles, type MemberFiles } from "@quorate/datadir";
+import type { PeerTls } from "@quorate/transport";
+import { bootstrapFailed, FailedStart, withAdvice } from "../../failure/start-failure.js";
+import { decodeHistory, historyPath, type PeerHistory } from "../../origin/claim.js";
+import { peerTlsOf } from "../../api/listen/peer-tls.js";
+import type { ConfirmForce } from "../member/member-options.js";
+import type { Identified, StartHost } from "../start/host.js";
+import type { StartContext } from "./daemon.js";
+import { confirmMoveWith } from "../start/cluster/confirm-move.js";
+import { discoverCluster } from "../start/cluster/discover-cluster.js";
+import { writeLines } from "../../config/log-line.js";
+import type { AskUrl } from "../start/cluster/remote-cluster.js";
+import { guardRepeatedForce } from "../start/cluster/repeated-force.js";
+
+/** Beside the election timeout: how long a peer may take to answer while the start waits for it. */
+const askBaseMs = 1000;
+
+const neverAsk: AskUrl = () => Promise.reject(new Error("a member with a log asks nobody"));
+
+type Parts = Pick<StartHost, "lock" | "createLogDirectory" | "repair"> &
+  Readonly<{
+    files: MemberFiles;
+    /** What this process answers on its peer port. */
+    instance: string;
+    /** @throws FailedStart. */
+    checkBeforeJoiningEtcd(): Promise<void>;
+  }>;
+
+/** The steps of a start that depend on the daemon's settings, and that speak to peers over HTTP. */
+export class DaemonHost implements StartHost {
+  readonly etcd: NonNullable<StartHost["etcd"]>;
+  readonly join: StartHost["join"];
+  readonly histories: StartHost["histories"];
+  readonly clusterState: StartHost["clusterState"];
+  readonly lock: StartHost["lock"];
+  readonly createLogDirectory: StartHost["createLogDirectory"];
+  readonly repair: StartHost["repair"];
+  readonly confirmForce: ConfirmForce;
+  readonly confirmMove: StartHost["confirmMove"];
+  /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
+  peerServerName: string | undefined;
+  /** What the peer port answers at `historyPath`. */
+  history: (() => PeerHistory) | undefined;
+  readonly #context: StartContext;
+  readonly #checkBeforeJoiningEtcd: Parts["checkBeforeJoiningEtcd"];
+  #tls: PeerTls | undefined;
+
+  constructor(
+    context: StartContext,
+    { files, instance, lock, createLogDirectory, checkBeforeJoiningEtcd, repair }: Parts,
+  ) {
+    const { config, logger, world } = context;
+    const { join, advertisedPeerUrls } = config.bootstrap;
+    const ask = this.#askAs(undefined);
+    this.#context = context;
+    this.#checkBeforeJoiningEtcd = checkBeforeJoiningEtcd;
+    this.clusterState = config.bootstrap.isNewCluster ? "new" : "existing";
+    this.histories = {
+      ask: async (url) => decodeHistory((await ask(url + historyPath)).body),
+      offer: (history) => {
+        this.history = history;
+      },
+    };
+    this.lock = lock;
+    this.createLogDirectory = createLogDirectory;
+    this.repair = repair;
+    this.confirmForce = guardRepeatedForce(files, { logger, ask });
+    this.confirmMove = confirmMoveWith(ask);
+    this.etcd = {
+      isAllowed: config.migrateFromEtcd,
+      find: () => {
+        const found = findEtcdFiles(config);
+        return found === "other-log" ? "none" : found;
+      },
+      convert: async () => {
+        const { convertDirectory } = await import("../start/convert-directory.js");
+        const refusal = await convertDirectory(config, { logger, notifyInit: world.notifyInit });
+        if (refusal !== undefined) throw new FailedStart(withAdvice(bootstrapFailed(refusal.error), refusal.advice));
+      },
+    };
+    this.join = join && {
+      urls: join.endpoints.map(({ url }) => url),
+      peerUrls: advertisedPeerUrls.map(({ text }) => text),
+      load: async () => (await import("../start/cluster/join-access.js")).joinAccess(config, join, { ask, instance }),
+    };
+  }
+
+  async identify({ hasLog }: Readonly<{ hasLog: boolean }>): Promise<Identified> {
+    const { config, logger, world } = this.#context;
+    const isJoining = !config.bootstrap.isNewCluster;
+    // Whose log it is, and with whom, is in the log; others need not be asked, and may be down.
+    if (hasLog && isJoining) return { settings: { isJoining } };
+    const askAs = (serverName: string | undefined): AskUrl => (hasLog ? neverAsk : this.#askAs(serverName));
+    const found = await discoverCluster(config, { isInitialised: hasLog }, { ...world, logger, askAs });
+    const { founding } = found;
+    if (founding.kind === "failure") {
+      if (hasLog) return { settings: {} };
+      throw new FailedStart(founding);
+    }
+    writeLines(logger, founding.lines);
+    if (founding.migration !== undefined) await this.#checkBeforeJoiningEtcd();
+    this.peerServerName = found.peerServerName;
+    const { identity, known: knownMembers } = founding;
+    const initialMembers = identity.members.map(({ id, name, peerUrls }) => ({ id, name, peerURLs: peerUrls }));
+    return { ...founding, settings: { identity, initialMembers, isJoining, knownMembers } };
+  }
+
+  #askAs(serverName: string | undefined): AskUrl {
+    return (url) => {
+      const { config, logger, world } = this.#context;
+      this.#tls ??= peerTlsOf(config, { logger });
+      return world.askPeer(url, { timeoutMs: askBaseMs + config.raft.electionMs, tls: { ...this.#tls, serverName } });
+    };
+  }
+}

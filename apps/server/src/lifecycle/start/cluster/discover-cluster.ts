@@ -1,0 +1,110 @@
+import type { Clock } from "@quorate/common";
+import { directoriesOf, memberIdOf } from "@quorate/datadir";
+import type { AppLogger } from "@quorate/telemetry";
+import type { Config, RegistrySettings } from "../../../config/config.js";
+import {
+  bootstrapFailed,
+  discoveryFailed,
+  registryFailed,
+  type StartFailure,
+  withAdvice,
+} from "../../../failure/start-failure.js";
+import { type FoundPorts, type Founding, foundCluster } from "./found-cluster.js";
+import { writeLines } from "../../../config/log-line.js";
+import { patientResolve } from "./patient-resolve.js";
+import { joinByRegistry, type Registry } from "./registry-discovery.js";
+import type { AskUrl } from "./remote-cluster.js";
+import { discoverByService, type ResolveService, type ServiceDomain } from "./srv-discovery.js";
+
+/** Connects with a discovery service. Rejects when its settings cannot be used. */
+export type OpenRegistry = (settings: RegistrySettings) => Promise<Registry>;
+
+/** What finding the other founders needs of the world. */
+export type DiscoverPorts = Omit<FoundPorts, "ask"> &
+  Readonly<{
+    clock: Clock;
+    logger: AppLogger;
+    resolveService: ResolveService;
+    openRegistry: OpenRegistry;
+    /** Asks peers whose certificates have this name; undefined for that of the host in their URL. */
+    askAs: (serverName: string | undefined) => AskUrl;
+  }>;
+
+/** Who a new member is, and the name that its peers' certificates must have, if it is not that of their host. */
+export type Discovery = Readonly<{ founding: Founding | StartFailure; peerServerName?: string | undefined }>;
+
+/** Finds the cluster that the settings name, or the domain name system, or a discovery service. */
+export async function discoverCluster(
+  config: Config,
+  { isInitialised }: { isInitialised: boolean },
+  ports: DiscoverPorts,
+): Promise<Discovery> {
+  const { registry, srv, refusal } = config.bootstrap;
+  if (!isInitialised && refusal !== undefined) return { founding: discoveryFailed(refusal) };
+  if (registry !== undefined && isInitialised) {
+    const message = "discovery token is ignored since cluster already initialized; valid logs are found";
+    ports.logger.warn(message, { "wal-dir": directoriesOf(config.dataDir, config.walDir).log });
+  }
+  if (!isInitialised && registry !== undefined) return { founding: await foundByRegistry(config, registry, ports) };
+  if (!isInitialised && srv !== undefined) return foundByService(config, srv, ports);
+  // A member with a log starts whatever these settings resolve to, so it does not wait for them.
+  const resolve = isInitialised ? ports.resolve : patientResolve(ports);
+  return { founding: await foundCluster(config, { resolve, ask: ports.askAs(undefined) }) };
+}
+
+async function foundByService(config: Config, srv: ServiceDomain, ports: DiscoverPorts): Promise<Discovery> {
+  const { bootstrap, name, peerTls } = config;
+  const found = await discoverByService(srv, { name, advertised: bootstrap.advertisedPeerUrls }, ports);
+  writeLines(ports.logger, found.lines);
+  if ("error" in found) {
+    const advice = `Check that the SRV records of ${srv.domain} list every initial member, member ${name} at its --initial-advertise-peer-urls.`;
+    return { founding: withAdvice(discoveryFailed(`error setting up initial cluster: ${found.error}`), advice) };
+  }
+  const { cluster: initialCluster } = found;
+  // Whoever answers for the domain could name any host, and any host can have a certificate of a public authority.
+  const isPublic = initialCluster.includes("https://") && peerTls?.trustedCaFile === undefined;
+  const peerServerName = isPublic ? srv.domain : undefined;
+  const ask = ports.askAs(peerServerName);
+  const founding = await foundCluster(
+    { ...config, bootstrap: { ...bootstrap, initialCluster } },
+    { resolve: patientResolve(ports), ask },
+  );
+  return { founding, peerServerName };
+}
+
+/** @see etcd 3.7.1, etcdserver.bootstrapNewClusterNoWAL and etcdmain.startEtcdOrProxyV2, for the lines. */
+async function foundByRegistry(
+  config: Config,
+  settings: RegistrySettings,
+  ports: DiscoverPorts,
+): Promise<Founding | StartFailure> {
+  const { bootstrap, name } = config;
+  if (!bootstrap.isNewCluster) {
+    const advice = `Remove the --discovery-* settings of member ${name}, and give it the --initial-cluster that "quoratectl member add" printed.`;
+    return withAdvice(bootstrapFailed("discovery URL should not be set when joining existing initial cluster"), advice);
+  }
+  const { token } = settings;
+  const where = { "discovery-token": token, "discovery-endpoints": settings.endpoints.join(",") };
+  const advertised = bootstrap.advertisedPeerUrls;
+  const id = memberIdOf(
+    advertised.map(({ text }) => text),
+    token,
+  );
+  let registry: Registry | undefined;
+  let initialCluster: string;
+  try {
+    registry = await ports.openRegistry(settings);
+    initialCluster = await joinByRegistry(token, { id, name, advertised }, { ...ports, registry });
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    return registryFailed(`failed to join discovery cluster (${reason})`, where);
+  } finally {
+    registry?.close();
+  }
+  ports.logger.info("discovery joined cluster successfully", { ...where, cluster: initialCluster });
+  const ask = ports.askAs(undefined);
+  return foundCluster(
+    { ...config, bootstrap: { ...bootstrap, initialCluster, token } },
+    { resolve: patientResolve(ports), ask },
+  );
+}

@@ -1,0 +1,74 @@
+import type { MigrationRecord } from "@quorate/datadir";
+import type { Config } from "../../../config/config.js";
+import { type AskUrl, isTimeout, type RemoteVersion, timeoutAttemptsMax } from "./remote-cluster.js";
+
+/** Why a member cannot take part in a cluster, and the next step. */
+export type Refusal = Readonly<{ error: string; advice: string }>;
+
+/** The setting as messages name it. */
+export const migrationSetting = "--migrate-from-etcd (ETCD_MIGRATE_FROM_ETCD=true)";
+
+/**
+ * Decides how a new member joins a cluster, given what its members say about their versions.
+ * @returns the record to start with if the cluster is etcd's or is being migrated; undefined for a Quorate cluster.
+ */
+export async function judgeCluster(
+  config: Config,
+  versions: readonly RemoteVersion[],
+  ask: AskUrl,
+): Promise<MigrationRecord | Refusal | undefined> {
+  const isEtcd = await Promise.all(versions.map((version) => runsEtcd(version, ask)));
+  const etcds = versions.filter((_, at) => isEtcd[at]);
+  const witness = etcds[0] ?? versions.find(({ isMigrating }) => isMigrating);
+  if (witness === undefined) return undefined;
+  const found = `the member at ${witness.url} ${witness.isMigrating ? "is migrating from etcd" : `runs etcd ${witness.server}`}`;
+  if (config.bootstrap.isNewCluster) {
+    return {
+      error: `${found}, and a new cluster cannot be bootstrapped with it`,
+      advice: `Add member ${config.name} to the running cluster with "etcdctl member add --learner", then start it with the printed settings and ${migrationSetting}.`,
+    };
+  }
+  if (!config.migrateFromEtcd) {
+    return {
+      error: `${found}, and --migrate-from-etcd is not set`,
+      advice: `To join this cluster, run "quoratectl migration check". If its only objection is that this member has never started, start member ${config.name} with ${migrationSetting}.`,
+    };
+  }
+  const tooOld = versions.find(({ cluster }) => /^3\.[0-3]\./.test(cluster ?? ""));
+  if (tooOld !== undefined) {
+    return {
+      error: `the cluster version is ${tooOld.cluster}, and a migration needs 3.4 or later`,
+      advice: "Upgrade all etcd members first.",
+    };
+  }
+  if ((await Promise.all(etcds.map(({ url }) => isDowngrading(url, ask)))).includes(true)) {
+    return {
+      error: "a downgrade of the etcd cluster is in progress",
+      advice: 'Complete the downgrade, or end it with "etcdctl downgrade cancel".',
+    };
+  }
+  return { etcdReleases: [...new Set(etcds.flatMap(({ server }) => server ?? []))].sort(), isQuotaUnchecked: true };
+}
+
+/** Quorate's first release answers `/version` exactly as etcd 3.7 does, but has no probing route. */
+async function runsEtcd({ url, server, isQuorate }: RemoteVersion, ask: AskUrl): Promise<boolean> {
+  if (isQuorate) return false;
+  if (/^3\.[0-6]\./.test(server ?? "")) return true;
+  for (let attempt = 1; attempt <= timeoutAttemptsMax; attempt++) {
+    try {
+      await ask(`${url}/raft/probing`);
+      return true;
+    } catch (error) {
+      if (!isTimeout(error)) break;
+    }
+  }
+  return false;
+}
+
+/** etcd 3.4 has neither downgrades nor the route. */
+function isDowngrading(url: string, ask: AskUrl): Promise<boolean> {
+  return ask(`${url}/downgrade/enabled`).then(
+    ({ body }) => body.trim() === "true",
+    () => false,
+  );
+}

@@ -1,0 +1,83 @@
+import { authorityOf, type Clock } from "@quorate/common";
+import {
+  createCallChannel,
+  GrpcServices,
+  httpGet,
+  type ListenerPorts,
+  openSocket,
+  peerTarget,
+} from "@quorate/transport";
+import type { Config } from "../../../config/config.js";
+import { listenerOptions, type OpenListener, openListeners } from "../../../api/listen/open-listeners.js";
+import { peerTlsOf } from "../../../api/listen/peer-tls.js";
+
+/** "unknown": the URL does not lead to this process from here, which says nothing about the way from its peers. */
+export type PeerPath = Readonly<{ url: string; carries: "http2" | "http1-only" | "unknown" }>;
+
+const echoMethod = "/quoratepb.PeerPath/Echo";
+const [timeoutMs, attempts] = [5000, 2];
+
+/** Opens the peer port for a moment, and calls it at each URL, as etcd would and as Quorate would. */
+export async function probePeerPaths(
+  urls: readonly string[],
+  config: Config,
+  ports: ListenerPorts,
+): Promise<readonly PeerPath[]> {
+  const token = Buffer.from(ports.random.bytes(16)).toString("hex");
+  const services = new GrpcServices();
+  services.bidi(echoMethod, (call) => call.onMessage((message) => void call.send(message)));
+  const http = ({ url }: Request) =>
+    url.endsWith(token) ? new Response(token) : new Response("not started\n", { status: 503 });
+  const probe = async (url: string): Promise<PeerPath["carries"]> => {
+    const target = peerTarget(url, peerTlsOf(config, ports));
+    for (let attempt = 1; attempt <= attempts; attempt++) {
+      const page = await httpGet(target, { path: `/version?${token}`, timeoutMs, bodyBytesMax: 1024 }).catch(
+        () => undefined,
+      );
+      if (page?.body !== token) return "unknown";
+      if (await isEchoed(target, ports.clock)) return "http2";
+    }
+    return "http1-only";
+  };
+  const opened: OpenListener[] = [];
+  try {
+    const failure = await openListeners(
+      {
+        kind: "peer",
+        plans: config.peerListeners,
+        optionsFor: (plan) => ({ ...listenerOptions(config, "peer", plan, ports), services, http }),
+      },
+      opened,
+      ports,
+    );
+    // The start reports a port in use, or the etcd that still has it.
+    if (failure !== undefined) return [];
+    return await Promise.all(urls.map(async (url) => ({ url, carries: await probe(url) })));
+  } finally {
+    await Promise.all(opened.map(({ listener }) => listener.stop({ graceMs: 0 })));
+  }
+}
+
+/** The stream stays open, because a proxy that buffers requests cannot carry the peer protocol either. */
+async function isEchoed({ place, tls, route }: ReturnType<typeof peerTarget>, clock: Clock): Promise<boolean> {
+  const channel = createCallChannel(
+    {
+      scheme: tls === undefined ? "http" : "https",
+      authority: authorityOf(place),
+      connect: (signal) => openSocket(place, tls, signal, route),
+      connectTimeoutMs: timeoutMs,
+      answerBytesMax: 1024,
+    },
+    { clock },
+  );
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const timer = clock.after(timeoutMs, () => resolve(false));
+  const events = { message: () => resolve(true), ended: () => resolve(false) };
+  channel.stream({ path: echoMethod, metadata: new Map() }, events).write(Uint8Array.of(1));
+  try {
+    return await promise;
+  } finally {
+    timer.cancel();
+    channel.close();
+  }
+}

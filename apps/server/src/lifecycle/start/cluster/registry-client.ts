@@ -1,0 +1,63 @@
+import { type Client, ClientError, createClient, prefix as below, StatusCode } from "@quorate/client";
+import type { RegistrySettings } from "../../../config/config.js";
+import { type Registry, RegistryRefusal } from "./registry-discovery.js";
+
+/** A member may take more frequent pings for an attack, and ends the connection. Go's client keeps to this, too. */
+const pingMinMs = 10_000;
+
+/** What may pass by itself. Whatever else a member answers, it will answer again. */
+const passing: ReadonlySet<number | undefined> = new Set([
+  StatusCode.Unavailable,
+  StatusCode.DeadlineExceeded,
+  StatusCode.ResourceExhausted,
+  StatusCode.Canceled,
+]);
+
+/**
+ * Opens the etcd that is the discovery service. Nothing is connected yet.
+ * @throws ClientError for addresses and certificates that cannot be used.
+ */
+export function openRegistry(settings: RegistrySettings): Registry {
+  const { endpoints, tls, credentials, dialTimeoutMs, requestTimeoutMs, keepAlive } = settings;
+  const client = createClient({
+    endpoints,
+    tls,
+    credentials,
+    connectTimeoutMs: dialTimeoutMs,
+    timeoutMs: requestTimeoutMs,
+    pings: { everyMs: Math.max(keepAlive.everyMs, pingMinMs), timeoutMs: keepAlive.timeoutMs },
+  });
+  return registryOf(client);
+}
+
+function registryOf(client: Client): Registry {
+  return {
+    read: (key) => answered(async () => (await client.text.get(key))?.value),
+    list: (prefix) =>
+      answered(async () => {
+        const { entries, header } = await client.text.read(below(prefix));
+        return { entries, revision: header.revision };
+      }),
+    write: (key, value) => answered(async () => void (await client.text.put(key, value, { retryWrites: "always" }))),
+    changed: (prefix, fromRevision) =>
+      answered(async () => {
+        await using watch = client.text.watch(below(prefix), { startRevision: fromRevision });
+        try {
+          for await (const _ of watch) return;
+        } catch (error) {
+          // What was compacted away has changed, too.
+          if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
+        }
+      }),
+    close: () => client.close(),
+  };
+}
+
+async function answered<Result>(ask: () => Promise<Result>): Promise<Result> {
+  try {
+    return await ask();
+  } catch (error) {
+    const isFinal = error instanceof ClientError && !passing.has(error.status);
+    throw isFinal ? new RegistryRefusal(error.message, { cause: error }) : error;
+  }
+}

@@ -1,0 +1,102 @@
+// The steps of a start that concern the database alone.
+import { statSync } from "node:fs";
+import { CodedError, productVersion } from "@quorate/common";
+import { decodeMark } from "@quorate/datadir";
+import { checkDatabase, isDamage, isProbableBug } from "@quorate/mvcc";
+import { spaceForCopy } from "@quorate/mvcc/internal";
+import { readDamageNote } from "../../features/integrity/damage-note.js";
+import { reasonOfDamage } from "../../features/integrity/damage-response.js";
+import { IntegrityFile } from "../../features/integrity/integrity-file.js";
+import { outvoted } from "../../features/integrity/peer-comparison.js";
+import type { MemberSettings } from "../member/member-options.js";
+import { openLog } from "../member/open-log.js";
+import { adoptReceived } from "./adopt-received.js";
+import { hasCorruptHeader } from "./inspect.js";
+import type { Outcome } from "./plan.js";
+import type { StartPorts } from "./start-ports.js";
+
+/** A step that has failed. */
+export type Failure = Readonly<{ outcome: Outcome; error: unknown }>;
+
+/** Says what an error of a step means for the plan. Undefined: it ends the start. */
+export function classify(error: unknown): Failure | undefined {
+  const code = error instanceof CodedError ? error.fault.code : undefined;
+  if (code === "wal/corrupt" || code === "wal/missing-segment" || code === "recover/log-behind-database") {
+    return { outcome: "log-lost", error };
+  }
+  if (code === "recover/database-behind-log") return { outcome: "database-behind", error };
+  // Another copy would have the same bytes.
+  if (isProbableBug(error)) return undefined;
+  if (isDamage(error) || code === "mvcc/foreign-file") return { outcome: "database-corrupt", error };
+  return undefined;
+}
+
+/** Installs the received copy that the log names. The log is opened, which makes that record durable first. */
+export async function installReceived(settings: MemberSettings, ports: StartPorts): Promise<void> {
+  const { wal, recovered } = await openLog(settings, ports, { isWhole: false });
+  await wal.close();
+  await adoptReceived(recovered.snapshot && decodeMark(recovered.snapshot), ports);
+}
+
+/**
+ * Reads all of a database in which corruption was met before.
+ * @returns the failure if only records are corrupt. @throws MvccError for anything worse.
+ */
+export function checkSuspect({ databasePath: path }: MemberSettings, ports: StartPorts): Failure | undefined {
+  ports.logger.warn("checking the database, in which damage was met", {
+    path,
+    reason: readDamageNote(ports.files)?.reason,
+  });
+  try {
+    checkDatabase(path);
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    // A record that matches its checksum but does not decode is reported last, so all else is intact.
+    if (!isProbableBug(error)) {
+      checkDatabase(path, { skipsRecords: true });
+      return { outcome: "records-corrupt", error };
+    }
+  }
+  ports.logger.info("the database is sound", { path });
+  return undefined;
+}
+
+/** Sets a corrupt database aside, so that the log rebuilds it. It is deleted if both would not fit. */
+export async function discardDatabase(settings: MemberSettings, reason: string, ports: StartPorts): Promise<void> {
+  const { files, logger } = ports;
+  const path = settings.databasePath;
+  ports.tracer?.startSpan("core.repair", { root: true, attributes: { "repair.requested": false } }).end();
+  const sizeBytes = statSync(path).size;
+  const aside = files.setDatabaseAside() as string;
+  const fields = { path, "set-aside": aside, error: reason };
+  logger.warn("the database is damaged and was set aside; the log has everything that was in it", fields);
+  if (((await ports.measureFreeBytes?.()) ?? Infinity) < spaceForCopy(sizeBytes)) {
+    files.removeDatabase(aside);
+    logger.warn("deleted a damaged database to make room for its replacement", { path: aside });
+  }
+  await new IntegrityFile(files, ports).addRepair({ reason });
+}
+
+/**
+ * Removes the note of the last run, before the member opens. No check of the file disproves that the other members
+ * have different data, so that note stays with the database.
+ */
+export async function removeNote(
+  { countsAsRepair, keepsDatabase }: Readonly<{ countsAsRepair: boolean; keepsDatabase: boolean }>,
+  ports: StartPorts,
+): Promise<void> {
+  const note = readDamageNote(ports.files);
+  if (note === undefined) return;
+  const { reason, isRequested, version } = note;
+  if (keepsDatabase && reason.startsWith(outvoted) && version === productVersion) return;
+  if (countsAsRepair) await new IntegrityFile(ports.files, ports).addRepair({ reason, isRequested });
+  await ports.files.write("suspect", undefined);
+}
+
+/** Why the database needs a repair: what this start has met, or else what the last run has noted. */
+export function causeOf(failure: Failure | undefined, { files }: StartPorts): string {
+  const isCorrupt = failure?.outcome === "database-corrupt" || failure?.outcome === "records-corrupt";
+  if (isCorrupt) return reasonOfDamage(failure.error as Error);
+  if (hasCorruptHeader(files.places.database)) return "the header of the file is corrupt";
+  return readDamageNote(files)?.reason ?? "the database is missing or outdated";
+}

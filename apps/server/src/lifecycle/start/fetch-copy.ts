@@ -1,0 +1,107 @@
+import { dirname, join } from "node:path";
+import { type Clock, type MemberId, PeerError, type PeerNetwork, type SnapshotSink } from "@quorate/common";
+import type { MemberFiles } from "@quorate/datadir";
+import { encodeQuestion, PeerQuestion } from "../../core/peers/peer-questions.js";
+import { CopyReceiver } from "../../core/snapshot/copy-receiver.js";
+import type { FileWork } from "../../core/snapshot/file-work.js";
+import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
+import { decodeCopyHeader, encodeCopyRequest, whyNot } from "../../features/integrity/repair-protocol.js";
+import type { RepairLog } from "./repair-log.js";
+
+type Parts = Readonly<{
+  log: RepairLog;
+  work: FileWork;
+  files: MemberFiles;
+  /** Called before a copy of this size is written. @throws when it does not fit. */
+  makeRoom(bytes: number): Promise<void>;
+}>;
+type Ports = Readonly<{ clock: Clock; network: PeerNetwork }>;
+
+const askEveryMs = 500;
+const answerMs = 2000;
+/** A source is given up after so many unanswered questions in a row, during which nothing has arrived. */
+const silencesMax = 3;
+
+/** A complete copy on this member's disk. */
+export type FetchedCopy = Readonly<{ path: string; sizeBytes: number; message: SnapshotMessage }>;
+
+/** One attempt to get a copy of the database from one member. */
+export class CopyFetch {
+  readonly source: MemberId;
+  readonly #path: string;
+  readonly #parts: Parts;
+  readonly #ports: Ports;
+  readonly #outcome = Promise.withResolvers<FetchedCopy>();
+  readonly #receiver: CopyReceiver;
+  #isOver = false;
+
+  constructor(options: { source: MemberId; databasePath: string }, parts: Parts, ports: Ports) {
+    this.source = options.source;
+    // A start deletes a file with this suffix, and never adopts one with this name.
+    this.#path = join(dirname(options.databasePath), "repair.snap.db");
+    this.#parts = parts;
+    this.#ports = ports;
+    this.#receiver = new CopyReceiver(parts.work);
+  }
+
+  /** Undefined until the transfer begins. */
+  get percent(): number | undefined {
+    const { arriving } = this.#receiver;
+    return arriving && Math.floor((100 * arriving.bytes) / arriving.sizeBytes);
+  }
+
+  /** @throws why the source has provided no copy. */
+  async run(): Promise<FetchedCopy> {
+    this.#parts.files.removeDatabase(this.#path);
+    this.#keepAsking().catch(this.#outcome.reject);
+    try {
+      return await this.#outcome.promise;
+    } finally {
+      this.#isOver = true;
+      await this.#receiver.discard();
+    }
+  }
+
+  /** The source begins or resumes a transfer. */
+  accept(header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {
+    const message = decodeCopyHeader(header)?.message;
+    if (this.#isOver || message === undefined) return undefined;
+    const objection = this.#parts.log.objection(message.snapshot);
+    if (objection !== undefined) return void this.#outcome.reject(new Error(objection));
+    const sink = this.#receiver.accept(
+      { from: this.source, header, sizeBytes, path: this.#path },
+      {
+        makeRoom: () => this.#parts.makeRoom(sizeBytes),
+        failed: (error) => this.#outcome.reject(new Error(`its copy was discarded here: ${whyNot(error)}`)),
+      },
+    );
+    return {
+      ...sink,
+      finish: async () => {
+        this.#isOver = true; // another question would make the source begin another copy
+        await sink.finish();
+        this.#outcome.resolve({ path: this.#path, sizeBytes, message });
+      },
+    };
+  }
+
+  async #keepAsking(): Promise<void> {
+    const { network, clock } = this.#ports;
+    const question = encodeQuestion(PeerQuestion.repairCopy, encodeCopyRequest(Math.max(1, this.#parts.log.indexMin)));
+    let hasAnswered = false;
+    for (let silences = 0; !this.#isOver; ) {
+      const bytes = this.#receiver.arriving?.bytes;
+      try {
+        await network.ask(this.source, question, { timeoutMs: answerMs });
+        hasAnswered = true;
+        silences = 0;
+      } catch (error) {
+        if (this.#isOver) return;
+        const isRefusal = error instanceof PeerError && error.fault.code === "peer/refused";
+        silences = this.#receiver.arriving?.bytes === bytes ? silences + 1 : 0;
+        if (isRefusal || !hasAnswered || silences >= silencesMax) throw error;
+      }
+      await new Promise<void>((resolve) => clock.after(askEveryMs, resolve));
+    }
+  }
+}

@@ -1,0 +1,68 @@
+import type { MigrationRecord } from "@quorate/datadir";
+import type { PeerHistory } from "../../origin/claim.js";
+import type { JoinAccess } from "../join/join-ports.js";
+import type { ConfirmMove, MemberSettings } from "../member/member-options.js";
+import type { PeerRepair } from "./peer-repair.js";
+import type { Answer, Findings, Refusal } from "./plan.js";
+
+/** Who a member is, as far as its log does not say. */
+export type Identified = Readonly<{
+  settings: Partial<Pick<MemberSettings, "identity" | "initialMembers" | "isJoining" | "knownMembers">>;
+  /** Whether a peer has seen this ID run. Absent: unknown. */
+  hasRun?: Answer | undefined;
+  /** Present when it joins a cluster that is etcd's, or is being migrated. */
+  migration?: MigrationRecord | undefined;
+  /** A member of the cluster that it joins has data format 2. */
+  hasFormat2?: boolean | undefined;
+}>;
+
+/** `--join`. `urls` are the client URLs of the other members. */
+export type Join = Readonly<{ urls: readonly string[]; peerUrls: readonly string[]; load(): Promise<JoinAccess> }>;
+
+/** How members tell each other what they remember, before they have a peer network. */
+export type Histories = Readonly<{
+  /** Rejects without an answer. */
+  ask(peerUrl: string): Promise<PeerHistory>;
+  /** Sets what this member answers from now on. */
+  offer(history: () => PeerHistory): void;
+}>;
+
+/** What differs between the daemon and a member that a program opens. The steps throw what ends the start. */
+export interface StartHost {
+  /** Absent: the directory is never etcd's, and a migration needs no setting. */
+  readonly etcd?: Readonly<{ isAllowed: boolean; find(): Findings["etcd"]; convert(): Promise<void> }>;
+  readonly join?: Join | undefined;
+  /** Absent: no peer can be asked. */
+  readonly histories?: Histories | undefined;
+  readonly confirmMove?: ConfirmMove | undefined;
+  readonly clusterState: "new" | "existing";
+  /** Opens the ports, then makes and locks the directories. */
+  lock(): Promise<void>;
+  /** Runs when the member has an ID for a new log. Absent: opening the log creates its directory. */
+  readonly createLogDirectory?: (() => void) | undefined;
+  /** Derives the member's identity from its settings. A member with a log asks no peer. */
+  identify(options: Readonly<{ hasLog: boolean }>): Promise<Identified>;
+  /** Runs a repair on a peer network. Absent: there is none. */
+  readonly repair?: ((repair: PeerRepair) => Promise<RepairEnd>) | undefined;
+}
+
+export type RepairEnd = "done" | "no-source" | "removed";
+
+/** Refusals whose text names settings of the daemon. */
+export type HostRefusal =
+  | Extract<Refusal, `etcd-${string}` | "migrating" | "half-moved" | "force-without-log" | "join-without-others">
+  | "already-bootstrapped"
+  | "restored-again"
+  | "removed"
+  | "perhaps-replaced";
+
+export class StartRefused extends Error {
+  readonly refusal: HostRefusal;
+  readonly member: bigint | undefined;
+
+  constructor(refusal: HostRefusal, reason: string, member?: bigint) {
+    super(`the member does not start: ${reason}`);
+    this.refusal = refusal;
+    this.member = member;
+  }
+}

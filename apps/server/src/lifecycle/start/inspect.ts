@@ -1,0 +1,201 @@
+// Looks at a data directory. Nothing here changes it.
+import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { join } from "node:path";
+import {
+  type Clock,
+  type ClusterId,
+  type Disk,
+  type Logger,
+  type MemberId,
+  productVersion,
+  systemCodeOf,
+} from "@quorate/common";
+import {
+  decodeMark,
+  type LogMark,
+  type MemberFiles,
+  memberFromJson,
+  type MemberRecord,
+  migrationOf,
+} from "@quorate/datadir";
+import { inspectDatabase } from "@quorate/mvcc";
+import { Metadata } from "@quorate/proto";
+import { decodeEntry, decodeHardState } from "@quorate/raft";
+import { type LogReading, readLog, readMetadata, WalError } from "@quorate/wal";
+import { isReceived } from "../../core/snapshot/received-file.js";
+import { readDamageNote } from "../../features/integrity/damage-note.js";
+import { IntegrityFile } from "../../features/integrity/integrity-file.js";
+import type { FormerCluster } from "../join/enroll.js";
+import { possibleMembers } from "../member/force-new-cluster.js";
+import type { MemberSettings } from "../member/member-options.js";
+import { isRecovered, isUnusedRestore } from "../../origin/machine.js";
+import type { Findings, LogContents } from "./plan.js";
+
+/** `logDisk` is the disk of the log. */
+export type InspectPorts = Readonly<{ files: MemberFiles; logDisk: Disk; clock: Clock; logger: Logger }>;
+type Settings = Pick<MemberSettings, "walDirectory" | "databasePath" | "integrity">;
+
+/** What a start may look at while another process could be using the directory. */
+export function inspectUnlocked(settings: Settings, etcd: Findings["etcd"], ports: InspectPorts): Findings {
+  const hasLog = hasSegments(settings.walDirectory, ports.logDisk);
+  // Without a log, a record is left over from deleted data.
+  const record = hasLog && etcd === "none" ? migrationOf(ports.files) : undefined;
+  const isMigrating = record !== undefined && record.isFinished !== true;
+  const migration = record?.stoppedBecause !== undefined ? "stopped" : isMigrating ? "running" : "none";
+  const rest = {
+    database: "none",
+    isRestored: false,
+    hasReceivedCopy: false,
+    note: "none",
+    isAtRepairLimit: false,
+  } as const;
+  return { etcd, migration, log: hasLog ? "present" : "none", ...rest };
+}
+
+export function inspect(settings: Settings, ports: InspectPorts): Findings {
+  const { files } = ports;
+  const found = inspectUnlocked(settings, "none", ports);
+  const isOutdated = found.log === "present" && files.has("logOutdated");
+  const log = files.isHalfMoved ? "half-moved" : isOutdated ? "outdated" : found.log;
+  return {
+    ...found,
+    log,
+    database: databaseOf(settings.databasePath, log),
+    hasReceivedCopy: namesIn(files.places.snapshots).some((name) => isReceived(join(files.places.snapshots, name))),
+    note: noteOf(files),
+    isAtRepairLimit: new IntegrityFile(files, ports).isAtRepairLimit(settings),
+  };
+}
+
+/** True when the directory holds a log: then the settings that bootstrap a cluster no longer count. */
+export function hasSegments(directory: string, disk: Disk): boolean {
+  try {
+    return disk.list(directory).some((name) => name.endsWith(".wal"));
+  } catch (error) {
+    // Preparing the directory reports why it cannot be read.
+    if (systemCodeOf(error) === undefined) throw error;
+    return false;
+  }
+}
+
+function namesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return []; // Opening the database reports it.
+  }
+}
+
+function databaseOf(path: string, log: Findings["log"]): Findings["database"] {
+  try {
+    if (statSync(path).size === 0) return "none";
+    if (hasCorruptHeader(path)) return "corrupt";
+    return log === "none" && inspectDatabase(path).applied.index === 0 ? "unused" : "present";
+  } catch (error) {
+    return (error as { code?: unknown }).code === "ENOENT" ? "none" : "present";
+  }
+}
+
+export function isRestored({ databasePath }: Settings, { files }: InspectPorts): boolean {
+  // This file spares a member that has run the look at its database.
+  const stored = files.has("format") ? undefined : storedMembers(databasePath);
+  return stored !== undefined && isUnusedRestore(stored);
+}
+
+/** @returns undefined if the database is missing or corrupt. */
+export function storedMembers(path: string): Readonly<{ term: number; members: readonly MemberRecord[] }> | undefined {
+  try {
+    const { applied, bucket } = inspectDatabase(path);
+    const members = [...bucket("members").values()].map((json) => memberFromJson(Buffer.from(json).toString()));
+    return { term: applied.term, members };
+  } catch {
+    return undefined;
+  }
+}
+
+function noteOf(files: MemberFiles): Findings["note"] {
+  const note = readDamageNote(files);
+  if (note === undefined) return "none";
+  if (note.isRequested === true) return "request";
+  if (note.peers === undefined || note.version !== productVersion) return "suspect";
+  return note.peers.length > 0 ? "restart" : "restart-alone";
+}
+
+/** The possible sources of a repair. With `isComplete`, no other caller is one. */
+export type RepairSources = Readonly<{ others: readonly MemberId[]; isComplete: boolean }>;
+
+/** `firstKept` is the first entry after the log's snapshot. */
+export type ReadLog = LogContents & RepairSources & Readonly<{ firstKept: number }>;
+
+/** Reads the whole log, which a healthy start leaves to the step that opens it. @throws WalError. */
+export function inspectLog({ walDirectory: directory }: Settings, ports: InspectPorts): ReadLog {
+  const read = (isWhole: boolean) => readLog({ directory, isWhole }, { disk: ports.logDisk, logger: ports.logger });
+  const { tail, entries } = read(false) as LogReading;
+  const mark = tail.snapshot && decodeMark(tail.snapshot);
+  const found = peersOf({ tail, entries }, mark, ports.files);
+  if (mark === undefined) return { ...found, entries: entries.length === 0 ? "none" : "all", firstKept: 1 };
+  let isWhole = false;
+  try {
+    isWhole = (tail.segments[0]?.firstIndex ?? 0) <= 1 && read(true)?.isWhole === true;
+  } catch (error) {
+    // The member runs without the old segments.
+    if (!(error instanceof WalError) || error.fault.code !== "wal/corrupt") throw error;
+  }
+  return { ...found, entries: isWhole ? "all" : "recent", firstKept: mark.index + 1 };
+}
+
+function peersOf(
+  { tail, entries }: Pick<LogReading, "tail" | "entries">,
+  mark: LogMark | undefined,
+  files: MemberFiles,
+): RepairSources & Pick<LogContents, "hasPeers"> {
+  const { voters = [], learners = [] } = mark?.confState ?? {};
+  const self = Metadata.decode(tail.metadata).NodeID;
+  const changes = entries.flatMap(({ data }) => {
+    const entry = decodeEntry(data);
+    return entry.kind === "normal" ? [] : [entry];
+  });
+  if (isRecovered(files) && tail.state !== undefined) {
+    // The cluster that a forced member has left has the same ID and origin, but other data.
+    const log = { entries: changes, commit: decodeHardState(tail.state).commit };
+    const others = possibleMembers([...voters, ...learners], log).filter((member) => member !== self);
+    return { others, isComplete: true, hasPeers: others.length > 0 };
+  }
+  const noted = readDamageNote(files)?.peers?.map(({ member }) => member);
+  const others = (noted ?? [...voters, ...learners]).filter((member) => member !== self);
+  // Members may have been added after the snapshot.
+  const mayHaveOthers = noted === undefined && changes.length > 0;
+  return { others, isComplete: false, hasPeers: tail.state !== undefined && (others.length > 0 || mayHaveOthers) };
+}
+
+/** What the remains of a member say about its cluster. */
+export function formerCluster({ walDirectory, databasePath }: Settings, { logDisk }: InspectPorts): FormerCluster {
+  const metadata = readMetadata(walDirectory, logDisk);
+  if (metadata !== undefined) return { cluster: Metadata.decode(metadata).ClusterID as ClusterId };
+  return { members: storedMembers(databasePath)?.members.map(({ id }) => id) ?? [] };
+}
+
+/** Fields of SQLite's header. It takes a larger value for a file that is read-only or unsupported, not for corruption. */
+const headerFields = [
+  { at: 18, bytes: 1, max: 2 },
+  { at: 19, bytes: 1, max: 2 },
+  { at: 44, bytes: 4, max: 4 },
+  { at: 56, bytes: 4, max: 1 },
+] as const;
+
+/** Call it only while this process does not have the database open: closing a file drops SQLite's locks. */
+export function hasCorruptHeader(path: string): boolean {
+  const header = Buffer.alloc(100);
+  try {
+    const file = openSync(path, "r");
+    try {
+      readSync(file, header, 0, header.length, 0);
+    } finally {
+      closeSync(file);
+    }
+  } catch (error) {
+    return (error as { code?: unknown }).code === "EIO"; // An unreadable sector.
+  }
+  const isSqlite = header.toString("latin1", 0, 16) === "SQLite format 3\0";
+  return isSqlite && headerFields.some(({ at, bytes, max }) => header.readUIntBE(at, bytes) > max);
+}

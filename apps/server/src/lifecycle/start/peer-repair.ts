@@ -1,0 +1,259 @@
+import { existsSync, statSync } from "node:fs";
+import {
+  formatGoBytes,
+  formatGoDuration,
+  type MemberId,
+  type PeerNetwork,
+  type PeerReceiver,
+  silentMeter,
+} from "@quorate/common";
+import { databaseFilesOf } from "@quorate/datadir";
+import { latestDamagedPath } from "@quorate/datadir/internal";
+import { isProbableBug, openMvcc } from "@quorate/mvcc";
+import { IntegrityCondition, MemberCondition } from "@quorate/proto";
+import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { spaceForCopy } from "@quorate/mvcc/internal";
+import { FileWork } from "../../core/snapshot/file-work.js";
+import { receivedPath } from "../../core/snapshot/received-file.js";
+import { type DamageNote, readDamageNote } from "../../features/integrity/damage-note.js";
+import { restoreAdvice } from "../../features/integrity/damage-response.js";
+import { IntegrityFile } from "../../features/integrity/integrity-file.js";
+import { whyNot } from "../../features/integrity/repair-protocol.js";
+import { decodeClaim, encodeClaim, isConflict } from "../../origin/claim.js";
+import { claimDuringRepair } from "../../origin/machine.js";
+import { buildVersion } from "../../ports/build-version.js";
+import { directoryOf } from "../member/load-origin.js";
+import { CopyFetch, type FetchedCopy } from "./fetch-copy.js";
+import type { RepairSources } from "./inspect.js";
+import type { MemberSettings } from "../member/member-options.js";
+import { storeMemoryOf } from "../member/memory-shares.js";
+import { RepairLog } from "./repair-log.js";
+import type { StartPorts } from "./start-ports.js";
+
+/** The pause after all members have been asked in vain doubles between these. A failing source makes a whole copy each time. */
+const retryMs = { first: 200, max: 5000 };
+/** Without a source for this long, the member says so in its log, and again at this interval. */
+const patienceMs = 10_000;
+
+/**
+ * Replaces a corrupt or missing database by a copy from another member, before the member starts. Meanwhile the
+ * member takes no part in Raft, so to the cluster it is like one that is down and returns with its WAL.
+ */
+export class PeerRepair {
+  readonly #settings: MemberSettings;
+  readonly #ports: StartPorts;
+  readonly #log: RepairLog;
+  readonly #cause: DamageNote;
+  readonly #givesUp: boolean;
+  readonly #file: IntegrityFile;
+  readonly #work: FileWork;
+  /** Possible sources, each with the reason why it has provided nothing so far. */
+  readonly #sources: Map<MemberId, string>;
+  /** Undefined if every caller may be a source. */
+  readonly #allowed: readonly MemberId[] | undefined;
+  #fetch: CopyFetch | undefined;
+  #isVerifying = false;
+
+  /** @param options `others` are the known sources. With `givesUp` the repair does not wait for one indefinitely. @throws WalError. */
+  constructor(
+    settings: MemberSettings,
+    ports: StartPorts,
+    { reason, others, isComplete, givesUp }: RepairSources & Readonly<{ reason: string; givesUp: boolean }>,
+  ) {
+    this.#settings = settings;
+    this.#ports = ports;
+    this.#log = new RepairLog(settings, ports);
+    this.#cause = { ...readDamageNote(ports.files), reason };
+    this.#givesUp = givesUp;
+    this.#file = new IntegrityFile(ports.files, ports);
+    this.#work = new FileWork(settings);
+    this.#sources = new Map(others.map((member) => [member, ""]));
+    this.#allowed = isComplete ? others : undefined;
+  }
+
+  get identity(): RepairLog["identity"] {
+    return this.#log.identity;
+  }
+
+  /** What the repair is doing. It names no keys, so anybody may be told. */
+  get state(): string {
+    const source = this.#fetch?.source.toString(16);
+    if (this.#isVerifying) return `verifying the copy from member ${source}`;
+    const percent = this.#fetch?.percent;
+    return percent === undefined
+      ? "waiting for a copy from a healthy member"
+      : `${percent}% copied from member ${source}`;
+  }
+
+  condition(): IntegrityCondition {
+    const corruption = this.#cause.isRequested === true ? "" : this.#cause.reason;
+    return IntegrityCondition.create({ ...this.#file.condition(), corruption, repairState: this.state });
+  }
+
+  /** Leaves a copy for the start to install. Without a source it changes nothing. */
+  async run(network: PeerNetwork): Promise<"done" | "no-source"> {
+    const { logger, tracer, clock } = this.#ports;
+    const { reason, peers, isRequested } = this.#cause;
+    const path = this.#settings.databasePath;
+    const span = tracer?.startSpan("core.repair", { root: true, attributes: { "repair.requested": !!isRequested } });
+    const startMs = clock.monotonicMs();
+    logger.warn("repairing the database from another member", { path, reason });
+    network.receive(this.#receiver());
+    const initial = this.#settings.initialMembers.filter(({ id }) => this.#sources.has(id));
+    network.setPeers(peers ?? initial.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs })));
+    const found = await this.#findCopy(network);
+    if (found === undefined) {
+      span?.end();
+      return "no-source";
+    }
+    const source = found.source.toString(16);
+    const aside = await this.#adopt(found.copy);
+    const { sizeBytes, message } = found.copy;
+    span?.setAttributes({ "raft.peer": source, "raft.index": message.snapshot.index, "repair.bytes": sizeBytes });
+    logger.warn("repaired the database", {
+      "remote-peer-id": source,
+      "snapshot-index": message.snapshot.index,
+      size: formatGoBytes(sizeBytes),
+      took: formatGoDuration(clock.monotonicMs() - startMs),
+      ...(aside === undefined ? {} : { "set-aside": aside }),
+    });
+    await this.#file.addRepair({ reason, source, isRequested });
+    span?.end();
+    return "done";
+  }
+
+  /** @returns undefined when it gives up. */
+  async #findCopy(network: PeerNetwork): Promise<{ source: MemberId; copy: FetchedCopy } | undefined> {
+    const { clock } = this.#ports;
+    let complainAtMs = clock.monotonicMs() + patienceMs;
+    for (let pauseMs = retryMs.first; ; pauseMs = Math.min(2 * pauseMs, retryMs.max)) {
+      for (const source of this.#sources.keys()) {
+        const copy = await this.#tryCopy(source, network);
+        if (copy !== undefined) return { source, copy };
+      }
+      if (pauseMs > 2 * retryMs.first) this.#log.reachBack();
+      if (clock.monotonicMs() >= complainAtMs) {
+        this.#complain();
+        if (this.#givesUp) return undefined;
+        complainAtMs = clock.monotonicMs() + patienceMs;
+      }
+      await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+    }
+  }
+
+  async #tryCopy(source: MemberId, network: PeerNetwork): Promise<FetchedCopy | undefined> {
+    const parts = {
+      log: this.#log,
+      files: this.#ports.files,
+      work: this.#work,
+      makeRoom: (bytes: number) => this.#makeRoom(bytes),
+    };
+    const { databasePath } = this.#settings;
+    this.#fetch = new CopyFetch({ source, databasePath }, parts, { clock: this.#ports.clock, network });
+    try {
+      if (this.#allowed?.includes(source) === false) {
+        throw new Error("this member's log does not list it, so it may be left over from before --force-new-cluster");
+      }
+      const copy = await this.#fetch.run();
+      this.#isVerifying = true;
+      await this.#verify(copy);
+      return copy;
+    } catch (error) {
+      const reason = this.#isVerifying ? `its copy failed the check here: ${whyNot(error)}` : whyNot(error);
+      if (reason !== this.#sources.get(source)) {
+        this.#ports.logger.info("skipped a source for the repair", { "remote-peer-id": source.toString(16), reason });
+      }
+      this.#sources.set(source, reason);
+      this.#fetch = undefined;
+      this.#isVerifying = false;
+      return undefined;
+    }
+  }
+
+  /** In the store thread, so that liveness probes are answered meanwhile. */
+  async #verify({ path, message }: FetchedCopy): Promise<void> {
+    const { clock, logger } = this.#ports;
+    const options = { path, lock: false, storeThread: this.#settings.hasStoreThread, ...storeMemoryOf(this.#settings) };
+    // A failure of the store also rejects the scrub or the close.
+    const store = openMvcc(options, { clock, logger, meter: silentMeter, fatal: () => {} });
+    try {
+      const { index, term } = store.applied;
+      if (index !== message.snapshot.index || term !== message.snapshot.term) throw new Error("it is of another entry");
+      await store.scrub({});
+    } catch (error) {
+      if (!isProbableBug(error)) throw error; // Every copy has that record, and the rest is intact.
+    } finally {
+      await store.close();
+    }
+  }
+
+  /**
+   * Deletes damaged files only if the copy needs their space and then fits. The source has verified
+   * the copy by now.
+   */
+  async #makeRoom(sizeBytes: number): Promise<void> {
+    const { databasePath } = this.#settings;
+    let freeBytes = (await this.#ports.measureFreeBytes?.()) ?? Infinity;
+    const bytesOf = (path: string): number =>
+      databaseFilesOf(path).reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0);
+    const files = [latestDamagedPath(databasePath), databasePath]
+      .filter((path) => existsSync(path))
+      .map((path) => ({ path, bytes: bytesOf(path) }));
+    const deletableBytes = files.reduce((sum, { bytes }) => sum + bytes, 0);
+    // No writes arrive meanwhile, so a copy that takes the place of the old file needs no reserve.
+    if (freeBytes + deletableBytes < sizeBytes) throw new Error(`${formatGoBytes(sizeBytes)} do not fit on the disk`);
+    for (const { path, bytes } of files) {
+      if (freeBytes >= spaceForCopy(sizeBytes)) return;
+      this.#ports.logger.warn("deleted a damaged database to make room for its replacement", { path });
+      this.#ports.files.removeDatabase(path);
+      freeBytes += bytes;
+    }
+  }
+
+  /** A start installs the file that the WAL's snapshot record names. So a crash before that record repeats the repair, and a later one completes it. */
+  async #adopt({ path, message }: FetchedCopy): Promise<string | undefined> {
+    const { databasePath } = this.#settings;
+    await this.#work.rename(path, receivedPath(databasePath, message.snapshot.index));
+    this.#ports.files.removeDatabase(path);
+    await this.#log.continueFrom(message);
+    return this.#ports.files.setDatabaseAside();
+  }
+
+  #complain(): void {
+    const reasons = [...this.#sources].map(([member, reason]) => `${member.toString(16)}: ${reason}`);
+    const next = this.#givesUp ? "checking this member's own" : "waiting for one";
+    this.#ports.logger.error(`no healthy member provides a copy of the database; ${next}`, {
+      path: this.#settings.databasePath,
+      error: this.#cause.reason,
+      members: reasons,
+      advice: `Start the other members if they are down. ${restoreAdvice}`,
+    });
+  }
+
+  #receiver(): PeerReceiver {
+    const { member } = this.identity;
+    const claim = claimDuringRepair(directoryOf(this.#ports.files));
+    // The member list was in the database. Every member that calls can be asked on its own connection.
+    const heardFrom = (from: MemberId): void => void (this.#sources.has(from) || this.#sources.set(from, ""));
+    return {
+      origins: {
+        claim: () => encodeClaim(claim),
+        refusal: (from, text) => {
+          const theirs = decodeClaim(text);
+          if (theirs !== undefined && isConflict(claim, theirs))
+            return "its data comes from another restore or bootstrap";
+          heardFrom(from);
+          return undefined;
+        },
+      },
+      message: heardFrom,
+      linkLost: () => {},
+      snapshot: (from, header, bytes) => (from === this.#fetch?.source ? this.#fetch.accept(header, bytes) : undefined),
+      answer: async (_, question) => {
+        if (question[0] !== PeerQuestion.condition) throw new Error("it is being repaired");
+        const names = { memberId: member, memberName: this.#settings.name, version: buildVersion() };
+        return MemberCondition.encode({ ...names, integrity: this.condition() });
+      },
+    };
+  }
+}

@@ -1,0 +1,102 @@
+import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
+import { decodeMark, encodeMark, type LogMark } from "@quorate/datadir";
+import { Metadata } from "@quorate/proto";
+import { decodeEntry, decodeHardState, encodeHardState, type HardState } from "@quorate/raft";
+import { type LogReading, readLog, WalError } from "@quorate/wal";
+import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
+import type { MemberSettings } from "../member/member-options.js";
+import { openLog } from "../member/open-log.js";
+import type { StartPorts } from "./start-ports.js";
+
+/** The terms of consecutive entries. */
+type Terms = Readonly<{ firstIndex: number; terms: readonly number[] }>;
+
+/** The WAL of a member that is being repaired: which copies of the database it can continue, and how it is made to. */
+export class RepairLog {
+  readonly identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
+  readonly mark: LogMark | undefined;
+  readonly #settings: MemberSettings;
+  readonly #ports: StartPorts;
+  readonly #state: HardState;
+  #known: Terms;
+  #hasReadAll = false;
+
+  /** @throws WalError. */
+  constructor(settings: MemberSettings, ports: StartPorts) {
+    const reading = read(settings, ports, { wantsCovered: false });
+    assert(reading?.tail.state !== undefined, "a member that is repaired has taken part in a cluster");
+    const { NodeID, ClusterID } = Metadata.decode(reading.tail.metadata);
+    this.identity = { member: NodeID as MemberId, cluster: ClusterID as ClusterId };
+    this.mark = reading.tail.snapshot && decodeMark(reading.tail.snapshot);
+    this.#settings = settings;
+    this.#ports = ports;
+    this.#state = decodeHardState(reading.tail.state);
+    this.#known = termsOf(reading);
+  }
+
+  /** A copy must include this entry, because the log has only the later ones. */
+  get indexMin(): number {
+    return this.#known.firstIndex - 1;
+  }
+
+  /**
+   * Also uses the retained entries before the mark, which lowers `indexMin`. A source that has lost
+   * its quorum may lag behind the mark for ever.
+   */
+  reachBack(): void {
+    if (this.#hasReadAll) return;
+    this.#hasReadAll = true;
+    try {
+      const reading = read(this.#settings, this.#ports, { wantsCovered: true });
+      if (reading !== undefined) this.#known = termsOf(reading);
+    } catch (error) {
+      if (!(error instanceof WalError)) throw error;
+      this.#ports.logger.warn("old WAL segments cannot be used for the repair", { error: error.message });
+    }
+  }
+
+  /** Why the log cannot continue a copy. Undefined when it can. */
+  objection({ index, term }: SnapshotMessage["snapshot"]): string | undefined {
+    if (index < this.indexMin) return `its copy ends with entry ${index}, and entry ${this.indexMin} is needed`;
+    const isCommitted = index <= Math.max(this.#state.commit, this.mark?.index ?? 0);
+    const differs = (this.#termAt(index) ?? term) !== term;
+    return isCommitted && differs ? `its entry ${index} is not the one that was committed here` : undefined;
+  }
+
+  /**
+   * Makes the copy the snapshot of the log, durably. As in Raft's InstallSnapshot, later entries are kept
+   * unless the log lacks the copy's last entry or contradicts it.
+   */
+  async continueFrom({ term, snapshot }: SnapshotMessage): Promise<void> {
+    const { index } = snapshot;
+    // The copy may hold entries that were committed in a later term than this member knows of. If the member
+    // stayed in its term, it would acknowledge them to a deposed leader that has other entries at those indexes.
+    const promised = term > this.#state.term ? { term, vote: undefined } : this.#state;
+    const state = encodeHardState({ ...promised, commit: Math.max(index, this.#state.commit) as LogIndex });
+    const keepsEntries = index === this.indexMin || this.#termAt(index) === snapshot.term;
+    const { wal } = await openLog(this.#settings, this.#ports, { isWhole: false });
+    const mark = encodeMark(snapshot);
+    await new Promise<void>((done) => {
+      wal.append({ reset: keepsEntries ? undefined : mark, entries: [], state, mustSync: true }, () => {
+        if (keepsEntries) wal.saveSnapshot(mark, done);
+        else done();
+      });
+    });
+    await wal.close();
+  }
+
+  #termAt(index: number): number | undefined {
+    return index === this.mark?.index ? this.mark.term : this.#known.terms[index - this.#known.firstIndex];
+  }
+}
+
+function read(settings: MemberSettings, ports: StartPorts, options: { wantsCovered: boolean }): LogReading | undefined {
+  return readLog({ directory: settings.walDirectory, ...options }, { disk: ports.logDisk, logger: ports.logger });
+}
+
+function termsOf({ entries, tail }: LogReading): Terms {
+  return {
+    firstIndex: entries[0]?.index ?? tail.lastIndex + 1,
+    terms: entries.map(({ data }) => decodeEntry(data).term),
+  };
+}

@@ -1,0 +1,284 @@
+import { assert, type LogIndex } from "@quorate/common";
+import { encodeMigration } from "@quorate/datadir";
+import { inspectDatabase } from "@quorate/mvcc";
+import { setForeignLogAside } from "@quorate/mvcc/internal";
+import { restartingMark, restoreAdvice } from "../../features/integrity/damage-response.js";
+import { leftOverMark } from "../member/force-new-cluster.js";
+import { loadMigration } from "../../features/migration/load-migration.js";
+import { type Member, startMember } from "../member/member.js";
+import type { ConfirmForce, MemberSettings } from "../member/member-options.js";
+import { databaseBehindLog, RecoverError } from "../member/recover-error.js";
+import { askPeers } from "./ask-peers.js";
+import {
+  causeOf,
+  checkSuspect,
+  classify,
+  discardDatabase,
+  type Failure,
+  installReceived,
+  removeNote,
+} from "./database-steps.js";
+import { IntegrityFile, repairWindowDays } from "../../features/integrity/integrity-file.js";
+import { inspect, inspectLog, inspectUnlocked, isRestored, type ReadLog } from "./inspect.js";
+import { JoinSteps, type StartedMember } from "./join-steps.js";
+import { readOutdated } from "../member/outdated-log.js";
+import { PeerRepair } from "./peer-repair.js";
+import {
+  type Answer,
+  type Attempt,
+  type Findings,
+  nextStep,
+  type Outcome,
+  type StartSettings,
+  type Step,
+} from "./plan.js";
+import { type Identified, type StartHost, StartRefused } from "./host.js";
+import type { StartPorts } from "./start-ports.js";
+
+/** The tests of the plan show that no start takes this many. */
+export const stepsMax = 16;
+
+/**
+ * Starts a member: inspects its directory, takes the step that the plan names, and repeats that until the member is open.
+ * @throws WalError, MvccError, RecoverError, StartRefused, JoinRefused, and what the host throws.
+ */
+export function runStart(settings: MemberSettings, ports: StartPorts, host: StartHost): Promise<StartedMember> {
+  return new Start(settings, ports, host).run();
+}
+
+class Start {
+  readonly #ports: StartPorts;
+  readonly #host: StartHost;
+  readonly #joining: JoinSteps;
+  readonly #past: Attempt[] = [];
+  #settings: MemberSettings;
+  #failure: Failure | undefined;
+  #log: ReadLog | undefined;
+  #answer: Answer | undefined;
+  /** Who a member without a log would be. */
+  #candidate: Identified | undefined;
+  #ignoresForce = false;
+  #member: Member | undefined;
+
+  constructor(settings: MemberSettings, ports: StartPorts, host: StartHost) {
+    this.#settings = settings;
+    this.#ports = ports;
+    this.#host = host;
+    this.#joining = new JoinSteps(settings, ports, host.join);
+  }
+
+  async run(): Promise<StartedMember> {
+    while (this.#member === undefined) {
+      assert(this.#past.length < stepsMax, "a start ends");
+      const found = this.#inspect();
+      const step = nextStep(startSettingsOf(this.#settings, this.#host), found, this.#past);
+      this.#ports.logger.info("next step of the start", { step: step.kind, reason: step.reason });
+      if (step.kind === "refuse") throw this.#refusal(step);
+      const outcome = await this.#take(step, found).catch((error: unknown) => {
+        // Only the steps that read the log or the database can tell that one of them is at fault.
+        const failure = diagnosing.includes(step.kind) ? classify(error) : undefined;
+        if (failure === undefined) throw error;
+        this.#failure = failure;
+        return failure.outcome;
+      });
+      this.#past.push({ step, outcome, log: this.#log, answer: this.#answer });
+    }
+    this.#host.histories?.offer(this.#member.core.history);
+    return this.#joining.accompany(this.#member);
+  }
+
+  #inspect(): Findings {
+    const [settings, ports] = [this.#settings, this.#ports];
+    const hasTaken = (kind: Step["kind"]): boolean => this.#past.some(({ step }) => step.kind === kind);
+    if (!hasTaken("lock")) return inspectUnlocked(settings, this.#host.etcd?.find() ?? "none", ports);
+    const found = inspect(settings, ports);
+    const mayAsk = this.#host.histories !== undefined && found.database === "present" && !hasTaken("resume");
+    return { ...found, isRestored: mayAsk && isRestored(settings, ports) };
+  }
+
+  async #take(step: Exclude<Step, { kind: "refuse" }>, found: Findings): Promise<Outcome> {
+    const [settings, ports, host] = [this.#settings, this.#ports, this.#host];
+    switch (step.kind) {
+      case "convert":
+        await host.etcd?.convert();
+        return "done";
+      case "lock":
+        await host.lock();
+        setForeignLogAside(settings.databasePath, ports.logger);
+        await this.#dropForceAfterRestart();
+        await this.#dropLeftOverForce();
+        return "done";
+      case "ask":
+        if (found.log === "none") this.#candidate = await host.identify({ hasLog: false });
+        this.#answer = found.log === "none" ? this.#candidate?.hasRun : await askPeers(settings, ports, host, step);
+        return "done";
+      case "bootstrap":
+      case "enter":
+        assert(this.#candidate !== undefined, "the peers are asked before an ID is taken");
+        // A learner that an operator adds now is not to promote itself later.
+        await ports.files.ensure("joining", undefined);
+        return this.#beginAs(this.#candidate);
+      case "join":
+      case "replace":
+        return this.#beginAs(
+          await this.#joining.enroll(this.#failure?.outcome === "log-lost" ? this.#failure : undefined),
+        );
+      case "resume": {
+        const isJoining = ports.files.has("joining");
+        const identified = isJoining ? { isJoining } : (await host.identify({ hasLog: true })).settings;
+        this.#settings = { ...settings, ...identified };
+        return "done";
+      }
+      case "install":
+        await installReceived(settings, ports);
+        return "done";
+      case "check": {
+        const failure = checkSuspect(settings, ports);
+        this.#failure = failure ?? this.#failure;
+        return failure?.outcome ?? "done";
+      }
+      case "read-log":
+        this.#log = inspectLog(settings, ports);
+        return "done";
+      case "rebuild":
+        await discardDatabase(settings, causeOf(this.#failure, ports), ports);
+        return "done";
+      case "repair":
+        return this.#repair(step);
+      case "open":
+      case "force":
+        return this.#open(step);
+    }
+  }
+
+  /** A process that restarts itself for a repair still has the --force-new-cluster that it has already carried out. */
+  async #dropForceAfterRestart(): Promise<void> {
+    const { files, logger } = this.#ports;
+    const { bootstrap } = this.#settings;
+    if (bootstrap.forcesNewCluster !== true || files.read("forced") !== restartingMark) return;
+    await files.write("forced", "");
+    logger.info("ignoring --force-new-cluster: the member has restarted itself");
+    this.#ignoreForce();
+  }
+
+  /** Otherwise a supervisor's restart would bring back a second store that has just been stopped. */
+  async #dropLeftOverForce(): Promise<void> {
+    const { files, logger } = this.#ports;
+    if (files.read("forced") !== leftOverMark) return;
+    if (this.#settings.bootstrap.forcesNewCluster !== true) return void (await files.ensure("forced", undefined));
+    if (readOutdated(files)?.isSecondStore !== true) return;
+    logger.warn("ignoring --force-new-cluster: it was already set when the data directory was empty");
+    this.#ignoreForce();
+  }
+
+  #ignoreForce(): void {
+    this.#ignoresForce = true;
+    this.#settings = { ...this.#settings, bootstrap: { ...this.#settings.bootstrap, forcesNewCluster: false } };
+  }
+
+  /** The files are written before the log is created, since a member with a log does not ask again. */
+  async #beginAs({ settings, migration, hasFormat2 }: Identified): Promise<Outcome> {
+    const { files } = this.#ports;
+    this.#settings = { ...this.#settings, ...settings };
+    this.#host.createLogDirectory?.();
+    // What is there is left over from deleted data, unless a program has put it there for a migration.
+    if (this.#host.etcd !== undefined) await files.ensure("migration", encodeMigration(migration));
+    await files.ensure("logOutdated", undefined);
+    await files.ensure("format", hasFormat2 === true ? "2\n" : undefined);
+    return "done";
+  }
+
+  async #repair({ givesUp }: Extract<Step, { kind: "repair" }>): Promise<Outcome> {
+    const [log, run] = [this.#log, this.#host.repair];
+    assert(log !== undefined && run !== undefined, "a repair follows the reading of the log, and has a network");
+    const reason = causeOf(this.#failure, this.#ports);
+    const end = await run(new PeerRepair(this.#settings, this.#ports, { ...log, reason, givesUp }));
+    if (end !== "removed") return end;
+    await this.#joining.rejoinIfReplaced();
+    throw new StartRefused("removed", "it has been removed from the cluster");
+  }
+
+  async #open(step: Extract<Step, { kind: "open" | "force" }>): Promise<Outcome> {
+    const { files, logger } = this.#ports;
+    const path = this.#settings.databasePath;
+    if (this.#past.at(-1)?.outcome === "records-corrupt" || this.#past.at(-1)?.outcome === "no-source") {
+      logger.error("the database is not repaired; requests for corrupt records fail", {
+        path,
+        error: causeOf(this.#failure, this.#ports),
+        advice: restoreAdvice,
+      });
+    }
+    if (step.readsWholeLog) logger.warn("the database is built again from the log", { path });
+    const isChecked = this.#past.some(({ step: { kind } }) => kind === "check");
+    const isRenewed = this.#past.some(({ step: { kind }, outcome }) => renewing.includes(kind) && outcome === "done");
+    await removeNote({ ...step, keepsDatabase: step.kind === "open" && isChecked && !isRenewed }, this.#ports);
+    if (step.kind === "open" && !this.#ignoresForce) await files.ensure("forced", undefined);
+    if (step.kind === "open") await files.ensure("logOutdated", undefined);
+    const confirmForce: ConfirmForce = async (cluster) => {
+      const isForced = (await this.#ports.confirmForce?.(cluster)) ?? true;
+      // The plan has admitted an outdated log only for a cluster of this member alone.
+      if (isForced || !files.has("logOutdated")) return isForced;
+      throw this.#refusal({ kind: "refuse", refusal: "log-outdated", reason: "--force-new-cluster is ignored" });
+    };
+    const fatal = (error: Error): void => this.#joining.fatal(error);
+    const ports = { ...this.#ports, confirmForce, confirmMove: this.#host.confirmMove, fatal };
+    this.#member = await startMember(this.#settings, ports, step);
+    if (step.kind === "force") await files.ensure("logOutdated", undefined);
+    return "done";
+  }
+
+  #refusal({ refusal, reason }: Extract<Step, { kind: "refuse" }>): unknown {
+    const ports = this.#ports;
+    const path = this.#settings.databasePath;
+    const cause = this.#failure?.error;
+    switch (refusal) {
+      case "failure":
+        return cause ?? new Error(`the member does not start: ${reason}`);
+      case "migration-stopped":
+        return loadMigration(ports.files, ports); // It throws the reason.
+      case "log-outdated": {
+        const outdated = readOutdated(ports.files);
+        const code = outdated?.isSecondStore === true ? "recover/second-store" : "recover/log-lost";
+        return new RecoverError({ code, reason: outdated?.reason || reason });
+      }
+      case "database-without-log": {
+        const applied = inspectDatabase(path).applied.index; // It throws for a file that is no usable database.
+        return new RecoverError({ code: "recover/log-behind-database", applied, lastKept: 0 });
+      }
+      case "database-missing":
+        return databaseBehindLog(path, { applied: 0, base: ((this.#log?.firstKept ?? 1) - 1) as LogIndex });
+      case "database-corrupt":
+        return new RecoverError(
+          { code: "recover/database-damaged", path, reason: causeOf(this.#failure, ports) },
+          { cause },
+        );
+      case "repeated-repairs":
+        return new RecoverError({
+          code: "recover/repeated-repairs",
+          repairs: new IntegrityFile(ports.files, ports).recentRepairs,
+          days: repairWindowDays,
+          history: ports.files.path("integrity"),
+          reason: causeOf(this.#failure, ports),
+        });
+      default:
+        return new StartRefused(refusal, reason, this.#candidate?.settings.identity?.member);
+    }
+  }
+}
+
+const renewing: readonly Step["kind"][] = ["install", "rebuild", "repair", "replace"];
+const diagnosing: readonly Step["kind"][] = ["ask", "install", "check", "read-log", "open", "force"];
+
+function startSettingsOf(
+  { bootstrap, integrity }: MemberSettings,
+  { etcd, join, repair, clusterState }: StartHost,
+): StartSettings {
+  return {
+    migratesFromEtcd: etcd?.isAllowed ?? true,
+    join: join === undefined ? "unset" : join.urls.length === 0 ? "itself" : "others",
+    clusterState,
+    forcesNewCluster: bootstrap.forcesNewCluster === true,
+    repairsAutomatically: integrity?.isAutoRepairOn === true,
+    canReachPeers: repair !== undefined,
+  };
+}

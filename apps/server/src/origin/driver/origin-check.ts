@@ -1,0 +1,346 @@
+import type { Clock, Logger, MemberId, OriginJudge, Timer } from "@quorate/common";
+import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
+import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
+import { EntryField, type MemberState } from "@quorate/state-machine";
+import type { Progress } from "../../core/contract/progress.js";
+import { isQuorum, isQuorumWithout, listedVoters, type Voters } from "../../core/contract/quorum.js";
+import type { OtherMembers } from "../../core/peers/other-members.js";
+import type { Proposals } from "../../core/propose/proposals.js";
+import { DifferentData } from "../../failure/start-failure.js";
+import { compareData } from "./compare-data.js";
+import { decodeClaim, describeClaim, encodeClaim, type OriginClaim, type PeerHistory } from "../claim.js";
+import {
+  claimOf,
+  initialState,
+  isVerified,
+  mayRecordSnapshot,
+  type OriginEvent,
+  type OriginState,
+  type Position,
+  step,
+  type Write,
+} from "../machine.js";
+import { believesRemoval, type Call, judgeCall } from "../verdict.js";
+import { additionsOfSoleVoter } from "./sole-voter.js";
+
+/** The origin of this member's data as the start found it. */
+export type OriginRecord = Readonly<{
+  found: DataOrigin | undefined;
+  /** Ends the member, which must not vote. */
+  abandon(code: "recover/log-lost" | "recover/second-store", reason: string): void;
+}>;
+
+type OriginParts = Readonly<{
+  state: MemberState;
+  log: MemoryLog;
+  raft: RaftNode;
+  files: MemberFiles;
+  progress: Progress;
+  proposals: Proposals;
+  others: OtherMembers;
+  origin: OriginRecord;
+}>;
+type OriginPorts = Readonly<{ clock: Clock; logger: Logger; fatal: (error: Error) => void }>;
+
+/** Pause between rounds of comparisons, while clients wait and afterwards, and for a peer that differs. */
+const retryMs = { starting: 100, serving: 1000, differing: 10_000 } as const;
+
+/** What an operator does about members with different data. */
+const differentDataAdvice =
+  "Stop all members and restore each from the same snapshot file, with the same options, into an empty data " +
+  "directory. If a quorum already serves the right data, remove the member that differs instead, and add it again " +
+  "with an empty data directory. If only one member has the right data, stop all, start that one once with " +
+  "--force-new-cluster, and add the others in that way.";
+
+const secondClusterAdvice =
+  "No data was changed. Decide which side has the right data; the side that was bootstrapped again has only what was " +
+  "written since. Stop all members, and start one of the right side once with --force-new-cluster. Then move the data " +
+  "directories of all others away, and start them with --join.";
+
+const otherBranchAdvice =
+  "If it is left over from before a restore or --force-new-cluster, stop it, and move its data directory away before " +
+  "you add it again. If its side has the right data, stop this cluster instead.";
+
+const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id }) => id.toString(16));
+
+/**
+ * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
+ * their ids and logs match. There are two checks.
+ *
+ * 1. Members state the origin of their data in the peer handshake. `origin/machine.ts` says what
+ *    they state and record, and `origin/verdict.ts` what follows from a call.
+ * 2. Where origins prove nothing (imports, older releases), a restored or imported member compares
+ *    its data with each peer once. It serves when a quorum has the same data, and raises the
+ *    CORRUPT alarm for a peer that differs.
+ *
+ * A member that cannot be part of a quorum with its data fails to start.
+ */
+export class OriginCheck implements OriginJudge {
+  readonly #parts: OriginParts;
+  readonly #name: string;
+  readonly #ports: OriginPorts;
+  readonly #outcome = Promise.withResolvers<void>();
+  /** Members whose data differs, each with a sentence that says how. */
+  readonly #differing = new Map<MemberId, string>();
+  /** When each peer was last found to differ. It may have been restored again since. */
+  readonly #differedAtMs = new Map<MemberId, number>();
+  readonly #equal = new Set<MemberId>();
+  /** Members that compare their data themselves before they serve. */
+  readonly #selfChecking = new Set<MemberId>();
+  /** Differing members for which no alarm has been committed yet. */
+  readonly #unalarmed = new Set<MemberId>();
+  readonly #opened: Readonly<{ index: number; atMs: number }>;
+  #state: OriginState;
+  #timer: Timer | undefined;
+
+  constructor(parts: OriginParts, options: { name: string }, ports: OriginPorts) {
+    this.#parts = parts;
+    this.#name = options.name;
+    this.#ports = ports;
+    this.#opened = { index: parts.log.lastIndex, atMs: ports.clock.monotonicMs() };
+    const { isMigrating } = parts.state.compatibility;
+    this.#state = initialState(parts.origin.found, parts.files, {
+      isMigrating,
+      openedCommit: parts.raft.status().commit,
+    });
+  }
+
+  claim(): string {
+    return encodeClaim(this.#own());
+  }
+
+  history(): PeerHistory {
+    const { state, log } = this.#parts;
+    return {
+      cluster: state.cluster.toString(16),
+      claim: this.#own(),
+      members: idsOf(state.membership.list()),
+      removed: this.#removed(),
+      lastIndex: log.lastIndex,
+      openedIndex: this.#opened.index,
+      uptimeMs: this.#ports.clock.monotonicMs() - this.#opened.atMs,
+    };
+  }
+
+  refusal(from: MemberId, text: string | undefined): string | undefined {
+    const [own, theirs] = [this.#own(), decodeClaim(text)];
+    const objection = this.#objection(own, { from, to: this.#parts.state.member, isSameCluster: true, claim: theirs });
+    if (objection !== undefined) return objection;
+    void this.#step({ kind: "admitted", self: this.#parts.state.member.toString(16), own, theirs });
+    if (theirs?.isNew === true && this.#parts.state.membership.get(from) !== undefined) {
+      this.#selfChecking.add(from);
+      if (own.kind === "restored" && theirs.kind === "restored") this.#equals(from);
+    }
+    return undefined;
+  }
+
+  readonly mismatch: NonNullable<OriginJudge["mismatch"]> = (call) =>
+    this.#objection(this.#own(), { ...call, claim: decodeClaim(call.claim) });
+
+  /**
+   * Resolves when this member's data may be served, and rejects when it never may.
+   * @param caughtUp resolves when this member has caught up with a leader.
+   */
+  passedAfter(caughtUp: Promise<void>): Promise<void> {
+    const begin = async (): Promise<void> => {
+      this.applied();
+      if (isVerified(this.#state.record)) this.#outcome.resolve();
+      if (this.#state.record !== undefined) await this.#compareRound();
+    };
+    caughtUp.then(begin).catch(this.#ports.fatal);
+    return this.#outcome.promise;
+  }
+
+  /** Whether this member is to exit, now that a peer says that it was removed. */
+  believesRemoval(by: MemberId): boolean {
+    return believesRemoval(this.#parts.state.member, this.#own(), by);
+  }
+
+  /** The applied entries may be dropped from the log after this call. */
+  applied(): void {
+    if (this.#parts.state.compatibility.etcdReleases.length > 0) void this.#step({ kind: "met-etcd" });
+    void this.#step({ kind: "applied", position: this.#position() });
+  }
+
+  mayRecordSnapshot(at: Position["applied"]): boolean {
+    this.applied();
+    return mayRecordSnapshot(this.#state, at);
+  }
+
+  stop(): void {
+    void this.#step({ kind: "stopped" });
+    this.#timer?.cancel();
+  }
+
+  /** Carries out the verdict. @returns why the caller's origin is refused. */
+  #objection(own: OriginClaim, call: Call): string | undefined {
+    const { state, log, origin } = this.#parts;
+    const members = idsOf(state.membership.known());
+    // A forced start has expelled members before it applies their removal.
+    const removed = state.membership.isGone(call.from as MemberId) ? [call.from.toString(16)] : this.#removed();
+    const additions = additionsOfSoleVoter(state, log);
+    const added = [...idsOf(state.membership.list()), ...(additions ?? []).map((id) => id.toString(16))];
+    const { isRecovered, isFromEtcd } = this.#state;
+    const callee = { isRecovered, isFromEtcd, id: state.member, claim: own, members, added, removed };
+    const caller = `member ${this.#nameOf(call.from as MemberId)}`;
+    switch (judgeCall({ ...callee, isSoleVoter: additions?.length === 0 }, call)) {
+      case "admit":
+      case "refuse-ids":
+        return undefined;
+      case "refuse-data": {
+        const theirs = call.claim as OriginClaim;
+        const isSecond = own.kind !== "restored" && theirs.kind !== "restored";
+        const how = isSecond
+          ? "belongs to another cluster with the same IDs, because members that had lost their data were bootstrapped again"
+          : describeClaim(theirs);
+        const advice = isSecond ? secondClusterAdvice : differentDataAdvice;
+        this.#differs(call.from as MemberId, `${caller} ${how}`, advice);
+        return `${this.#explain([`${caller} ${how}`])}. ${advice}`;
+      }
+      case "refuse-branch":
+        return `${caller} has this cluster's ID, but was never added to it. ${otherBranchAdvice}`;
+      case "refuse-for-now":
+        return "the origins are compared once both members have applied their logs";
+      case "refuse-lost-log":
+        return `${caller} has run before, but its log is new`;
+      case "stop-lost-log":
+        origin.abandon("recover/log-lost", `${caller} has seen this member run, but its log is new`);
+        return `${this.#name} has lost its log`;
+      case "stop-second-store":
+        origin.abandon("recover/second-store", `${caller} counts on this member, whose log has no record of it`);
+        return `${this.#name} has lost its log`;
+    }
+  }
+
+  #removed(): string[] {
+    return [...this.#parts.state.mvcc.bucket("members_removed").keys()];
+  }
+
+  #own(): OriginClaim {
+    this.applied();
+    const { member, membership } = this.#parts.state;
+    const members = membership.list();
+    const started = idsOf(members.filter(({ clientURLs }) => clientURLs.length > 0));
+    const ids = { self: member.toString(16), listed: idsOf(members), started, removed: this.#removed() };
+    return claimOf(this.#state, this.#position(), ids);
+  }
+
+  #position(): Position {
+    return { log: this.#parts.log, applied: this.#parts.state.mvcc.applied };
+  }
+
+  /** @returns a promise, if there are files to write. It resolves when that has ended, and never rejects. */
+  #step(event: OriginEvent): Promise<void> | undefined {
+    const { state, writes } = step(this.#state, event);
+    this.#state = state;
+    return writes.length === 0 ? undefined : this.#write(writes);
+  }
+
+  async #write(writes: readonly Write[]): Promise<void> {
+    const { files } = this.#parts;
+    try {
+      for (const { file, text, isBlocking } of writes) {
+        if (isBlocking === true) files.writeNow(file, text);
+        else await files.write(file, text);
+      }
+    } catch (error) {
+      // A full disk must not end the member. The next start repeats the comparison.
+      this.#ports.logger.warn("failed to record the origin of the data", { error: String(error) });
+    }
+    void this.#step({ kind: "saved" });
+  }
+
+  async #compareRound(): Promise<void> {
+    const isStarting = !isVerified(this.#state.record);
+    if (!this.#hasQuorum() || !isStarting) await Promise.all(this.#unverified().map((peer) => this.#compare(peer)));
+    if (this.#state.isStopped) return;
+    const isServing = !isStarting || this.#hasQuorum();
+    if (isServing) {
+      this.#raiseAlarms();
+      const unverified = this.#unverified().filter((peer) => !this.#selfChecking.has(peer));
+      if (unverified.length !== this.#state.record?.unverified?.length) {
+        await this.#step({ kind: "verified", unverified });
+        if (this.#state.isStopped) return;
+      }
+      this.#outcome.resolve();
+      if (this.#unalarmed.size === 0 && unverified.every((peer) => this.#differing.has(peer))) return;
+    }
+    const delayMs = isServing ? retryMs.serving : retryMs.starting;
+    this.#timer = this.#ports.clock.after(delayMs, () => void this.#compareRound().catch(this.#ports.fatal));
+  }
+
+  #unverified(): readonly MemberId[] {
+    const listed = this.#state.record?.unverified;
+    return this.#parts.others.ids.filter((peer) => !this.#equal.has(peer) && (listed?.includes(peer) ?? true));
+  }
+
+  async #compare(peer: MemberId): Promise<void> {
+    const sinceMs = this.#ports.clock.monotonicMs() - (this.#differedAtMs.get(peer) ?? 0);
+    const isStarting = !isVerified(this.#state.record);
+    if (this.#differing.has(peer) && (!isStarting || sinceMs < retryMs.differing)) return;
+    const { state, progress, others } = this.#parts;
+    const verdict = await compareData(peer, { mvcc: state.mvcc, progress, others, clock: this.#ports.clock });
+    if (this.#state.isStopped || verdict === "unknown") return;
+    if (verdict === "equal") return this.#equals(peer);
+    const other = `member ${this.#nameOf(peer)} has different keys or revisions at the same log position`;
+    this.#ports.logger.error("found a member with different data", {
+      "remote-peer-id": peer.toString(16),
+      error: this.#explain([other]),
+      advice: differentDataAdvice,
+    });
+    this.#unalarmed.add(peer);
+    this.#differs(peer, other);
+  }
+
+  #equals(peer: MemberId): void {
+    this.#equal.add(peer);
+    this.#differing.delete(peer);
+    this.#unalarmed.delete(peer);
+  }
+
+  /** Fails the start when too few voters are left for a quorum. A member that serves goes on. */
+  #differs(peer: MemberId, how: string, advice = differentDataAdvice): void {
+    const voters = this.#voters();
+    if (!this.#parts.state.membership.known().some(({ id }) => id === peer)) return;
+    this.#equal.delete(peer);
+    this.#differing.set(peer, how);
+    this.#differedAtMs.set(peer, this.#ports.clock.monotonicMs());
+    if (!isQuorumWithout(voters, [...this.#differing.keys()])) {
+      this.#outcome.reject(new DifferentData(this.#explain([...this.#differing.values()]), advice));
+    }
+  }
+
+  #hasQuorum(): boolean {
+    return isQuorum(this.#voters(), [this.#parts.state.member, ...this.#equal]);
+  }
+
+  #voters(): Voters {
+    return listedVoters(this.#parts.state.membership.known());
+  }
+
+  /** Proposes each alarm until it is committed: a proposal may be lost with its leader. */
+  #raiseAlarms(): void {
+    const { state, proposals } = this.#parts;
+    const raised = state.alarms.list(AlarmType.CORRUPT).map(({ memberID }) => memberID);
+    for (const memberID of this.#unalarmed) {
+      if (raised.includes(memberID) || this.#selfChecking.has(memberID) || state.membership.isRemoved(memberID)) {
+        this.#unalarmed.delete(memberID);
+        continue;
+      }
+      const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
+      proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
+    }
+  }
+
+  #explain(others: readonly string[]): string {
+    const own = `this member, ${this.#name} (${this.#parts.state.member.toString(16)}), ${describeClaim(this.#own())}`;
+    return `members have different data: ${own}, but ${others.join(", and ")}`;
+  }
+
+  #nameOf(member: MemberId): string {
+    const known = this.#parts.state.membership.known().find(({ id }) => id === member);
+    const label = known?.name || known?.peerURLs[0];
+    return label === undefined ? member.toString(16) : `${label} (${member.toString(16)})`;
+  }
+}

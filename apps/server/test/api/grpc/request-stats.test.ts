@@ -1,0 +1,154 @@
+import type { LogFields } from "@quorate/common";
+import {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  type MessageCodec,
+  PutRequest,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from "@quorate/proto";
+import { encodeEntry, EntryField, rangeQueryFromWire } from "@quorate/state-machine";
+import { describe, expect, it } from "vitest";
+import type { ToCore } from "../../../src/core/contract/core-link.js";
+import { logRequestStats, notePiece } from "../../../src/api/grpc/request-stats.js";
+import { FakeUnary } from "../../support/fake-call.js";
+
+const bytes = (text: string): Uint8Array => Buffer.from(text);
+const caller = { token: undefined, certifiedName: undefined };
+const put = PutRequest.create({ key: bytes("k"), value: bytes("secret") });
+const range = RangeRequest.create({ key: bytes("a") });
+
+function propose<Message>(field: number, codec: MessageCodec<Message>, message: Message): ToCore {
+  const entry = encodeEntry(field, codec.encode(message), { proposer: 1, serial: 2 });
+  return { kind: "propose", serial: 2, caller, entry, trace: undefined };
+}
+
+function statsOf(method: string, context: ToCore | undefined, answer?: readonly Uint8Array[]): LogFields {
+  const lines: LogFields[] = [];
+  const call = new FakeUnary(`/etcdserverpb.${method}`);
+  call.context = context;
+  const logger = { write: (_level: string, _message: string, fields: () => LogFields) => lines.push(fields()) };
+  logRequestStats({ call, answer, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
+  const [fields = {}] = lines;
+  expect(fields).toMatchObject({
+    "time spent": "1.5s",
+    remote: "127.0.0.1:40000",
+    "response type": `/etcdserverpb.${method}`,
+  });
+  return {
+    request: [fields["request count"], fields["request size"]],
+    response: [fields["response count"], fields["response size"]],
+    content: fields["request content"],
+  };
+}
+
+describe("logRequestStats", () => {
+  it("tells of a put without its value", () => {
+    expect(statsOf("KV/Put", propose(EntryField.put, PutRequest, put), [new Uint8Array(26)])).toEqual({
+      request: [1, 11],
+      response: [0, 26],
+      content: 'key:"k" value_size:6',
+    });
+  });
+
+  it("counts the keys of a range whose last piece has been freed", () => {
+    const call = new FakeUnary("/etcdserverpb.KV/Range");
+    const query = rangeQueryFromWire(range);
+    call.context = { kind: "range", serial: 1, caller, query, serializable: true, trace: undefined };
+    const piece = Uint8Array.from([...new Uint8Array(1000), ...RangeResponse.encode({ count: 3000n })]);
+    notePiece(call, [piece], 0);
+    piece.buffer.transfer(0);
+    const lines: LogFields[] = [];
+    const logger = { write: (_level: string, _message: string, fields: () => LogFields) => lines.push(fields()) };
+    logRequestStats({ call, answer: undefined, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
+    expect(lines).toMatchObject([{ "response count": 3000, "response size": 1003 }]);
+  });
+
+  it("tells of a range what was asked, and how many keys there are", () => {
+    const request = RangeRequest.create({
+      key: bytes("a"),
+      rangeEnd: bytes("z"),
+      limit: 2n,
+      sortOrder: 2,
+      sortTarget: 3,
+    });
+    const query = rangeQueryFromWire(request);
+    const question: ToCore = { kind: "range", serial: 1, caller, query, serializable: true, trace: undefined };
+    const end = RangeResponse.encode(RangeResponse.create({ count: 70n }));
+    expect(statsOf("KV/Range", question, [new Uint8Array(1000), end])).toEqual({
+      request: [0, 14],
+      response: [70, 1002],
+      content: 'key:"a" range_end:"z" limit:2 sort_order:DESCEND sort_target:MOD serializable:true',
+    });
+  });
+
+  it("tells of a deletion how many keys it took", () => {
+    const question = propose(
+      EntryField.deleteRange,
+      DeleteRangeRequest,
+      DeleteRangeRequest.create({ key: bytes("a") }),
+    );
+    const answer = DeleteRangeResponse.encode(DeleteRangeResponse.create({ deleted: 3n }));
+    expect(statsOf("KV/DeleteRange", question, [answer])).toMatchObject({ request: [0, 3], response: [3, 2] });
+  });
+
+  it("tells of a transaction the side that was carried out, nested ones included", () => {
+    const inner = TxnRequest.create({ success: [{ request: { kind: "requestPut", value: put } }] });
+    const request = TxnRequest.create({
+      compare: [
+        {
+          result: 1,
+          target: 3,
+          key: bytes("c"),
+          targetUnion: { kind: "value", value: bytes("x") },
+          rangeEnd: bytes(""),
+        },
+      ],
+      success: [{ request: { kind: "requestRange", value: range } }],
+      failure: [{ request: { kind: "requestTxn", value: inner } }, { request: { kind: "requestRange", value: range } }],
+    });
+    const answer = TxnResponse.encode(TxnResponse.create({}));
+    const content =
+      'compare:<result:GREATER target:VALUE key:"c" value_size:1> success:<request_range:{key:"a"}>' +
+      ' failure:<request_txn:<compare:<> success:<request_put:<key:"k" value_size:6>> failure:<>> request_range:{key:"a"}>';
+    expect(statsOf("KV/Txn", propose(EntryField.txn, TxnRequest, request), [answer])).toMatchObject({
+      request: [2, 22],
+      content,
+    });
+    const read: ToCore = {
+      kind: "read-txn",
+      serial: 1,
+      caller,
+      request: TxnRequest.encode(request),
+      serializable: false,
+      newestRevision: undefined,
+      trace: undefined,
+    };
+    expect(statsOf("KV/Txn", read, [answer])).toMatchObject({ content });
+  });
+
+  it("describes only the beginning of long keys and long transactions", () => {
+    const value = PutRequest.create({ key: new Uint8Array(10_000).fill(0xff) });
+    const success = Array.from({ length: 100 }, () => ({ request: { kind: "requestPut" as const, value } }));
+    const { content } = statsOf("KV/Txn", propose(EntryField.txn, TxnRequest, TxnRequest.create({ success })));
+    expect(content).toMatch(/\.\.\.\(10000 bytes\)> \(68 more\)> failure:<>$/);
+    expect(String(content).length).toBeLessThan(40_000);
+  });
+
+  it("counts nothing of other calls, and of calls that failed before they were asked", () => {
+    const nothing = { request: [-1, -1], response: [-1, -1], content: "" };
+    expect(statsOf("Lease/LeaseGrant", propose(EntryField.leaseGrant, PutRequest, put), [new Uint8Array(9)])).toEqual(
+      nothing,
+    );
+    expect(statsOf("KV/Put", undefined)).toEqual(nothing);
+  });
+
+  it("tells of a write that has failed", () => {
+    expect(statsOf("KV/Put", propose(EntryField.put, PutRequest, put))).toMatchObject({
+      request: [1, 11],
+      response: [0, 0],
+    });
+  });
+});

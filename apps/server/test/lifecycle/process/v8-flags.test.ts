@@ -1,0 +1,50 @@
+import { spawnSync } from "node:child_process";
+import { expect, it } from "vitest";
+import { flagWriter, v8Features } from "../../../src/lifecycle/process/v8-flags.js";
+
+const settings = {
+  fixed: { maglevCalls: 100, turbofanCalls: 1000, youngBufferBytes: 2 ** 24 },
+  heapGrowthPercent: 35,
+  growsYoungGeneration: true,
+  runsTurbofan: true,
+  defersCompilers: false,
+  collectsInSteps: false,
+};
+
+it("knows this version of V8", () => {
+  expect(v8Features, "check the flags and decision 0061 against the new version's source").toBeDefined();
+});
+
+it("changes only four flags after the start", () => {
+  const flags: string[] = [];
+  const write = flagWriter((flag) => flags.push(flag));
+  write(settings);
+  expect(flags.splice(0)).toContain("--invocation-count-for-maglev=100");
+  write(settings);
+  expect(flags).toEqual([]);
+  const fixed = { maglevCalls: 1, turbofanCalls: 1, youngBufferBytes: 1 };
+  const paused = { runsTurbofan: false, defersCompilers: true };
+  write({ fixed, heapGrowthPercent: 20, growsYoungGeneration: false, ...paused, collectsInSteps: true });
+  expect(flags).toEqual([
+    "--heap-growing-percent=20",
+    "--semi-space-growth-factor=1",
+    "--battery-saver-mode",
+    "--minimum-invocations-before-optimization=2147483647",
+  ]);
+});
+
+it("sets flags that V8 accepts, and that pause and resume the compilers", () => {
+  const script = `
+    import { flagWriter } from "${new URL("../../../dist/lifecycle/process/v8-flags.js", import.meta.url)}";
+    const write = flagWriter();
+    const hot = (x) => JSON.stringify(x).length;
+    const callAll = Array.prototype.forEach.bind(Array(200_000).fill(1), hot);
+    console.log(JSON.stringify([{ defersCompilers: true }, { runsTurbofan: false }, {}].map((changes) => {
+      write({ ...${JSON.stringify(settings)}, ...changes });
+      callAll();
+      return %ActiveTierIsTurbofan(hot) ? "turbofan" : %ActiveTierIsMaglev(hot) ? "maglev" : "neither";
+    })));`;
+  const flags = ["--allow-natives-syntax", "--no-concurrent-recompilation", "--input-type=module"];
+  const { stdout, stderr } = spawnSync(process.execPath, [...flags, "-e", script], { encoding: "utf8" });
+  expect([stdout, stderr]).toEqual(['["neither","maglev","turbofan"]\n', ""]);
+});

@@ -1,0 +1,45 @@
+import { join } from "node:path";
+import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
+import { filesBeside } from "@quorate/datadir";
+import { describe, expect, it } from "vitest";
+import type { AskUrl } from "../../../../src/lifecycle/start/cluster/remote-cluster.js";
+import { guardRepeatedForce } from "../../../../src/lifecycle/start/cluster/repeated-force.js";
+import { scratchDirectory } from "../../process/scratch.js";
+
+const other = { id: 2n as MemberId, name: "b", peerURLs: ["http://b:2380"], clientURLs: [], isLearner: false };
+const found = { cluster: 0xc1n as ClusterId, others: [other] };
+const runningIn =
+  (cluster: string): AskUrl =>
+  async () => ({ body: '[{"id":2}]', header: () => cluster });
+const down: AskUrl = () => Promise.reject(new Error("connection refused"));
+
+function build() {
+  const files = filesBeside(join(scratchDirectory(), "db"));
+  return {
+    force: (ask: AskUrl) => guardRepeatedForce(files, { logger: silentLogger, ask })(found),
+    startAsUsual: () => files.write("forced", undefined),
+  };
+}
+
+describe("guardRepeatedForce", () => {
+  it("ignores a flag that was left on for as long as another member runs", async () => {
+    const { force } = build();
+    expect([await force(down), await force(runningIn("c1")), await force(runningIn("c1"))]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it("forces again when the other members are lost, or belong to another cluster", async () => {
+    const { force } = build();
+    expect([await force(down), await force(down), await force(runningIn("c2"))]).toEqual([true, true, true]);
+  });
+
+  it("obeys a flag that is given anew, whoever runs", async () => {
+    const { force, startAsUsual } = build();
+    expect(await force(runningIn("c1"))).toBe(true);
+    await startAsUsual();
+    expect(await force(runningIn("c1"))).toBe(true);
+  });
+});

@@ -1,0 +1,102 @@
+import { assert } from "@quorate/common";
+import { holdFiles } from "../body/file/files.js";
+import type { Body } from "../body/jobs.js";
+import { inspectDatabase, replaceDatabase } from "../offline/inspect-database.js";
+import { FileGuard } from "../body/file/file-guard.js";
+import type { MirrorPlace, MirrorState, Mvcc } from "../mvcc.js";
+import { MvccError } from "../mvcc-error.js";
+import { Store } from "./store.js";
+
+/** How the file at the store's path is opened and replaced. */
+export type StoreOpener = Readonly<{
+  /** Opens the file as it is then, or takes the body that `replaceInThread` has opened. */
+  open(found: { guard: FileGuard; isSynced: boolean; body?: Body }): Store;
+  /** Puts another file in its place without blocking the caller. Absent without a store thread. */
+  replaceInThread: ((by: string) => Promise<Body>) | undefined;
+}>;
+
+/** The copies of the database that a member makes for its peers and its backups. */
+export type Copies = Pick<Store, "backup" | "forPeer" | "checkSpaceForPeer" | "releaseFile">;
+
+/** What the server uses of a store beyond its public interface. */
+export function internalsOf(store: Mvcc): Copies & Pick<Store, "owner" | "files" | "temporaryPath"> {
+  return store as Mvcc & Store;
+}
+
+/** A store whose file can be replaced by another while those who hold it go on holding it. */
+export class ReplaceableStore {
+  readonly #path: string;
+  readonly #opener: StoreOpener;
+  readonly #guard = new FileGuard();
+  #store: Store;
+  #installing: Promise<void> | undefined;
+
+  // Every method and getter that this class lacks is that of the current file's store.
+  static {
+    for (const [name, { get, value }] of Object.entries(Object.getOwnPropertyDescriptors(Store.prototype))) {
+      if (name in ReplaceableStore.prototype) continue;
+      const member = (get ?? value) as (...args: unknown[]) => unknown;
+      function forward(this: ReplaceableStore, ...args: unknown[]): unknown {
+        return member.apply(this.#store, args);
+      }
+      const forwarded = get === undefined ? { value: forward, writable: true } : { get: forward };
+      Object.defineProperty(ReplaceableStore.prototype, name, { ...forwarded, configurable: true });
+    }
+  }
+
+  static open(path: string, opener: StoreOpener): Mvcc {
+    return new ReplaceableStore(path, opener) as ReplaceableStore & Omit<Store, keyof ReplaceableStore>;
+  }
+
+  private constructor(path: string, opener: StoreOpener) {
+    this.#path = path;
+    this.#opener = opener;
+    this.#store = opener.open({ guard: this.#guard, isSynced: false });
+  }
+
+  get mirrorPlace(): MirrorPlace {
+    return { path: this.#path, guard: this.#guard.memory };
+  }
+
+  news(seen: MirrorState): Uint8Array[] {
+    return this.#store.news(seen, this.#guard.fileNumber);
+  }
+
+  async close(): Promise<void> {
+    await this.#installing?.catch(() => {}); // told to whoever installs
+    await this.#store.close();
+  }
+
+  async install(path: string): Promise<void> {
+    assert(this.#installing === undefined, "one file is installed at a time");
+    inspectDatabase(path);
+    this.#installing = this.#install(path);
+    try {
+      await this.#installing;
+    } finally {
+      this.#installing = undefined;
+    }
+  }
+
+  /** Reads go on in the old file until it is let go of; then, in one turn, the new one is there. */
+  async #install(path: string): Promise<void> {
+    const old = this.#store;
+    await old.retire(new MvccError({ code: "mvcc/replaced" }));
+    const { open, replaceInThread } = this.#opener;
+    // Whoever closes a removed file last waits until its space is freed, which takes long for a large one.
+    const letGo = replaceInThread && holdFiles(this.#path, `${this.#path}-wal`);
+    let waiters: (() => void)[];
+    this.#guard.hold();
+    try {
+      const body = replaceInThread && (await replaceInThread(path));
+      waiters = old.release();
+      if (body === undefined) replaceDatabase({ path: this.#path, by: path });
+      this.#store = open({ guard: this.#guard, isSynced: true, ...(body && { body }) });
+      this.#guard.noteReplaced();
+    } finally {
+      this.#guard.release();
+      letGo?.();
+    }
+    for (const run of waiters) run();
+  }
+}

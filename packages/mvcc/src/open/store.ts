@@ -1,0 +1,866 @@
+import {
+  assert,
+  ByteSlab,
+  type LeaseId,
+  type LogIndex,
+  type Revision,
+  type SpanContext,
+  type Steps,
+  type Term,
+  type WaitingSteps,
+} from "@quorate/common";
+import type { Backups, CopyOrder } from "../jobs/backup.js";
+import { type FenceEdits, Fences } from "../body/format/fences.js";
+import { BlockCache } from "../cache/block-cache.js";
+import type { BlockFile } from "../cache/block-file.js";
+import { BlockGathering } from "../jobs/block-gathering.js";
+import { type Consequence, failureFault } from "../body/failures.js";
+import { DatabaseFile } from "../body/file/database-file.js";
+import { isRemoval } from "../body/file/file-identity.js";
+import type { FileGuard } from "../body/file/file-guard.js";
+import { type Body, type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
+import type { BodyReader } from "../body/query/reader.js";
+import type { Connection } from "../body/format/schema.js";
+import type { Runtime } from "../body/threads/runtime.js";
+import { BodyView } from "../read/body-view.js";
+import { Buckets } from "../head/buckets.js";
+import { type CompactionSettings, Compactions } from "../jobs/compaction.js";
+import { Flusher, type FlushSettings } from "../jobs/flusher.js";
+import { FormatUpgrade } from "../jobs/format-upgrade.js";
+import { NewsDesk } from "../mirror/news-desk.js";
+import { HashLock } from "../jobs/hash-lock.js";
+import { Scans } from "../jobs/scans.js";
+import { Head } from "../head/head.js";
+import type { HeadLayer, LayerState } from "../head/head-layer.js";
+import { readHistory } from "../read/history.js";
+import { IndexSearch } from "../read/history-search.js";
+import { type KeyRange, latin1FromBytes, textSpanOf } from "../record/key-range.js";
+import type {
+  Attachment,
+  Backup,
+  CopyOptions,
+  CopyProgram,
+  DataFormat,
+  EntryId,
+  HashKvResult,
+  HistoryBatch,
+  HistoryLimits,
+  HistoryReader,
+  HistorySearch,
+  HistorySearchLimits,
+  LiveBackup,
+  MirrorState,
+  Mvcc,
+  MvccPorts,
+  RangeCursor,
+  RangeQuery,
+  RangeResult,
+  RangeTotals,
+  RevisionReader,
+  ScrubOptions,
+  ScrubResult,
+  Snapshot,
+  StoreCopy,
+  KeyVolume,
+  StoreSize,
+  UsageOptions,
+  Write,
+  WriteOptions,
+  Written,
+} from "../mvcc.js";
+import { isPassing, MvccError } from "../mvcc-error.js";
+import { LiveBackups } from "../jobs/live-backups.js";
+import type { FileOwner } from "../owner/file-owner.js";
+import { checkReadable, type ReadBounds, readRange } from "../read/range.js";
+import { PinnedHistory } from "../read/pinned-history.js";
+import { PinnedRevision, type RevisionHost } from "../read/pinned-revision.js";
+import { unboundedMemory } from "../read/read-pace.js";
+import { type SnapshotHost, StoreSnapshot, type TracedRange } from "../read/snapshot.js";
+import { Cursor } from "../read/range-cursor.js";
+import type { ReadPool } from "../read/read-pool.js";
+import { ReadView } from "../read/read-view.js";
+import { RecentKeys } from "../cache/recent-keys.js";
+import { RecordMemory } from "../record/record-memory.js";
+import { Scheduler } from "../jobs/scheduler.js";
+import type { TransactionSpan } from "../jobs/request-spans.js";
+import type { MvccTelemetry } from "../jobs/telemetry.js";
+import { Defragmentations } from "../jobs/defragmentations.js";
+import { SizeSurveys } from "../jobs/size-surveys.js";
+import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
+import { type Deletions, deletesMany, findDeletions } from "../write/find-deletions.js";
+import type { LargeHost } from "../write/large-transaction.js";
+import { LargeWrites } from "../write/large-writes.js";
+import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "../write/write-transaction.js";
+
+/** What the store is put together from. */
+export type StoreParts = Readonly<{
+  body: Body;
+  reader: BodyReader;
+  readPool: ReadPool;
+  /** Opens another connection for the reader. */
+  connect: () => Connection;
+  guard: FileGuard;
+  runtime: Runtime;
+  owner: FileOwner;
+  telemetry: MvccTelemetry;
+  backups: Backups;
+  /** Where blocks go that have no room in memory. */
+  blockFile: BlockFile | undefined;
+  /** The file is known to be on disk as a whole. */
+  isSynced: boolean;
+  settings: FlushSettings &
+    CompactionSettings &
+    Readonly<{
+      conversionBytesMax: number;
+      transactionBytes: number;
+      blockBytesMax: number;
+      recentBytesMax: number;
+    }>;
+  ports: MvccPorts;
+  path: string;
+  /** The body cannot go on. */
+  fatal: (error: Error) => void;
+}>;
+
+type SnapshotOptions = Parameters<Mvcc["openSnapshot"]>[0];
+
+/** With more than this in the head much is being written. */
+const writingBytes = 1024 * 1024;
+
+/** The store: head, body and the work between them. */
+export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, TransactionHost, LargeHost, SnapshotHost {
+  readonly head: Head;
+  readonly view: ReadView;
+  readonly readPool: ReadPool;
+  readonly recent: RecentKeys;
+  readonly memory = new RecordMemory();
+  readonly slab = new ByteSlab();
+  readonly #parts: StoreParts;
+  readonly #fences: Fences;
+  readonly #blocks: BlockCache;
+  readonly #gathering: BlockGathering;
+  readonly #flusher: Flusher;
+  readonly #scheduler: Scheduler;
+  readonly #telemetry: MvccTelemetry;
+  #transactionSpan: TransactionSpan | undefined;
+  readonly #largeWrites: LargeWrites;
+  readonly #live: LiveBackups;
+  readonly #compactions: Compactions;
+  readonly #surveys: SizeSurveys;
+  readonly #defragmentations: Defragmentations;
+  readonly #scans: Scans;
+  readonly #upgrade: FormatUpgrade;
+  readonly #buckets: Buckets;
+  readonly #news: NewsDesk;
+  #file: DatabaseFile;
+  #oldFileFreed: Promise<void> | undefined;
+  #revision: Revision;
+  #compacted: Revision | undefined;
+  #applied: EntryId;
+  #lastSeq: number;
+  #size: BodySize;
+  #transaction: HeadTransaction | undefined;
+  #failure: Error | undefined;
+  #isClosed = false;
+  #isFindingDeletions = false;
+  /** The work that cannot be done at the moment, and why. */
+  readonly #failing = new Map<BodyJob["kind"], MvccError>();
+
+  constructor(parts: StoreParts) {
+    this.#parts = parts;
+    this.readPool = parts.readPool;
+    this.#file = new DatabaseFile(parts.path, parts.runtime.files);
+    const { state, fences, buckets, size } = parts.body.opened;
+    this.#fences = new Fences(fences);
+    this.#revision = state.revision as Revision;
+    this.#compacted = state.compactedPlusOne === 0 ? undefined : ((state.compactedPlusOne - 1) as Revision);
+    this.#applied = { index: state.appliedIndex as LogIndex, term: state.appliedTerm as Term };
+    this.#lastSeq = state.lastSeq;
+    this.head = new Head(this.#layerState(), { flushBytes: parts.settings.flushBytes, source: this });
+    this.#news = new NewsDesk(this.head);
+    this.#size = size;
+    this.#buckets = new Buckets(buckets);
+    this.#blocks = new BlockCache(
+      {
+        fences: this.#fences,
+        reader: parts.reader,
+        file: parts.blockFile,
+        want: parts.blockFile === undefined ? undefined : (at) => this.#wantBlock(at),
+      },
+      { bytesMax: parts.settings.blockBytesMax, lastSeq: this.#lastSeq },
+    );
+    this.#gathering = new BlockGathering({
+      blocks: this.#blocks,
+      isWriting: () => this.head.bytes > writingBytes,
+      wakeAfter: (delayMs, run) => this.#scheduler.after(delayMs, run),
+    });
+    this.recent = new RecentKeys(parts.settings.recentBytesMax);
+    const bodyParts = {
+      reader: parts.reader,
+      fences: this.#fences,
+      blocks: this.#blocks,
+      counts: this.head.counts,
+    };
+    const body = new BodyView(bodyParts, { revision: this.#revision, lastSeq: this.#lastSeq });
+    this.view = new ReadView({ head: this.head, recent: this.recent, body });
+    this.#setSize(size);
+    this.#telemetry = parts.telemetry;
+    this.#telemetry.showSize(size);
+    const listener = {
+      flushed: (layers: readonly HeadLayer[], result: BodyResult) => this.#takeFlushed(layers, result),
+      maintained: (workMs: number) => this.#scheduler.restAfter(workMs),
+    };
+    const { settings, ports } = parts;
+    this.#flusher = new Flusher(
+      {
+        head: this.head,
+        settings,
+        clock: ports.clock,
+        listener,
+        telemetry: this.#telemetry,
+        wake: () => this.#scheduler.pump(),
+        isCopying: () => parts.backups.isCopying || this.#live.isHolding,
+        isFileHeld: () => this.#live.isHolding,
+      },
+      state,
+      parts.isSynced,
+    );
+    const urgent = () => this.#flusher.nextWork();
+    this.#scheduler = new Scheduler(parts.body, ports, urgent, {
+      changed: (result, kind) => this.#takeChanged(result, kind),
+      failed: (kind, consequence, cause) => this.#takeFailed(kind, consequence, cause),
+      // Whoever closes a store after deleting its files has no use for the last checkpoint.
+      fatal: (cause) =>
+        this.#isClosed && isRemoval(cause)
+          ? this.fail(new MvccError({ code: "mvcc/closed" }, { cause }))
+          : parts.fatal(cause),
+    });
+    const writing = { host: this, scheduler: this.#scheduler, flusher: this.#flusher, telemetry: this.#telemetry };
+    this.#largeWrites = new LargeWrites(writing, settings, ports);
+    const { owner } = parts;
+    owner.attach({
+      usedBytes: () => (this.#size.pages - this.#size.freePages) * this.#size.pageBytes + this.#size.extremeBytes,
+      fileBytes: () => this.size().totalBytes + this.head.bytes,
+      wake: () => this.#scheduler.pump(),
+      isAwaited: (revision) => this.#compactions.isAwaited(revision) || this.#defragmentations.awaits(revision),
+    });
+    this.#live = new LiveBackups({
+      path: parts.path,
+      runtime: parts.runtime,
+      file: () => this.#file,
+      clock: ports.clock,
+      pacing: ports.pacing,
+      scheduler: this.#scheduler,
+      owner,
+      checkpointBytes: settings.checkpointBytes,
+      checkFailed: (cause) => this.#reportIfCorrupt(new MvccError(failureFault(parts.path, cause), { cause }), "copy"),
+    });
+    const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
+    const lock = new HashLock();
+    const shared = { scheduler: this.#scheduler, owner, telemetry: this.#telemetry, lock };
+    this.#surveys = new SizeSurveys(this.#scheduler, () => this.#size);
+    const rewriting = {
+      ...shared,
+      surveys: this.#surveys,
+      path: parts.path,
+      guard: parts.guard,
+      size: () => this.#size,
+    };
+    const finishedOne = (): void => {
+      if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
+    };
+    this.#compactions = new Compactions(
+      { ...rewriting, settings, ports, finishedOne, chargedBytes: () => this.chargedBytes() },
+      { finished, requested: this.#compacted },
+    );
+    const { logger } = ports;
+    this.#defragmentations = new Defragmentations({ ...rewriting, compactions: this.#compactions, logger });
+    this.#scans = new Scans({ ...shared, store: this, buckets: this.#buckets, compactions: this.#compactions });
+    const upgrading = { owner, size: () => this.#size, bytesMax: settings.conversionBytesMax };
+    this.#upgrade = new FormatUpgrade({ ...upgrading, logger, converted: () => this.#surveys.noteRemoved() });
+    for (const task of [this.#compactions, this.#gathering, this.#upgrade]) this.#scheduler.add(task);
+    if (size.slackPages === undefined && finished !== undefined) this.#surveys.noteRemoved();
+  }
+
+  get owner(): FileOwner {
+    return this.#parts.owner;
+  }
+
+  get files(): Runtime["files"] {
+    return this.#parts.runtime.files;
+  }
+
+  temporaryPath(): string {
+    return this.#parts.backups.temporaryPath();
+  }
+
+  get revision(): Revision {
+    return this.#revision;
+  }
+
+  get compactedRevision(): Revision | undefined {
+    return this.#compacted;
+  }
+
+  get applied(): EntryId {
+    return this.#applied;
+  }
+
+  get flushed(): EntryId {
+    return this.#flusher.flushed;
+  }
+
+  get durable(): EntryId {
+    return this.#flusher.durable;
+  }
+
+  get format(): DataFormat {
+    return this.#size.format;
+  }
+
+  get isConverted(): boolean {
+    return this.#size.isConverted;
+  }
+
+  get bounds(): ReadBounds {
+    return { current: this.#revision, compacted: this.#compacted };
+  }
+
+  get lastSeq(): number {
+    return this.#lastSeq;
+  }
+
+  begin(entry: EntryId, link?: SpanContext): HeadTransaction {
+    this.#checkNext(entry);
+    if (link !== undefined) {
+      this.head.active.link(link);
+      this.#transactionSpan = this.#telemetry.requests?.transaction(entry, link);
+    }
+    this.#transaction = new HeadTransaction(this, entry);
+    return this.#transaction;
+  }
+
+  *write(entry: EntryId, writes: readonly Write[], options: WriteOptions = {}): WaitingSteps<Written> {
+    let deletions: Deletions | undefined;
+    if (writes.some(deletesMany)) {
+      deletions = yield* this.#findDeletions(entry, writes);
+      if (deletions === undefined) return yield* this.#largeWrites.write(entry, writes, options);
+    }
+    const transaction = this.begin(entry, options.link);
+    let counts: number[] | undefined;
+    try {
+      counts = transaction.tryWrites(writes, this.#parts.settings.transactionBytes, deletions);
+    } finally {
+      if (counts === undefined) transaction.abort();
+    }
+    if (counts !== undefined) return { committed: transaction.commit(), counts };
+    return yield* this.#largeWrites.write(entry, writes, options);
+  }
+
+  *#findDeletions(entry: EntryId, writes: readonly Write[]): Steps<Deletions | undefined> {
+    this.#checkNext(entry);
+    this.#isFindingDeletions = true;
+    try {
+      return yield* findDeletions(this.view, writes, this.#parts.settings.transactionBytes, () => {
+        if (this.#isClosed) throw this.#failure ?? new MvccError({ code: "mvcc/closed" });
+      });
+    } finally {
+      this.#isFindingDeletions = false;
+    }
+  }
+
+  finishLarge(outcome: TransactionOutcome, edits: readonly FenceEdits[]): void {
+    const { entry, revision, lastSeq } = outcome;
+    for (const part of edits) this.#takeFenceEdits(part, lastSeq);
+    this.#news.forgetFlushes();
+    this.recent.clear(lastSeq);
+    this.head.counts.restart(revision);
+    this.view.body.revision = this.#revision = revision;
+    this.view.body.lastSeq = this.#lastSeq = lastSeq;
+    for (const change of outcome.bucketChanges) this.#buckets.apply(change, entry.index);
+    this.#flusher.noteWritten(entry, lastSeq);
+    this.#setApplied(entry);
+  }
+
+  prefetch(keys: Iterable<Uint8Array>): void {
+    this.readPool.prefetch(keys);
+  }
+
+  markApplied(entry: EntryId): void {
+    this.#checkNext(entry);
+    this.#setApplied(entry);
+  }
+
+  finish(outcome: TransactionOutcome | undefined): void {
+    this.#transaction = undefined;
+    const parent = this.#transactionSpan?.parent;
+    if (this.#transactionSpan !== undefined) {
+      this.#transactionSpan.end(outcome);
+      this.#transactionSpan = undefined;
+    }
+    if (outcome === undefined) return;
+    const { changes, bucketChanges } = outcome;
+    this.#revision = outcome.revision;
+    this.#lastSeq = outcome.lastSeq;
+    if (outcome.compact !== undefined) {
+      this.#compacted = outcome.compact;
+      this.head.active.compactions.push({ ...this.#compactions.request(outcome.compact), parent });
+      this.#flusher.noteCompaction(outcome.entry.index);
+    }
+    for (const change of bucketChanges) {
+      this.#buckets.apply(change, outcome.entry.index);
+      this.head.active.changeBucket(change);
+    }
+    let puts = 0;
+    for (const change of changes) if (change.kind === "put") puts++;
+    this.#telemetry.countChanges(puts, changes.length - puts);
+    this.#setApplied(outcome.entry);
+  }
+
+  range(query: RangeQuery, parent?: SpanContext): RangeResult {
+    if (parent !== undefined && this.#telemetry.requests !== undefined) {
+      return this.#telemetry.requests.range(this, query, parent);
+    }
+    if (query.revision !== undefined) checkReadable(query.revision, this.bounds);
+    return readRange(this.view, query, this.#readRevision(query.revision), this.#revision);
+  }
+
+  openRange(query: RangeQuery, parent?: SpanContext): RangeCursor {
+    if (parent !== undefined && this.#telemetry.requests !== undefined) {
+      return this.#telemetry.requests.openRange(this, query, parent);
+    }
+    return new Cursor(this.openSnapshot({ oldest: query.revision }), query.range, () => this.#checkReplaced());
+  }
+
+  openSnapshot({ oldest = this.#revision, memory = unboundedMemory }: SnapshotOptions = {}): Snapshot {
+    const { bounds } = this;
+    checkReadable(oldest, bounds);
+    return new StoreSnapshot(
+      this,
+      bounds,
+      { oldest, release: this.#parts.owner.hold({ kind: "reader", revision: oldest }) },
+      memory,
+    );
+  }
+
+  readAt(revision: Revision): Revision | undefined {
+    this.#checkReplaced();
+    return this.#readRevision(revision);
+  }
+
+  traced(range: TracedRange, query: RangeQuery, parent: SpanContext): Steps<RangeTotals> {
+    return this.#telemetry.requests?.steps(range, query, parent) ?? range.read(() => {});
+  }
+
+  openRevision(revision: Revision): RevisionReader {
+    checkReadable(revision, this.bounds);
+    return new PinnedRevision(this.#revisionHost(), revision, revision > (this.#compacted ?? 1));
+  }
+
+  openHistory(): HistoryReader {
+    return new PinnedHistory(this.#revisionHost(), () => this.#revision);
+  }
+
+  #revisionHost(): RevisionHost {
+    const { view, head } = this;
+    const pin = (oldest: Revision) => this.#parts.owner.hold({ kind: "reader", revision: oldest });
+    return { view, head, reader: this.#parts.reader, source: this, pin, check: () => this.#checkReplaced() };
+  }
+
+  leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {
+    return this.view.leasedKeys(lease, from === undefined ? "" : latin1FromBytes(from));
+  }
+
+  keyVolume(selection: KeyRange | LeaseId): KeyVolume {
+    return typeof selection === "bigint" ? this.view.leaseVolume(selection) : this.view.volume(textSpanOf(selection));
+  }
+
+  count(range: KeyRange, revision?: Revision): number {
+    return this.range({ range, revision, countOnly: true }).count;
+  }
+
+  history(from: Revision, limits: HistoryLimits): HistoryBatch {
+    return readHistory({ ...this.#revisionHost(), bounds: this.bounds }, from, limits);
+  }
+
+  searchHistory(range: KeyRange, from: Revision, limits: HistorySearchLimits): HistorySearch {
+    const bounds = (): ReadBounds => {
+      this.#checkReplaced();
+      return this.bounds;
+    };
+    return new IndexSearch({ ...this.#revisionHost(), bounds }, textSpanOf(range), from, limits);
+  }
+
+  recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {
+    if (revision < 1 || (this.#compacted !== undefined && revision < this.#compacted)) return undefined;
+    return this.view.recordAt(key, latin1FromBytes(key), revision);
+  }
+
+  /** @param file number of this file among those that the store has had. */
+  news(seen: MirrorState, file: number): Uint8Array[] {
+    const { averageRecordBytes, lastSeq: flushedSeq } = this.view.body;
+    const [revision, compacted, lastSeq] = [this.#revision, this.#compacted, this.#lastSeq];
+    return this.#news.newsSince(seen, { file, revision, compacted, lastSeq, flushedSeq, averageRecordBytes });
+  }
+
+  hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult> {
+    return this.#scans.hashKv(revision, parent);
+  }
+
+  hash(parent?: SpanContext): Promise<number> {
+    return this.#scans.hash(parent);
+  }
+
+  async whenCompacted(): Promise<void> {
+    const compacted = this.#compacted;
+    if (compacted === this.#compactions.finished) return this.#surveys.whenIdle();
+    await this.flush();
+    await this.#compactions.whenFinished(compacted);
+  }
+
+  size(): StoreSize {
+    return { totalBytes: this.#size.pages * this.#size.pageBytes, inUseBytes: inUseBytesOf(this.#size) };
+  }
+
+  uncompressedBytes(): number {
+    return this.size().inUseBytes + this.#size.savedBytes;
+  }
+
+  chargedBytes(): number {
+    const { totalBytes, inUseBytes } = this.size();
+    return Math.max(totalBytes, inUseBytes + this.#size.extremeBytes);
+  }
+
+  keyCount(): number {
+    return this.count({ kind: "span", start: new Uint8Array(0), end: undefined });
+  }
+
+  headBytes(): number {
+    return this.head.bytes;
+  }
+
+  isHeadFull(): boolean {
+    return this.#flusher.isHeadFull;
+  }
+
+  isDiskFull(): boolean {
+    return this.#failing.size > 0 && [...this.#failing.values()].some(({ fault }) => fault.code === "mvcc/no-space");
+  }
+
+  onHeadDrained(run: () => void): void {
+    this.#flusher.onHeadDrained(run);
+  }
+
+  attachments(): Iterable<Attachment> {
+    assert(this.applied.index === this.flushed.index, "attachments are read before anything is applied");
+    return this.#parts.reader.attachments();
+  }
+
+  bucket(name: string): ReadonlyMap<string, Uint8Array> {
+    return this.#buckets.get(name);
+  }
+
+  bucketUnchangedSince(name: string): LogIndex {
+    return this.#buckets.changedAt(name) ?? (this.#parts.body.opened.state.appliedIndex as LogIndex);
+  }
+
+  flush(): Promise<void> {
+    return this.#request(() => this.#flusher.whenFlushed(this.#applied.index));
+  }
+
+  checkpoint(): Promise<void> {
+    return this.#request(() => this.#flusher.whenDurable(this.#applied.index));
+  }
+
+  #request(begin: () => Promise<void>): Promise<void> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    const done = begin();
+    this.#scheduler.pump();
+    return done;
+  }
+
+  async backup(signal?: AbortSignal, options?: CopyOptions): Promise<Backup> {
+    await this.flush();
+    const { mayWait, purpose = mayWait === true ? "client" : "peer", client } = options ?? {};
+    return this.#backups.make({
+      ...this.#order(signal, client),
+      purpose,
+      bytes: this.size().inUseBytes + this.head.bytes,
+    });
+  }
+
+  async liveBackup(): Promise<LiveBackup | undefined> {
+    await this.flush();
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#live.open(this.#size);
+  }
+
+  /**
+   * A live backup, or else a copy. A copy is slower, but it survives any write rate and link speed,
+   * and its failure reports a corrupt database.
+   * @param options `isVerifiedFirst`: no byte may leave before the verification has ended.
+   */
+  async forPeer(signal: AbortSignal, { isVerifiedFirst }: { isVerifiedFirst: boolean }): Promise<Backup | LiveBackup> {
+    const live = this.#live.forgetUnfinished() ? undefined : await this.liveBackup();
+    try {
+      if (isVerifiedFirst) await live?.verified;
+      if (live !== undefined) return live;
+    } catch (error) {
+      this.#parts.ports.logger.warn("cannot send the database file itself; making a copy", { error: String(error) });
+    }
+    return this.backup(signal);
+  }
+
+  checkSpaceForPeer(): Promise<void> {
+    return this.owner.checkSpaceForPeer(this.size().inUseBytes + this.head.bytes);
+  }
+
+  /** The member is about to stop, and its last checkpoint must not wait for a transfer. */
+  releaseFile(): void {
+    void this.#live.close(new MvccError({ code: "mvcc/closed" }));
+  }
+
+  async copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
+    await this.flush();
+    return this.#backups.copy(program, this.#order(signal, client));
+  }
+
+  async stream(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
+    await this.flush();
+    return this.#backups.stream(program, this.#order(signal, client));
+  }
+
+  async scrub(options: ScrubOptions = {}): Promise<ScrubResult> {
+    return this.#backups.scrub(options, () => this.#scheduler.afterRunningJob());
+  }
+
+  async usage(query: UsageQuery, options: UsageOptions = {}): Promise<UsageReport> {
+    await this.flush().catch((error: unknown) => {
+      // On a full disk, the report describes what has reached the file.
+      if (!isPassing(error)) throw error;
+    });
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#scans.usage(query, this.view.body.revision, options);
+  }
+
+  upgradeFormat(): Promise<void> {
+    return this.#request(() => this.#upgrade.request());
+  }
+
+  async defragment(parent?: SpanContext): Promise<void> {
+    const compacted = this.#compacted;
+    await this.flush();
+    if (this.#failure !== undefined) throw this.#failure;
+    await this.#defragmentations.request(compacted, parent);
+    await this.#oldFileFreed;
+  }
+
+  /** @see MvccOptions.preloadBytes */
+  preload(bytesMax: number): void {
+    void this.#file.preload({ fileBytes: this.size().totalBytes, bytesMax });
+    this.readPool.notePreload(this.#file.preloading);
+  }
+
+  evictCaches(): void {
+    this.#blocks.clear();
+    this.recent.trim(0);
+    this.releasePages();
+    if (!this.owner.hasSpareThread()) this.readPool.endThreads();
+  }
+
+  cacheUse(): ReturnType<Mvcc["cacheUse"]> {
+    const blockBytes = this.#blocks.bytes + this.#blocks.largeBytes;
+    return { blockBytes, blockIndexBytes: this.#parts.blockFile?.indexBytes ?? 0, recentBytes: this.recent.bytes };
+  }
+
+  releasePages(): void {
+    if (this.#failure !== undefined) return;
+    this.head.releaseMemory();
+    this.recent.shrink();
+    this.#parts.reader.releasePages();
+    this.#scheduler.add({ nextJob: () => ({ kind: "release-pages" }), take: () => true, fail: () => {} });
+  }
+
+  /** The body can not go on: nothing is written any more, whoever waits is told. */
+  fail(error: Error): void {
+    this.#failure = error;
+    this.#scheduler.fail(error);
+    void this.#endWork(error);
+    this.owner.attach(undefined);
+  }
+
+  /** Writes nothing more and starts nothing more; whoever waits is told why. Reads are answered until `release`. Resolves when the file rests. */
+  async retire(error: MvccError): Promise<void> {
+    assert(this.#transaction === undefined, "no transaction is open when the store is replaced");
+    if (this.#failure !== undefined) throw this.#failure;
+    this.#failure = error;
+    await this.#endWork(error);
+    await this.#parts.body.close();
+  }
+
+  #endWork(error: Error): Promise<unknown> {
+    this.#largeWrites.fail(error);
+    this.#flusher.fail(error);
+    this.#scheduler.failTasks(error);
+    const isIdle = this.#scheduler.stop();
+    return Promise.all([isIdle, this.#parts.backups.stop(error), this.readPool.close(), this.#live.close(error)]);
+  }
+
+  /** Lets go of the file after `retire`. @returns those who wait for room in the head. */
+  release(): (() => void)[] {
+    this.#isClosed = true;
+    this.#blocks.close();
+    this.#parts.reader.close();
+    void this.#file.close();
+    return this.#flusher.takeDrainWaiters();
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    const closed = new MvccError({ code: "mvcc/closed" });
+    this.#largeWrites.fail(closed);
+    // Their transactions would hold the last checkpoint back.
+    const isReleased = Promise.all([this.#live.close(closed), this.#parts.backups.stop(closed)]);
+    try {
+      if (this.#failure === undefined) await this.checkpoint();
+    } catch (error) {
+      // What cannot be written for want of room is in the log, and the next start writes it.
+      if (!isPassing(error) && (error as MvccError).fault?.code !== "mvcc/closed") throw error;
+    }
+    this.#failure ??= closed;
+    this.#flusher.stop();
+    const isIdle = this.#scheduler.stop();
+    this.#scheduler.failTasks(this.#failure);
+    await Promise.all([isIdle, isReleased, this.readPool.close()]);
+    this.#parts.owner.attach(undefined);
+    this.#blocks.close();
+    // A writer that closes last checkpoints and removes SQLite's log. After a failed sync, only that log has the
+    // pages that an incomplete checkpoint has copied, and a second sync would report success.
+    if (this.#failure === closed) this.#parts.reader.close();
+    await this.#parts.body.close();
+    this.#parts.reader.close();
+    await this.#file.close();
+  }
+
+  /** @throws once the store has begun to stop. */
+  get #backups(): Backups {
+    if (this.#failure !== undefined || this.#isClosed) throw this.#failure ?? new MvccError({ code: "mvcc/closed" });
+    return this.#parts.backups;
+  }
+
+  /** A program's format is taken to be like etcd's, which is not compressed and leaves part of each page empty. */
+  #order(signal: AbortSignal | undefined, client: string | undefined): CopyOrder {
+    const bytes = 1.25 * (this.uncompressedBytes() + this.head.bytes);
+    return { purpose: "client", client, bytes, signal, whenQuiet: () => this.#scheduler.afterRunningJob() };
+  }
+
+  /** What fits into memory is soon there without help. */
+  #wantBlock(at: number): void {
+    if (this.uncompressedBytes() > this.#parts.settings.blockBytesMax) this.#gathering.want(at);
+  }
+
+  /** Outside an open transaction the newest state is the store's; inside, readers are held to the store's revision. */
+  #readRevision(asked: Revision | undefined): Revision | undefined {
+    if (this.#transaction === undefined) return asked === this.#revision ? undefined : asked;
+    return asked ?? this.#revision;
+  }
+
+  #checkReplaced(): void {
+    if (this.#isClosed && this.#failure !== undefined) throw this.#failure;
+  }
+
+  #checkNext(entry: EntryId): void {
+    assert(
+      this.#transaction === undefined && !this.#largeWrites.isBusy && !this.#isFindingDeletions,
+      "one transaction at a time",
+    );
+    assert(entry.index > this.#applied.index, "entries are applied in order, each once");
+  }
+
+  #setApplied(entry: EntryId): void {
+    this.#applied = entry;
+    this.head.active.state = this.#layerState();
+    if (this.#flusher.noteApplied()) this.#scheduler.pump();
+  }
+
+  #layerState(): LayerState {
+    return { applied: this.#applied, revision: this.#revision, compacted: this.#compacted, lastSeq: this.#lastSeq };
+  }
+
+  #takeFlushed(layers: readonly HeadLayer[], result: BodyResult): void {
+    assert(result.fenceEdits !== undefined, "a flush says what it did to the fences");
+    const { lastSeq, revision } = (layers[layers.length - 1] as HeadLayer).state;
+    this.#news.noteFlush({ fromSeq: this.view.body.lastSeq, lastSeq, revision, fenceEdits: result.fenceEdits });
+    this.#takeFenceEdits(result.fenceEdits, lastSeq);
+    for (const layer of layers) {
+      this.view.body.revision = layer.state.revision;
+      this.view.body.lastSeq = layer.state.lastSeq;
+      this.#compactions.start(layer.compactions);
+    }
+    this.recent.trim();
+  }
+
+  #takeFenceEdits(edits: FenceEdits, lastSeq: number): void {
+    this.#blocks.apply(edits, lastSeq);
+    this.#fences.apply(edits);
+    if (edits.splices.length > 0) this.#gathering.forget();
+  }
+
+  /** Tells once that the file cannot be written, and once that it can be again. Whoever waits for that is refused meanwhile. */
+  #takeFailed(kind: BodyJob["kind"], consequence: Consequence, cause: Error): MvccError {
+    const { path, ports } = this.#parts;
+    const error = new MvccError(failureFault(path, cause), { cause });
+    this.#reportIfCorrupt(error, kind);
+    if (consequence !== "again") return error;
+    if (this.#failing.size === 0) {
+      ports.logger.warn("the database cannot be written; trying again", { path, job: kind, error: cause.message });
+    }
+    this.#failing.set(kind, error);
+    void this.#live.stop(error);
+    if (kind === "compact" && error.fault.code === "mvcc/no-space") this.#flusher.noteLogFull();
+    if (error.fault.code === "mvcc/no-space") this.#defragmentations.noteDiskFull();
+    this.#flusher.refuse(error);
+    return error;
+  }
+
+  #reportIfCorrupt(error: MvccError, job: BodyJob["kind"] | "copy"): void {
+    if (error.fault.code !== "mvcc/corrupt") return;
+    const { path, ports } = this.#parts;
+    if (ports.damaged !== undefined) ports.damaged(error);
+    else ports.logger.error("the database is corrupt", { path, job, error: error.fault.reason });
+  }
+
+  /** The reader moves on after every job, so that it never holds a checkpoint back. */
+  #takeChanged(result: BodyResult, kind: BodyJob["kind"]): void {
+    if (this.#failing.delete(kind) && this.#failing.size === 0) {
+      this.#parts.ports.logger.info("the database is written again", { path: this.#parts.path });
+    }
+    this.#setSize(result.size);
+    this.#telemetry.countJob(result, kind);
+    this.#live.noteSize(result.size);
+    this.#flusher.noteSize(result.size, kind);
+    if (result.isShortOfSpace === true) this.#flusher.noteLogFull();
+    if (result.rewrite?.kind === "copied") this.#file.hold();
+    if (result.rewrite?.kind === "complete") this.#reconnect();
+    else this.#parts.reader.refresh();
+    if (result.rewrite?.kind === "failed") this.#reportIfCorrupt(new MvccError(result.rewrite.fault), kind);
+  }
+
+  #reconnect(): void {
+    this.readPool.endThreads();
+    try {
+      this.#parts.reader.reconnect(this.#parts.connect());
+    } catch (error) {
+      this.#parts.fatal(error as Error);
+    }
+    this.#oldFileFreed = this.#file.close(this.#parts.ports);
+    this.#file = new DatabaseFile(this.#parts.path, this.#parts.runtime.files);
+  }
+
+  #setSize(size: BodySize): void {
+    this.#size = size;
+    this.readPool.storeBytes = this.uncompressedBytes();
+    this.view.body.averageRecordBytes = this.uncompressedBytes() / Math.max(size.historyRows, 1);
+  }
+}

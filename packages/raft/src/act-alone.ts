@@ -1,3 +1,5 @@
+// In a cluster of two voters, the loss of either one stops all progress. An arbiter outside Raft (the server's witness)
+// can permit the survivor to "act alone": to count as a quorum by itself for the rest of one term.
 import type { Term } from "@quorate/common";
 import { advanceCommit } from "./commit.js";
 import { isVoter } from "./conf-change.js";
@@ -7,8 +9,9 @@ import { confirmReads } from "./read-index.js";
 import { broadcastCommit } from "./replicate.js";
 
 /**
- * Makes this member a quorum by itself in `term`. The host vouches that it has every committed entry, and that no
- * other member can be elected without its vote. Entries still go to all members, but only its own disk counts.
+ * Makes this member a quorum by itself in `term`. The application guarantees that this member has every committed
+ * entry, and that no other member can be elected without its vote. Entries are still sent to all members, but commit as
+ * soon as they are persisted locally.
  */
 export function actAlone(raft: RaftState, term: Term): void {
   const { role } = raft;

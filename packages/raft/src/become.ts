@@ -3,7 +3,7 @@ import { appendOwnEntries } from "./propose.js";
 import { createLeader, leaderOf, type RaftState } from "./raft-state.js";
 import type { Role } from "./role.js";
 
-/** Starts over in a term: a new term has no vote yet, and a new timeout keeps members from campaigning in step. */
+/** Enters `term`, clearing the vote if the term is new, and restarts the election timer with a new random timeout. */
 function reset(raft: RaftState, term: Term): void {
   if (raft.term !== term) {
     raft.term = term;
@@ -46,13 +46,15 @@ export function acceptLeader(raft: RaftState, leader: MemberId): void {
 
 /** A follower forgets its leader, if it has one, and may vote for another at once. Term, vote and timers stay. */
 export function forgetLeader(raft: RaftState): void {
-  // With lease-based reads the leader relies on us not to vote while its lease lasts.
+  // With lease-based reads, the leader relies on its followers not to vote while its lease lasts.
   if (raft.role.kind !== "follower" || raft.role.leader === undefined || raft.settings.reads === "lease-based") return;
   raft.outbox.events.push({ kind: "leader-forgotten", term: raft.term, leader: raft.role.leader });
   enter(raft, { kind: "follower", leader: undefined });
 }
 
-/** Term, vote and timers stay: a pre-candidate has promised nothing and disturbs nobody. @see thesis, section 9.6. */
+/**
+ * Keeps the term, vote and timers, so that a failed pre-vote does not disrupt the cluster. @see thesis, section 9.6.
+ */
 export function becomePreCandidate(raft: RaftState): void {
   assert(raft.role.kind !== "leader", "a leader does not campaign");
   enter(raft, { kind: "pre-candidate", votes: new Map() });
@@ -68,7 +70,7 @@ export function becomeCandidate(raft: RaftState, isTransfer: boolean): void {
 }
 
 /**
- * Leads the term it has won. The empty entry it begins with is what commits the entries of older terms.
+ * Becomes the leader of the current term and appends an empty entry, whose commit also commits those of older terms.
  * @see Raft paper, sections 5.4.2 and 8.
  */
 export function becomeLeader(raft: RaftState): void {

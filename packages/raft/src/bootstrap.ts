@@ -8,8 +8,9 @@ import type { RaftState } from "./raft-state.js";
 import { applyConfChange } from "./reconfigure.js";
 
 /**
- * Founds a cluster on an empty store: every founder writes the same entries of term 1, so they agree without having talked. The
- * changes take effect at once, or nobody could campaign; the host sees and applies them again.
+ * Bootstraps a cluster on empty storage. Every initial member writes the same entries of term 1, so the logs agree
+ * without communication. The changes take effect at once, because no member could campaign otherwise. The application
+ * later receives them as committed entries and applies them again.
  */
 export function bootstrap(
   raft: RaftState,
@@ -31,12 +32,12 @@ export function bootstrap(
 }
 
 /**
- * Takes up what storage holds.
+ * Restores the persisted state after a restart.
  *
- * Two things are read with care, since a commit index is stored without waiting for it, and the hard state after the entries:
- * - what is compacted or applied was committed, even if the stored commit index says less;
- * - a last entry of a later term shows that the write of that term's hard state did not come through. Nothing was promised in that
- *   term then, so its vote is free.
+ * The commit index is written without a sync, and the hard state is written after the entries. Therefore:
+ * - Compacted or applied entries count as committed, even if the stored commit index is lower.
+ * - If the last entry has a later term than the hard state, the write of that term's hard state was lost. No vote
+ *   can have been sent in that term, so the member may still vote in it.
  */
 export function recover(raft: RaftState, start: Extract<RaftStart, { kind: "restart" }>): void {
   const { log } = raft;

@@ -16,7 +16,7 @@ export type ConfigurationStep =
   | Readonly<{ kind: "enter-joint"; changes: readonly MemberChange[]; autoLeave: boolean }>
   | Readonly<{ kind: "leave-joint" }>;
 
-/** `renewed`: members that were unknown before, or removed and added again: nothing is known about their logs. */
+/** `renewed` lists the members that were added, or removed and added again. The leader resets their progress. */
 export type ConfigurationResult =
   | Readonly<{ kind: "changed"; confState: ConfState; renewed: readonly MemberId[] }>
   | Readonly<{ kind: "refused"; reason: InvalidConfChange }>;
@@ -123,7 +123,7 @@ function finish(draft: Draft, autoLeave: boolean): ConfigurationResult {
 }
 
 function applyMemberChange(draft: Draft, change: MemberChange): void {
-  // 0 is nobody: older hosts used it to make a change do nothing.
+  // As in etcd, member ID 0 marks a change that has no effect.
   if (change.member === 0n) return;
   switch (change.kind) {
     case "add-voter":
@@ -150,7 +150,7 @@ function addVoter(draft: Draft, member: MemberId): void {
   draft.voters.add(member);
 }
 
-/** A voter of the outgoing half still votes: it becomes a learner when that half goes, so that no id is both at once. */
+/** An outgoing voter becomes a learner only when the joint configuration is left, so that no member is both at once. */
 function addLearner(draft: Draft, member: MemberId): void {
   welcome(draft, member);
   if (draft.learners.has(member)) return;
@@ -176,8 +176,8 @@ function welcome(draft: Draft, member: MemberId): void {
 }
 
 /**
- * Builds the configuration that a snapshot or a store describes by the same rules as changes of it, so that one that no sequence
- * of changes can reach is noticed.
+ * Rebuilds a configuration from a snapshot or from storage by replaying it as a sequence of changes. This detects a
+ * configuration that no valid changes can produce.
  */
 export function restoreConfiguration(confState: ConfState): ConfState {
   const add = (kind: MemberChange["kind"], members: readonly MemberId[]): MemberChange[] =>

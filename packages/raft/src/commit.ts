@@ -5,10 +5,10 @@ import { releaseWaitingReads } from "./read-index.js";
 import type { Leader } from "./role.js";
 
 /**
- * Moves a leader's commit index to what a quorum has, if the entry there is of its own term: an older one could still be
- * overwritten, however many have it.
- * @param by whose acknowledgement this follows.
- * @returns true when it moved; the caller tells the others.
+ * Advances the leader's commit index to the highest index that a quorum has, if that entry is of the current term. An
+ * entry of an older term could still be overwritten, however many members have it.
+ * @param by the member whose acknowledgement caused this call.
+ * @returns true if the index advanced. The caller then notifies the followers.
  * @see Raft paper, section 5.4.2 and figure 8.
  */
 export function advanceCommit(raft: RaftState, leader: Leader, by: MemberId | undefined): boolean {

@@ -1,8 +1,8 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 
 /**
- * Who is in the cluster. In a joint configuration `votersOutgoing` is not empty and a decision needs a majority of both halves.
- * Inside the core every list is ascending.
+ * The membership of the cluster. In a joint configuration `votersOutgoing` is not empty, and a decision needs a
+ * majority of both halves. This package keeps every list in ascending order.
  * @see Ongaro, Consensus: Bridging Theory and Practice, chapter 4.
  */
 export type ConfState = Readonly<{
@@ -15,16 +15,18 @@ export type ConfState = Readonly<{
   autoLeave: boolean;
 }>;
 
-/** One change of one member. "update" changes nothing for the core: it carries new attributes for the host. */
+/** A change of one member. Raft ignores "update", which carries new member attributes for the application. */
 export type MemberChange = Readonly<{ kind: "add-voter" | "add-learner" | "remove" | "update"; member: MemberId }>;
 
 /**
- * How a change of several members goes through a joint configuration. "auto": jointly only when more than one operation asks for
- * it, and left by itself. "implicit": always jointly, left by itself. "explicit": always jointly, left by a later empty change.
+ * Whether a change uses a joint configuration, and how that is left.
+ * - "auto": joint only for more than one operation; left automatically.
+ * - "implicit": always joint; left automatically.
+ * - "explicit": always joint; left when the application proposes an empty change.
  */
 export type ConfChangeTransition = "auto" | "implicit" | "explicit";
 
-/** A proposed change of the configuration. `context` belongs to the host and travels in the entry. */
+/** A proposed configuration change. `context` is opaque application data that is stored in the entry. */
 export type ConfChange =
   | Readonly<{ version: 1; change: MemberChange; context: Uint8Array }>
   | Readonly<{
@@ -35,12 +37,12 @@ export type ConfChange =
       context: Uint8Array;
     }>;
 
-/** Where a snapshot stands: the last entry it covers and the configuration as of that entry. */
+/** The last entry that a snapshot covers, and the configuration as of that entry. */
 export type SnapshotMetadata = Readonly<{ index: LogIndex; term: Term; confState: ConfState }>;
 
 /**
- * A copy of the state machine in place of all entries up to `index`. The bytes are the host's business: `data` is a short
- * description or the copy itself, as the host likes.
+ * A copy of the state machine that replaces all entries up to `index`. `data` is opaque to Raft: it may be the state
+ * itself or a reference to it.
  */
 export type Snapshot = SnapshotMetadata & Readonly<{ data: Uint8Array }>;
 
@@ -63,12 +65,12 @@ export function isVoter(confState: ConfState, member: MemberId): boolean {
   return confState.voters.includes(member) || confState.votersOutgoing.includes(member);
 }
 
-/** True when the member is served by leaders: voters of both halves and learners. */
+/** True for voters of either half and for learners. */
 export function isMember(confState: ConfState, member: MemberId): boolean {
   return isVoter(confState, member) || confState.learners.includes(member);
 }
 
-/** Everybody a leader serves, ascending. */
+/** All voters and learners, in ascending order. */
 export function membersOf(confState: ConfState): readonly MemberId[] {
   return ascending([...confState.voters, ...confState.votersOutgoing, ...confState.learners]);
 }

@@ -7,8 +7,8 @@ import { isPromotable, leaderOf, type RaftState } from "./raft-state.js";
 import { broadcastAppend } from "./replicate.js";
 
 /**
- * The election timeout has passed. A member that cannot apply lets the first timeout go by, so that
- * a healthy member wins if one can. Then it campaigns, because it may have the only log that can win.
+ * Handles an election timeout. A member whose apply is stalled skips the first timeout, so that a healthy member wins
+ * if one can. It campaigns at the next timeout, because it may have the only log that can win.
  */
 export function electionTimedOut(raft: RaftState): void {
   const hadLeader = leaderOf(raft) !== undefined;
@@ -19,7 +19,10 @@ export function electionTimedOut(raft: RaftState): void {
   }
 }
 
-/** Starts an election if this member may. A transfer never asks first: its leader wants to go. */
+/**
+ * Starts an election if this member is eligible. A leadership transfer skips the pre-vote, since the leader requested
+ * it.
+ */
 export function startElection(
   raft: RaftState,
   isTransfer: boolean,
@@ -43,7 +46,10 @@ export function startElection(
 
 const scanBytes = 1_048_576;
 
-/** A member that has not applied a committed change would count the quorum of a configuration that is gone. */
+/**
+ * A member with an unapplied committed conf change must not campaign: it would count votes by an outdated
+ * configuration.
+ */
 function hasUnappliedConfChange(raft: RaftState): boolean {
   const { log } = raft;
   const end = log.committed + 1;
@@ -64,7 +70,7 @@ function campaign(raft: RaftState, kind: "pre-vote" | "vote" | "transfer"): void
   const { outbox } = raft;
   for (const voter of votersOf(raft.confState)) {
     if (voter === raft.id) {
-      // The own vote counts when it is stored, like everybody's.
+      // Like any other vote, the candidate's own vote counts only once it is persisted.
       const after = outbox.sendAfterPersist.length;
       outbox.own.push({ kind: kind === "pre-vote" ? "pre-vote" : "vote", term, after });
     } else if (kind === "pre-vote") {
@@ -76,8 +82,8 @@ function campaign(raft: RaftState, kind: "pre-vote" | "vote" | "transfer"): void
 }
 
 /**
- * Answers a request of this term, or for a pre-vote of a later one. Learners answer too: the one who asks may know a newer
- * configuration in which they vote.
+ * Responds to a vote request of this term, or to a pre-vote request of a later one. Learners respond too, because the
+ * candidate may know a newer configuration in which they are voters.
  * @see Raft paper, sections 5.2 and 5.4.1; thesis, section 9.6.
  */
 export function answerVoteRequest(
@@ -103,7 +109,7 @@ export function answerVoteRequest(
   raft.outbox.events.push(isGranted ? event : { ...event, refusal });
 }
 
-/** A vote for or against this member, its own included. Only the first one of each counts. */
+/** Records a vote for or against this member, including its own. Only the first vote of each voter counts. */
 export function countVote(
   raft: RaftState,
   from: MemberId,
@@ -124,7 +130,7 @@ export function countVote(
 }
 
 export function takeOffice(raft: RaftState): void {
-  // A candidate that was removed while votes were on their way has won an election of others.
+  // A candidate that was removed from the cluster while the votes were in flight must not lead.
   if (!isMember(raft.confState, raft.id)) {
     becomeFollower(raft, raft.term, undefined);
     return;

@@ -5,8 +5,9 @@ import type { Entry } from "./entry.js";
 const slackMin = 1024;
 
 /**
- * A run of entries with consecutive indexes that grows at its end and shrinks at both ends. Dropping from the front costs what is
- * dropped, not what stays: slots are freed at once and the array moves when more than half of it is free.
+ * A deque of entries with consecutive indexes, which grows at the end and shrinks at both ends. Dropping from the front
+ * takes amortized time proportional to the dropped entries: their slots are cleared at once, and the array is copied
+ * only when more than half of it is unused.
  */
 export class EntryWindow {
   #slots: (Entry | undefined)[] = [];
@@ -32,7 +33,7 @@ export class EntryWindow {
     return this.#slots.length - this.#head;
   }
 
-  /** The entry at `index`, or undefined outside the run. */
+  /** The entry at `index`, or undefined outside the window. */
   at(index: LogIndex): Entry | undefined {
     const offset = index - this.#first;
     return offset < 0 ? undefined : this.#slots[this.#head + offset];
@@ -43,7 +44,7 @@ export class EntryWindow {
     this.#slots.push(entry);
   }
 
-  /** Entries from `from` up to and without `end`; both must lie within the run. */
+  /** The entries in [from, end), which must lie within the window. */
   slice(from: LogIndex, end: LogIndex): readonly Entry[] {
     assert(from >= this.#first && end <= this.end, "a slice lies within the run of entries");
     const start = this.#head + from - this.#first;

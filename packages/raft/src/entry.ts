@@ -1,15 +1,15 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 
-/** The place of an entry together with the term in which a leader made it. Two logs that agree here agree on all before it. */
+/** Identifies an entry. Two logs that contain the same index and term are identical up to that entry. */
 export type EntryId = Readonly<{ index: LogIndex; term: Term }>;
 
-/** What an entry carries: bytes of the host ("normal", empty for a new leader's first entry) or a change of the members. */
+/** "normal" entries hold application data (none in a new leader's first entry). The others hold a membership change. */
 export type EntryKind = "normal" | "conf-change" | "conf-change-v2";
 
 /** One entry of the replicated log. `data` is never changed by either side once handed over. */
 export type Entry = Readonly<{ index: LogIndex; term: Term; kind: EntryKind; data: Uint8Array }>;
 
-/** An entry that a leader has not given its place yet. `proposalId` is the caller's own number and never leaves the member. */
+/** An entry that has no index and term yet. `proposalId` is chosen by the caller and is never sent to other members. */
 export type ProposedEntry = Readonly<{ kind: EntryKind; data: Uint8Array; proposalId?: number | undefined }>;
 
 /** What must survive a crash besides the entries. `vote` is the member that has this term's vote. */

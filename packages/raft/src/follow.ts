@@ -5,7 +5,7 @@ import { installRestoredConfiguration } from "./install-configuration.js";
 import { RaftError } from "./raft-error.js";
 import type { RaftState } from "./raft-state.js";
 
-/** Entries of the leader. Every append gets an answer, which goes out when the entries are stored. @see Raft paper, figure 2. */
+/** Handles AppendEntries. The response is sent once the entries are persisted. @see Raft paper, figure 2. */
 export function receiveAppend(
   raft: RaftState,
   from: MemberId,
@@ -27,7 +27,7 @@ export function receiveAppend(
   acknowledge(raft, from, last);
 }
 
-/** Adds what is missing. Entries that are there already stay: a late, shorter append must not cut what came after it. */
+/** Appends only the entries that the log lacks, because a delayed, shorter append must not truncate later entries. */
 function takeEntries(raft: RaftState, entries: readonly Entry[]): void {
   const { log } = raft;
   const first = entries.findIndex((entry) => !log.has(entry));
@@ -42,7 +42,10 @@ function acknowledge(raft: RaftState, to: MemberId, index: LogIndex): void {
   raft.outbox.sendOncePersisted(raft.id, to, { kind: "append-response", term: raft.term, index, rejection: undefined });
 }
 
-/** Says where the logs may agree, so that the leader needs one probe per term that differs. @see Raft paper, end of section 5.3. */
+/**
+ * Rejects an append with a hint, so that the leader needs only one probe per divergent term. @see Raft paper, end of
+ * section 5.3.
+ */
 function reject(raft: RaftState, to: MemberId, previous: EntryId): void {
   const { log } = raft;
   const start = Math.min(previous.index, log.lastIndex) as LogIndex;
@@ -58,7 +61,7 @@ function commitTo(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * A sign of life. It carries no more than we are known to have, so its commit index is ours too.
+ * Handles a heartbeat. The leader caps its commit index at this follower's match index, so it is safe to adopt.
  * @throws RaftError "raft/log-lost" when storage has lost entries that were acknowledged.
  */
 export function receiveHeartbeat(
@@ -73,7 +76,7 @@ export function receiveHeartbeat(
   raft.outbox.send(raft.id, from, { kind: "heartbeat-response", term: raft.term, read: heartbeat.read });
 }
 
-/** A copy of the state in place of entries that the leader has no more. @see Raft paper, section 7. */
+/** Handles InstallSnapshot, which replaces entries that the leader has compacted. @see Raft paper, section 7. */
 export function receiveSnapshot(raft: RaftState, from: MemberId, snapshot: Snapshot): void {
   const { log, outbox, term } = raft;
   const { index, confState } = snapshot;

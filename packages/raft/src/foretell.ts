@@ -1,13 +1,17 @@
+// Early commit saves one round trip for a forwarded proposal. Normally the follower acknowledges the entry and then
+// waits for the new commit index. If that follower's acknowledgement is the only one that a quorum still lacks, the
+// leader sends the higher commit index in advance. This is safe because a follower applies only entries that it has
+// persisted, and at that point the entry is on a quorum.
 import type { LogIndex, MemberId } from "@quorate/common";
 import { jointCommitted } from "./quorum.js";
 import { hasCommittedInTerm, type RaftState } from "./raft-state.js";
 import type { Leader } from "./role.js";
 
 /**
- * How far the log is committed, as far as a member has to know. One that waits for what it has passed on is told ahead: what a quorum has together
- * with this member is committed as soon as it has stored that itself, which is when it applies it. Its answer would only come back as this news.
+ * Returns the commit index to send to `member`. If the member waits for a proposal that it forwarded, this is the index
+ * that will be committed once the member has persisted all entries sent to it.
  *
- * Older entries than those of this term say nothing, however many have them, so one of this term has to be committed before.
+ * Entries of older terms cannot be committed by counting replicas, so an entry of this term must be committed first.
  * @see Raft paper, section 5.4.2.
  */
 export function commitFor(raft: RaftState, leader: Leader, member: MemberId): LogIndex {
@@ -16,13 +20,13 @@ export function commitFor(raft: RaftState, leader: Leader, member: MemberId): Lo
   if (progress === undefined || progress.awaited <= committed || progress.state !== "replicate") return committed;
   if (!hasCommittedInTerm(raft)) return committed;
   const sent = (progress.next - 1) as LogIndex;
-  // A leader refuses a change of the members while it has not applied the one before: nobody may hear that it is done any sooner.
+  // The leader rejects a conf change until it has applied the previous one, so a conf change is never committed early.
   const last = leader.pendingConfIndex > committed ? Math.min(sent, leader.pendingConfIndex - 1) : sent;
   const reachedBy = (voter: MemberId): LogIndex => (voter === member ? sent : leader.matchOf(voter));
   return Math.max(Math.min(jointCommitted(raft.confState, reachedBy), last), committed) as LogIndex;
 }
 
-/** What a read of now has to see: all that anybody may know to be committed. */
+/** The index that a linearizable read must wait for. It includes early commits, which a follower may have applied. */
 export function readIndexOf({ log, foretold }: RaftState): LogIndex {
   return Math.max(log.committed, foretold) as LogIndex;
 }

@@ -12,7 +12,10 @@ type Inflight = { last: LogIndex; bytes: number };
 export class Inflights {
   readonly #limits: InflightLimits;
   #sent: Inflight[] = [];
-  /** Where the oldest is: what lies before is freed in lumps, so that freeing one does not move the rest. */
+  /**
+   * Position of the oldest inflight. The slots before it are removed in bulk, so that freeing one does not shift the
+   * array.
+   */
   #head = 0;
   #bytes = 0;
 
@@ -34,7 +37,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Everything up to `index` has arrived. */
+  /** Frees the appends up to `index`, which the follower has acknowledged. */
   freeUpTo(index: LogIndex): void {
     while (this.#head < this.#sent.length) {
       const oldest = this.#sent[this.#head] as Inflight;

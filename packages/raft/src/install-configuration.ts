@@ -10,7 +10,7 @@ export function installConfiguration(raft: RaftState, confState: ConfState): voi
   raft.outbox.events.push({ kind: "configuration-changed", confState });
 }
 
-/** As `installConfiguration` for one that came from outside: it is checked first. */
+/** Validates and installs the configuration of a snapshot. */
 export function installRestoredConfiguration(raft: RaftState, confState: ConfState): void {
   installConfiguration(raft, restoreConfiguration(confState));
 }

@@ -10,7 +10,7 @@ import { confirmReads } from "./read-index.js";
 import { broadcastCommit, broadcastForetold, sendAppend, sendEntries } from "./replicate.js";
 import type { Leader } from "./role.js";
 
-/** An answer to an append. @see Raft paper, section 5.3. */
+/** Handles a response to AppendEntries. @see Raft paper, section 5.3. */
 export function receiveAppendResponse(
   raft: RaftState,
   leader: Leader,
@@ -24,7 +24,7 @@ export function receiveAppendResponse(
   else retreat(raft, leader, { member: from, progress, rejected: answer.index, ...answer.rejection });
 }
 
-/** Looks for the place where the logs agree, skipping every index at which they cannot. */
+/** Lowers the follower's next index after a rejection, skipping every index at which the logs cannot match. */
 function retreat(
   raft: RaftState,
   leader: Leader,
@@ -58,7 +58,7 @@ function acceptAppend(
   if (before === "probe") progress.becomeReplicate();
   else if (before === "replicate") progress.inflights.freeUpTo(index);
   else if (progress.match + 1 >= raft.log.firstIndex) {
-    // Whatever became of the snapshot, what the member has now connects to our log.
+    // The follower can continue from the leader's log, whether or not the snapshot arrived.
     progress.becomeProbe();
     progress.becomeReplicate();
   }
@@ -69,12 +69,12 @@ function acceptAppend(
     broadcastForetold(raft, leader);
   }
   if (member === raft.id) return;
-  // Several messages' worth may have become sendable, and only an answer like this one gets us here.
+  // The acknowledgement may have freed capacity for several appends, and no other event would send them.
   while (sendEntries(raft, leader, member)) {}
   if (member === leader.transferee && progress.match === raft.log.lastIndex) sendTimeoutNow(raft, member);
 }
 
-/** Tells the one who is to take over to campaign now. */
+/** Tells the target of a leadership transfer to campaign now. */
 export function sendTimeoutNow(raft: RaftState, to: MemberId): void {
   raft.outbox.send(raft.id, to, { kind: "timeout-now", term: raft.term });
 }
@@ -93,13 +93,13 @@ export function receiveHeartbeatResponse(
   const progress = leader.progress.get(from);
   if (progress === undefined) return;
   progress.isActive = true;
-  // What was sent may have been lost; the window, if it is full, lets one empty append through, whose answer frees it.
+  // Earlier appends may have been lost. Even with full inflights one empty append is sent, and its response frees them.
   progress.resume();
   if (progress.match < raft.log.lastIndex || progress.state === "probe") sendAppend(raft, leader, from);
   if (read !== undefined) confirmReads(raft, leader, from, read);
 }
 
-/** The network believes that something for `peer` got lost: find out where it stands before more is streamed. */
+/** The transport reports that a message to `peer` may be lost. Probes the peer before replicating further. */
 export function noteUnreachable(raft: RaftState, peer: MemberId): void {
   const progress = raft.role.kind === "leader" ? raft.role.progress.get(peer) : undefined;
   if (progress?.state !== "replicate") return;
@@ -114,7 +114,10 @@ export function noteEntriesLoaded(raft: RaftState, peer: MemberId): void {
   while (sendEntries(raft, role, peer)) {}
 }
 
-/** What became of a snapshot. Nothing is sent before the next sign of life, which tells whether it has been applied. */
+/**
+ * Records the outcome of a snapshot transfer. Appends pause until the next response, which shows whether it was
+ * applied.
+ */
 export function noteSnapshotStatus(
   raft: RaftState,
   { peer, isDelivered, index }: Readonly<{ peer: MemberId; isDelivered: boolean; index?: LogIndex | undefined }>,
@@ -128,7 +131,7 @@ export function noteSnapshotStatus(
   reportChange(raft, peer, progress, "snapshot");
 }
 
-/** A leader that a quorum has not answered for an election timeout makes way. @see thesis, section 6.2. */
+/** Steps down if no quorum has responded within an election timeout. @see thesis, section 6.2. */
 export function checkQuorum(raft: RaftState, leader: Leader): void {
   const voters = votersOf(raft.confState);
   const isHeard = (voter: MemberId): boolean => voter === raft.id || leader.progress.get(voter)?.isActive === true;

@@ -3,10 +3,12 @@ import type { Snapshot } from "./conf-change.js";
 import type { Entry } from "./entry.js";
 
 /**
- * The entries that the driver has stored, read by the core without waiting. It holds what `persist` requests brought at the latest
- * when their `done` is stepped; sooner does no harm, since the core prefers what it holds itself.
- * What may go wrong: nothing. Entries that are not in memory any more are "compacted"; followers that need them get a snapshot,
- * unless the driver has `CompactedEntries`.
+ * Synchronous access to the entries that the driver has persisted (`Storage` in etcd's Raft). The entries of a
+ * `persist` request must be readable by the time its `done` is stepped. Adding them sooner is harmless, because the
+ * unstable log takes precedence.
+ *
+ * Reads must not fail. Entries that are no longer in memory count as compacted, and a follower that needs them gets a
+ * snapshot unless the driver provides `CompactedEntries`.
  */
 export interface RaftLogSource {
   /** The lowest index whose entry can be read; one above the last when there is none. */
@@ -19,7 +21,7 @@ export interface RaftLogSource {
    * @throws RaftError "raft/compacted", "raft/unavailable".
    */
   entries(from: LogIndex, end: LogIndex, maxBytes: number): readonly Entry[];
-  /** A snapshot to send to a follower that needs what is compacted. Undefined: not now, ask again later. */
+  /** A snapshot for a follower that needs compacted entries, or undefined if none is available yet. */
   snapshot(): Snapshot | undefined;
 }
 

@@ -5,9 +5,9 @@ import { EntryWindow } from "./entry-window.js";
 import type { RaftLogSource } from "./log-source.js";
 import { RaftError } from "./raft-error.js";
 
-/** What a `MemoryLog` begins with: what a restart recovered. */
+/** The initial contents of a `MemoryLog`, as recovered at a restart. */
 export type MemoryLogOptions = Readonly<{
-  /** The last entry that is covered by a snapshot or by the applied state and not kept. Absent: nothing was ever there. */
+  /** The last compacted entry, which a snapshot or the applied state covers. Absent if the log starts at index 1. */
   base?: EntryId;
   /** Consecutive entries after `base`. */
   entries?: readonly Entry[];
@@ -48,7 +48,7 @@ export class MemoryLog implements RaftLogSource {
     return this.#entries.length;
   }
 
-  /** What the entries held weigh, by `entryBytes`. */
+  /** The total size of the entries, by `entryBytes`. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -17,7 +17,7 @@ export type OutboxContents = Readonly<{
   events: readonly RaftEvent[];
 }>;
 
-/** Everything a core has to say since the last Ready, in the order in which it came up. */
+/** Collects the messages, read states, rejections and events for the next `Ready`, in order. */
 export class Outbox {
   sendNow: Envelope[] = [];
   sendAfterPersist: Envelope[] = [];
@@ -26,7 +26,7 @@ export class Outbox {
   refused: RaftFault[] = [];
   events: RaftEvent[] = [];
 
-  /** True when there are messages or read states: those call for a Ready, while refusals and events ride along. */
+  /** True if there are messages or read states. Rejections and events alone do not require a `Ready`. */
   get hasWork(): boolean {
     return (
       this.sendNow.length > 0 || this.sendAfterPersist.length > 0 || this.own.length > 0 || this.readStates.length > 0
@@ -50,7 +50,7 @@ export class Outbox {
     return fault;
   }
 
-  /** Hands everything over. What is handed out is never touched again, so an empty list is one that nobody can fill. */
+  /** Returns and clears the contents. An empty list is reused, so the caller gets a shared frozen one in its place. */
   take(): OutboxContents {
     const { sendNow, sendAfterPersist, own, readStates, refused, events } = this;
     if (sendNow.length > 0) this.sendNow = [];

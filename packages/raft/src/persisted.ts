@@ -6,7 +6,7 @@ import { propose } from "./propose.js";
 import type { OwnPromise, Persisted } from "./raft-input.js";
 import type { RaftState } from "./raft-state.js";
 
-/** A write is durable: what this member promised itself counts now, and the log knows what is stored. */
+/** Handles a completed write: counts this member's own votes and acknowledgements, and marks the entries as stable. */
 export function receivePersisted(raft: RaftState, persisted: Persisted): void {
   const { own } = persisted;
   for (let i = 0; i < own.length; i++) {
@@ -16,8 +16,8 @@ export function receivePersisted(raft: RaftState, persisted: Persisted): void {
     if (promise.kind === "append" && next?.kind === "append" && next.term === promise.term) continue;
     keepOwnPromise(raft, promise);
   }
-  // A term that has ended since says nothing about entries: they may be others with the same place by now. A snapshot is
-  // committed, so nothing can have taken its place.
+  // If the term has changed since the write was issued, its entries may have been overwritten (see `Persisted`). A
+  // snapshot is committed, so it cannot have been replaced.
   if (persisted.upTo !== undefined && persisted.issuedInTerm === raft.term) raft.log.unstable.confirm(persisted.upTo);
   if (persisted.snapshot !== undefined) {
     raft.log.unstable.confirmSnapshot(persisted.snapshot);
@@ -42,7 +42,9 @@ function keepOwnPromise(raft: RaftState, promise: OwnPromise): void {
   }
 }
 
-/** The host has applied everything up to `index`. */
+/**
+ * Records that the application has applied all entries up to `index`, and leaves a joint configuration if that is due.
+ */
 export function noteApplied(raft: RaftState, index: LogIndex): void {
   const { log, role } = raft;
   const applied = Math.max(index, log.applied) as LogIndex;
@@ -50,7 +52,7 @@ export function noteApplied(raft: RaftState, index: LogIndex): void {
   if (role.kind !== "leader") return;
   role.uncommittedBytes = Math.max(0, role.uncommittedBytes - payload);
   if (!raft.confState.autoLeave || applied < role.pendingConfIndex) return;
-  // During a transfer this is refused, and tried again when more has been applied.
+  // Proposals are rejected during a leadership transfer. The next call tries again.
   if (role.transferee !== undefined) return;
   const data = encodeConfChange({ version: 2, transition: "auto", changes: [], context: new Uint8Array(0) });
   raft.outbox.events.push({ kind: "auto-leave-proposed", term: raft.term, index: log.lastIndex });

@@ -2,17 +2,17 @@ import { assert, type LogIndex } from "@quorate/common";
 import { type InflightLimits, Inflights } from "./inflights.js";
 
 /**
- * How a leader serves a member. "probe": it does not know where the logs agree and asks with one append at a time. "replicate": it
- * streams. "snapshot": it waits for a snapshot to arrive.
+ * The replication state of a follower. In "probe" the leader does not know where the logs match, and sends one append
+ * at a time. In "replicate" it pipelines appends. In "snapshot" it waits for a snapshot to be delivered.
  */
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /** What a leader knows about the log of one member, and what it may send to it. */
 export class Progress {
   readonly inflights: Inflights;
-  /** True when something was heard since the last check of the quorum. */
+  /** True if the member has responded since the last quorum check. */
   isActive: boolean;
-  /** The last entry that the member has passed on and waits for. */
+  /** The index of the last proposal that this member forwarded. It gets early commits until that index is committed. */
   awaited = 0 as LogIndex;
   #state: ProgressState = "probe";
   #match: LogIndex;
@@ -57,12 +57,12 @@ export class Progress {
     return this.#isProbeUnanswered;
   }
 
-  /** The commit index that was told last. */
+  /** The commit index that was last sent to the member. */
   get sentCommit(): LogIndex {
     return this.#sentCommit;
   }
 
-  /** True when telling the commit index would be news, and the member has or will have entries it stands for. */
+  /** True if sending `commit` could advance the member's commit index, given the entries that were sent to it. */
   isCommitNews(commit: LogIndex): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.#next - 1;
   }
@@ -86,12 +86,12 @@ export class Progress {
     this.#sentCommit = index;
   }
 
-  /** The snapshot did not arrive: what it would have brought does not count. */
+  /** Clears the pending snapshot after a failed transfer, so that probing resumes from `match`. */
   forgetSnapshot(): void {
     this.#pendingSnapshot = undefined;
   }
 
-  /** Nothing more goes out until something is heard. */
+  /** Pauses appends until the member responds. */
   pause(): void {
     this.#isPaused = true;
   }
@@ -110,8 +110,8 @@ export class Progress {
   }
 
   /**
-   * The member refused what followed `rejected` and may agree at `hint`.
-   * @returns false when the answer is late and says nothing new.
+   * Lowers `next` after the member rejected the append that followed index `rejected`. The logs may match at `hint`.
+   * @returns false if the rejection is stale.
    */
   retreat(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.#state === "replicate") {
@@ -143,7 +143,7 @@ export class Progress {
     this.#sentCommit = sent.commit;
   }
 
-  /** A heartbeat has told this commit index; it may be below what was told before. */
+  /** Records the commit index of a heartbeat, which may be lower than one sent before. */
   noteHeartbeat(commit: LogIndex): void {
     this.#sentCommit = commit;
   }

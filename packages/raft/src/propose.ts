@@ -11,7 +11,7 @@ import type { Leader } from "./role.js";
 
 const emptyData = new Uint8Array(0);
 
-/** Bytes of the host. */
+/** Proposes one entry of application data. */
 export function proposeData(
   raft: RaftState,
   input: Readonly<{ data: Uint8Array; proposalId?: number | undefined }>,
@@ -30,7 +30,10 @@ export function proposeConfChange(
   return propose(raft, { entries: [entry], from: undefined });
 }
 
-/** Bytes of the host, several at once. What the limit on the uncommitted size leaves no room for is refused one by one. */
+/**
+ * Proposes several entries of application data. Those that exceed the limit on uncommitted bytes are rejected
+ * individually.
+ */
 export function proposeBatch(
   raft: RaftState,
   proposals: readonly Readonly<{ data: Uint8Array; proposalId?: number | undefined }>[],
@@ -65,8 +68,8 @@ function countFitting(raft: RaftState, leader: Leader, entries: readonly Propose
 }
 
 /**
- * Carries a proposal as far as this member can: a leader appends it, a follower passes it on.
- * @returns the fault, which the next Ready has too, when nothing of it is carried.
+ * Appends a proposal on a leader, or forwards it on a follower.
+ * @returns the error if the proposal is rejected. The next `Ready` lists it too.
  */
 export function propose(raft: RaftState, proposal: Proposal): RaftFault | undefined {
   const { role } = raft;
@@ -88,7 +91,7 @@ function forward(raft: RaftState, leader: MemberId | undefined, proposal: Propos
   return undefined;
 }
 
-/** Refuses each entry by itself, so that each waiter gets its answer. */
+/** Rejects each entry separately, so that every proposer is notified. */
 function drop(raft: RaftState, proposal: Proposal, reason: ProposalDropReason): RaftFault | undefined {
   let fault: RaftFault | undefined;
   for (const { proposalId } of proposal.entries) {
@@ -131,7 +134,10 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
   return refusal;
 }
 
-/** Whether the others may be a quorum without this member, as soon as they have applied this change. */
+/**
+ * Whether the other voters could form a quorum without this member once they apply the change. Acting alone is unsafe
+ * then.
+ */
 function mayOutvote({ id, confState: { voters } }: RaftState, entry: ProposedEntry): boolean {
   const change = decodeConfChange(entry.kind, entry.data);
   const parts = change.version === 1 ? [change.change] : change.changes;
@@ -141,9 +147,9 @@ function mayOutvote({ id, confState: { voters } }: RaftState, entry: ProposedEnt
 }
 
 /**
- * Why a conf change must not enter the log. One change at a time, whatever it is, keeps two majorities from deciding apart. With
- * none pending the configuration will still be the one of now when the change is applied, so what could not be applied then is
- * refused now: once committed it would stop every member.
+ * Returns the reason to keep a conf change out of the log, if any. Allowing only one change at a time prevents disjoint
+ * majorities. With none pending, the change will be applied to the current configuration, so an invalid one can be
+ * rejected now. Once committed, it would stop every member.
  * @see thesis, section 4.1.
  */
 function refusalOfConfChange(raft: RaftState, leader: Leader, entry: ProposedEntry): ConfChangeRefusal | undefined {
@@ -158,14 +164,14 @@ function refusalOfConfChange(raft: RaftState, leader: Leader, entry: ProposedEnt
 }
 
 /**
- * Gives entries their places at the end of a leader's log and promises itself to acknowledge them once they are stored.
- * @returns false when they are too much for the uncommitted size: then nothing has happened.
+ * Appends entries to the leader's log, and queues the leader's own acknowledgement for when they are persisted.
+ * @returns false, without any change, if they exceed the limit on uncommitted bytes.
  */
 export function appendOwnEntries(raft: RaftState, leader: Leader, proposed: readonly ProposedEntry[]): boolean {
   const bytes = payloadBytes(proposed);
   const { uncommittedBytes } = leader;
-  // An empty log tail takes a proposal of any size, and empty payloads always pass, or a leader could not start or leave a joint
-  // configuration.
+  // With no uncommitted bytes, a proposal of any size is accepted. Empty payloads are always accepted, because a leader
+  // needs them to start its term and to leave a joint configuration.
   const isOver = uncommittedBytes > 0 && bytes > 0 && uncommittedBytes + bytes > raft.settings.uncommittedBytesMax;
   if (isOver) return false;
   leader.uncommittedBytes += bytes;

@@ -8,7 +8,8 @@ export type VoteResult = "won" | "pending" | "lost";
 export type VoterHalves = Pick<ConfState, "voters" | "votersOutgoing">;
 
 /**
- * The result of a vote by one majority. Nobody to ask agrees to everything.
+ * The result of a vote by one majority. An empty set of voters always wins, so a non-joint configuration needs no
+ * special case.
  * @param voteOf true for yes, false for no, undefined for a voter that has not answered.
  */
 export function majorityVote(
@@ -40,8 +41,8 @@ export function jointVote(halves: VoterHalves, voteOf: (voter: MemberId) => bool
 const scratch: number[] = [];
 
 /**
- * The largest index that a majority has reached, or infinity when there is nobody to ask.
- * @param reachedBy 0 for a voter of whom nothing is known.
+ * The largest index that a majority has reached, or infinity if there are no voters.
+ * @param reachedBy returns 0 for a voter whose progress is unknown.
  */
 export function majorityCommitted(voters: readonly MemberId[], reachedBy: (voter: MemberId) => LogIndex): number {
   const count = voters.length;
@@ -50,7 +51,7 @@ export function majorityCommitted(voters: readonly MemberId[], reachedBy: (voter
   for (let i = 0; i < count; i++) {
     const reached = reachedBy(voters[i] as MemberId);
     let at = i;
-    // Insertion, smallest first: there are few voters, and nothing is allocated.
+    // Insertion sort: there are few voters, and it allocates nothing.
     while (at > 0 && (scratch[at - 1] as number) > reached) {
       scratch[at] = scratch[at - 1] as number;
       at--;

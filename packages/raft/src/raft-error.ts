@@ -1,6 +1,8 @@
 import { CodedError, type LogIndex, type MemberId, type Term } from "@quorate/common";
 
-/** Why a proposal is not carried. "uncommitted-limit" may succeed when asked again later; the others when there is a leader. */
+/**
+ * Why a proposal was dropped. A retry may succeed later for "uncommitted-limit", and otherwise once there is a leader.
+ */
 export type ProposalDropReason =
   | "no-leader"
   | "electing"
@@ -16,7 +18,7 @@ export type ConfChangeRefusal =
   | "not joint"
   | InvalidConfChange;
 
-/** Why a change cannot be applied to a configuration. The words are etcd's. */
+/** Why a change cannot be applied to a configuration. The messages are etcd's. */
 export type InvalidConfChange =
   | "can't apply simple config change in joint config"
   | "more than one voter changed without entering joint config"
@@ -25,9 +27,9 @@ export type InvalidConfChange =
   | "can't leave a non-joint config"
   | "removed all voters";
 
-/** Everything this package refuses, throws or reports as unusable. */
+/** The details of every rejection and error of this package. */
 export type RaftFault =
-  /** Not carried, nothing was appended here. `from` is the member that forwarded it, absent for the host's own. */
+  /** Nothing was appended. `from` is the member that forwarded the proposal, and is absent for a local one. */
   | {
       code: "raft/proposal-dropped";
       reason: ProposalDropReason;
@@ -41,9 +43,9 @@ export type RaftFault =
       proposalId: number | undefined;
       from: MemberId | undefined;
     }
-  /** A read that no leader can be asked for. The host may ask again. */
+  /** A ReadIndex request was dropped. The application may retry. */
   | { code: "raft/read-dropped"; reason: "no-leader" | "electing" | "too-many-reads"; context: Uint8Array }
-  /** A transfer, which only a leader can do, or a follower that knows one. */
+  /** A leadership transfer was requested of a member that knows no leader. */
   | { code: "raft/not-leader"; leader: MemberId | undefined }
   /** An answer from a member that is not in the configuration. */
   | { code: "raft/step-unknown-peer"; from: MemberId; message: string }
@@ -51,11 +53,11 @@ export type RaftFault =
   | { code: "raft/step-local"; message: string }
   | { code: "raft/invalid-conf-change"; reason: InvalidConfChange }
   | { code: "raft/invalid-options"; problem: string }
-  /** Bytes that are not what the codec writes. `offset` is where it noticed. */
+  /** The input of a decoder is invalid at `offset`. */
   | { code: "raft/malformed"; subject: string; offset: number; problem: string }
   /** The leader holds this member's acknowledgement of an entry that its log no longer has. It must not go on under its id. */
   | { code: "raft/log-lost"; acknowledged: LogIndex; lastIndex: LogIndex }
-  /** The log source was asked for what it has dropped, or never had. */
+  /** The log source was asked for an entry that is compacted, or that it never had. */
   | { code: "raft/compacted"; index: LogIndex; firstIndex: LogIndex }
   | { code: "raft/unavailable"; index: LogIndex; lastIndex: LogIndex }
   | { code: "raft/snapshot-out-of-date"; index: LogIndex; existing: LogIndex; term: Term };

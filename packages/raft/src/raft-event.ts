@@ -9,7 +9,7 @@ export type RaftEvent =
   | { kind: "became-candidate"; term: Term; isTransfer: boolean }
   | { kind: "became-leader"; term: Term }
   | { kind: "leader-changed"; term: Term; leader: MemberId | undefined }
-  /** It was this member's turn to campaign and it may not. */
+  /** This member was due to campaign, but is not eligible. */
   | { kind: "campaign-skipped"; term: Term; reason: "not-promotable" | "stalled" | "unapplied-conf-change" }
   | {
       kind: "vote-answered";
@@ -28,7 +28,7 @@ export type RaftEvent =
   | { kind: "leader-forgotten"; term: Term; leader: MemberId }
   /** `by`: the member whose acknowledgement completed the quorum, on a leader. */
   | { kind: "commit-advanced"; term: Term; commit: LogIndex; by: MemberId | undefined }
-  /** Entries from `from` on, which no quorum had, gave way to the leader's. */
+  /** The uncommitted entries from `from` on were overwritten by the leader's. */
   | { kind: "entries-replaced"; term: Term; from: LogIndex }
   | { kind: "append-rejected"; term: Term; peer: MemberId; rejected: LogIndex; hint: LogIndex }
   | { kind: "peer-changed"; term: Term; peer: MemberId; state: "probe" | "replicate" | "snapshot" }

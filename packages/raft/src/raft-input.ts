@@ -3,28 +3,31 @@ import type { ConfChange } from "./conf-change.js";
 import type { EntryId, ProposedEntry } from "./entry.js";
 import type { RaftMessage } from "./message.js";
 
-/** Everything that can happen to a member. */
+/** The inputs of `RaftNode.step`. */
 export type RaftInput =
-  /** One unit of the timeouts has passed. */
+  /** Advances the logical clock, in which all timeouts are measured. */
   | { kind: "tick" }
-  /** Carry these bytes. `proposalId` comes back if it is refused here. */
+  /** Proposes an entry. If this member rejects it, the rejection contains `proposalId`. */
   | { kind: "propose"; data: Uint8Array; proposalId?: number | undefined }
-  /** As many "propose", but one message per follower for all of them. Each is refused or carried by itself. */
+  /** Like several "propose" inputs, but with one message per follower. Each is accepted or rejected separately. */
   | { kind: "propose-batch"; proposals: readonly Readonly<{ data: Uint8Array; proposalId?: number | undefined }>[] }
   | { kind: "propose-conf-change"; change: ConfChange; proposalId?: number | undefined }
-  /** Where must a read begin? Answered by a read state with the same context, or never: ask again after a while. */
+  /** Requests a read index. The result is a `ReadState` with the same context. The request can be lost, so retry it. */
   | { kind: "read-index"; context: Uint8Array }
-  /** A moment has passed since the last one: reads that waited then and still do are asked of everybody. */
+  /**
+   * Stepped periodically. If a quorum-only read has been waiting since the previous one, all members are asked to
+   * confirm it.
+   */
   | { kind: "confirm-reads" }
   | { kind: "message"; from: MemberId; message: RaftMessage }
   | Persisted
   /** Every committed entry up to `index` has been applied. */
   | { kind: "applied"; index: LogIndex }
-  /** A committed conf change is being applied. Not called for one that the host decides to ignore. Comes before "applied". */
+  /** A committed conf change is being applied. Step it before "applied", or omit it to ignore the change. */
   | { kind: "conf-change-applied"; change: ConfChange }
   /**
-   * The host cannot persist or apply, or can again. A stalled member does not campaign, unless it is
-   * the only voter. With `canPersist` it does once no other member has won an election in time.
+   * Reports that the driver cannot persist or apply, or has recovered. A stalled member does not campaign unless it is
+   * the only voter. With `canPersist`, it campaigns once no other member has won an election in time.
    */
   | { kind: "stalled"; isStalled: boolean; canPersist?: boolean | undefined }
   /** Campaign now, whatever the timeout. With `skipsPreVote`, the new term begins at once. */
@@ -44,18 +47,22 @@ export type RaftInput =
   | { kind: "forget-leader" }
   /** The last message to `peer` may be lost. */
   | { kind: "unreachable"; peer: MemberId }
-  /** What `CompactedEntries` was loading for `peer` is there, or is known to be gone. */
+  /** `CompactedEntries` has finished loading entries for `peer`, or has found that they are gone. */
   | { kind: "entries-loaded"; peer: MemberId }
-  /** What became of a snapshot message that was handed out for `peer`. `index`: of the snapshot, if the host has sent another one. */
+  /**
+   * The outcome of sending a snapshot to `peer`. `index` is set if the driver sent another snapshot than the requested
+   * one.
+   */
   | { kind: "snapshot-status"; peer: MemberId; isDelivered: boolean; index?: LogIndex | undefined };
 
 /**
  * The write of a `PersistRequest`, and of all before it, is durable. The driver steps the request's own `done`.
  *
- * `upTo` is believed only when the term is still `issuedInTerm`:
- * 1. We write entry (5, term 2). 2. A leader of term 3 overwrites it; that write is queued. 3. A leader of term 4 brings (5, term 2)
- * back; queued too. 4. The answer about write 1 arrives and looks like an answer about write 3: a read from storage would then
- * find what write 2 put there.
+ * `upTo` is valid only while the term is still `issuedInTerm`, because of this ABA problem:
+ * 1. This member writes entry (index 5, term 2).
+ * 2. A leader of term 3 overwrites the entry. That write is queued.
+ * 3. A leader of term 4 restores (index 5, term 2). That write is queued too.
+ * 4. Write 1 completes and is mistaken for write 3. A read from storage could then return the entry of write 2.
  */
 export type Persisted = Readonly<{
   kind: "persisted";
@@ -64,15 +71,18 @@ export type Persisted = Readonly<{
   upTo: EntryId | undefined;
   /** The index of the snapshot that the request held. */
   snapshot: LogIndex | undefined;
-  /** What this member may now promise itself: its own votes and the acknowledgement of its own entries. */
+  /** This member's own votes and acknowledgements, which count now that they are durable. */
   own: readonly OwnPromise[];
 }>;
 
-/** A promise of a member to itself. `after` counts the messages of `sendAfterPersist` that were made before it. */
+/**
+ * A vote or acknowledgement that a member addresses to itself. `after` is the number of `sendAfterPersist` messages
+ * before it.
+ */
 export type OwnPromise =
   | Readonly<{ kind: "append"; term: Term; index: LogIndex; after: number }>
   | Readonly<{ kind: "vote"; term: Term; after: number }>
   | Readonly<{ kind: "pre-vote"; term: Term; after: number }>;
 
-/** Entries on their way into a leader's log, with the member they come from (absent: the host of this one). */
+/** Proposed entries, and the member that forwarded them. `from` is absent for a local proposal. */
 export type Proposal = Readonly<{ entries: readonly ProposedEntry[]; from: MemberId | undefined }>;

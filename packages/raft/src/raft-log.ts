@@ -4,7 +4,7 @@ import { type Entry, type EntryId, entriesBytes, entryBytes, payloadBytes } from
 import type { CompactedEntries, RaftLogSource } from "./log-source.js";
 import { UnstableLog } from "./unstable-log.js";
 
-/** Limits and habits of a `RaftLog`. */
+/** The options of a `RaftLog`. */
 export type RaftLogOptions = Readonly<{
   /** Committed entries that are handed out and not yet applied, in bytes by `entryBytes`; one entry may always go. */
   applyingBytesMax: number;
@@ -12,13 +12,16 @@ export type RaftLogOptions = Readonly<{
   mayApplyUnstable: boolean;
 }>;
 
-/** A run of entries that was read to be sent. */
+/** The entries that were last read for an append, cached for other followers. */
 type SentRun = Readonly<{ from: LogIndex; end: LogIndex; entries: readonly Entry[] }>;
 
-/** A run of entries that was handed out for application and is not applied yet. */
+/** A batch of committed entries that was returned in a `Ready` and is not applied yet. */
 type ApplyingRun = Readonly<{ last: LogIndex; bytes: number; payloadBytes: number }>;
 
-/** The log as the core sees it: what is stored, the unstable part on top, and how far it is committed, handed out and applied. */
+/**
+ * The Raft log: the persisted entries, the unstable entries after them, and the committed, applying and applied
+ * indexes.
+ */
 export class RaftLog {
   readonly unstable: UnstableLog;
   readonly #source: RaftLogSource;
@@ -100,8 +103,8 @@ export class RaftLog {
   }
 
   /**
-   * The entries from `from` on that fit into one message. Members that are equally far get the same list, so that whoever encodes
-   * it has to do so once.
+   * The entries from `from` on that fit into one message. Followers with the same next index get the same array, so
+   * that it has to be encoded only once.
    */
   entriesToSend(from: LogIndex, maxBytes: number): readonly Entry[] {
     const end = (this.lastIndex + 1) as LogIndex;
@@ -152,7 +155,7 @@ export class RaftLog {
     this.#committed = snapshot.index;
   }
 
-  /** What a follower without our entries gets: a received snapshot that waits for storage, or the host's. */
+  /** The snapshot for a lagging follower: a received one that is not persisted yet, or else the log source's. */
   snapshotToSend(): Snapshot | undefined {
     return this.unstable.snapshot ?? this.#source.snapshot();
   }
@@ -181,13 +184,13 @@ export class RaftLog {
     this.#runs.push({ last: last.index, bytes, payloadBytes: payloadBytes(entries) });
     this.#applying = last.index;
     this.#applyingBytes += bytes;
-    // Short of the end means that the limit cut the run: more goes out when some of it has been applied.
+    // If the size limit cut the batch short, pause until some entries have been applied.
     this.#isPaused = this.#applyingBytes >= this.#options.applyingBytesMax || last.index < this.#maxAppliable();
   }
 
   /**
    * Everything up to `index` has been applied.
-   * @returns payload bytes of the runs that are through with it.
+   * @returns the payload bytes of the batches that are now completely applied.
    */
   confirmApplied(index: LogIndex): number {
     assert(index <= this.#committed, "only committed entries are applied");

@@ -39,15 +39,16 @@ import { requestTransfer } from "./transfer.js";
 const initialHardState: HardState = { term: 0 as Term, vote: undefined, commit: 0 as LogIndex };
 
 /**
- * One member's Raft: inputs in by `step`, work out by `takeReady`. It does no I/O, knows no time but ticks, and the same inputs with
- * the same random numbers give the same work. It is never waited for and never waits.
+ * The Raft state machine of one member (`RawNode` in etcd's Raft). The driver passes inputs to `step` and collects the
+ * resulting work from `takeReady`. The node does no I/O, never blocks and measures time only in ticks, so the same
+ * inputs and random numbers always produce the same output.
  * @see Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (2014); Ongaro's thesis (2014).
  */
 export class RaftNode {
   readonly #raft: RaftState;
   readonly #copiesInput: boolean;
   readonly #spans: ActiveSpans | undefined;
-  /** What was handed out last, to tell what has changed. */
+  /** The states as of the last `Ready`, used to detect changes. */
   #softState: SoftState = { leader: undefined, role: "follower" };
   #hardState: HardState = initialHardState;
 
@@ -67,7 +68,7 @@ export class RaftNode {
     const raft = this.#raft;
     recover(raft, start);
     drawElectionTimeout(raft);
-    // What storage has: where recovery knew better, the next Ready says so.
+    // Start from the stored hard state, so that the next `Ready` persists any correction that recovery made.
     this.#hardState = start.hardState ?? { ...initialHardState, commit: raft.log.committed };
   }
 
@@ -106,21 +107,25 @@ export class RaftNode {
     return log.unstable.snapshot === undefined ? { index, term: log.term(index) ?? (0 as Term) } : undefined;
   }
 
-  /** True while this member leads and has asked only some of the others about reads that wait. */
+  /**
+   * True while this leader has quorum-only reads pending: reads that it asked only its fastest followers to confirm.
+   */
   get hasHopefulReads(): boolean {
     const { role } = this.#raft;
     return role.kind === "leader" && role.reads.hasHopes;
   }
 
   /**
-   * What a read of now has to see, where a step would only say the same: this member leads, and needs no other's vote. Undefined: step a
-   * "read-index" and wait for the answer.
+   * The read index, if this member is the leader and a quorum by itself. Otherwise undefined: step "read-index" and
+   * wait for the read state.
    */
   get loneReadIndex(): LogIndex | undefined {
     return findLoneReadIndex(this.#raft);
   }
 
-  /** On a leader: up to here other members may have applied the log, also before this one (see `isCommitForetold`). */
+  /**
+   * On a leader, the highest index that any member may have applied. With early commit it can exceed the commit index.
+   */
   get furthestCommit(): LogIndex {
     return readIndexOf(this.#raft);
   }
@@ -129,31 +134,31 @@ export class RaftNode {
     return this.#raft.confState;
   }
 
-  /** Changes `isCommitForetold`, with the same condition on all members. */
+  /** Turns early commit on or off. The precondition of `isCommitForetold` must hold on all members. */
   foretellCommits(isCommitForetold: boolean): void {
     const { settings } = this.#raft;
     assert(!isCommitForetold || !settings.mayApplyUnstable, "entries are stored before a foretold commit applies them");
     this.#raft.settings = { ...settings, isCommitForetold };
   }
 
-  /** As leader, this member asks there for compacted entries before it sends a snapshot. */
+  /** Sets the source from which a leader tries to read compacted entries before it sends a snapshot. */
   useCompactedEntries(compacted: CompactedEntries): void {
     this.#raft.compacted = compacted;
   }
 
-  /** True when a leader of this member's configuration would serve `member`. */
+  /** True if `member` is a voter or learner in the current configuration. */
   hasMember(member: MemberId): boolean {
     return isMember(this.#raft.confState, member);
   }
 
-  /** A picture of now, for people, metrics and tests. Makes new objects. */
+  /** Returns a copy of the current state, for diagnostics, metrics and tests. */
   status(): RaftStatus {
     return statusOf(this.#raft);
   }
 
   /**
    * Takes one input.
-   * @returns the fault when the input is refused; the next Ready lists it too.
+   * @returns the error if the input is rejected. The next `Ready` lists it too.
    * @throws TypeError for a value of the wrong type; nothing has changed then.
    * @throws AssertionError, RaftError "raft/invalid-conf-change": broken invariants, after which the process must stop.
    */
@@ -242,7 +247,7 @@ export class RaftNode {
     }
   }
 
-  /** True when there is work for the driver. Refusals and events alone are none. */
+  /** True if there is work for the driver. Rejections and events alone do not count. */
   get hasWork(): boolean {
     const { log, outbox } = this.#raft;
     return (
@@ -256,7 +261,7 @@ export class RaftNode {
     );
   }
 
-  /** Hands over everything that has come together since the last call, or undefined when there is nothing. */
+  /** Returns the work that has accumulated since the last call, or undefined if there is none. */
   takeReady(): Ready | undefined {
     const { log, outbox } = this.#raft;
     if (outbox.isEmpty && !this.hasWork) return undefined;
@@ -305,7 +310,7 @@ export class RaftNode {
     if (entries.length === 0 && hardState === undefined && snapshot === undefined && !isPromising) return undefined;
     if (hardState !== undefined) this.#hardState = hardState;
     const mustSync = entries.length > 0 || term !== before.term || vote !== before.vote;
-    // Also without new entries it asks about all that is under way: earlier questions may have been asked in another term.
+    // Cover all unstable entries even if none are new: completions of writes from an earlier term are ignored.
     const upTo = unstable.entries.length > 0 ? log.lastId : undefined;
     const isAwaited = upTo !== undefined || snapshot !== undefined || own.length > 0;
     const done: Persisted | undefined = isAwaited

@@ -4,11 +4,12 @@ import type { HardState } from "./entry.js";
 import type { RaftLogSource } from "./log-source.js";
 import { RaftError } from "./raft-error.js";
 
-/** How a member comes to life. */
+/** How a member starts. */
 export type RaftStart =
   /**
-   * With what storage holds; with `hardState` absent and an empty `confState` it waits to be contacted by a cluster. `confState` is
-   * the configuration as of `applied`, by default the entry before the first one that storage has.
+   * From persisted state. Without `hardState` and with an empty `confState`, the member waits to be contacted by a
+   * cluster. `confState` is the configuration as of `applied`, which defaults to the index before the first stored
+   * entry.
    */
   | Readonly<{
       kind: "restart";
@@ -17,12 +18,12 @@ export type RaftStart =
       applied?: LogIndex | undefined;
     }>
   /**
-   * As a founding member, with an empty store. Every founder is given the same list in the same order. The first entries of the log
-   * are one committed "add-voter" per peer with its context; the host applies them like any other.
+   * As an initial member, with empty storage. All initial members must be given the same list in the same order. The
+   * log starts with one committed "add-voter" entry per peer, which the application applies like any other.
    */
   | Readonly<{ kind: "bootstrap"; peers: readonly Readonly<{ member: MemberId; context: Uint8Array }>[] }>;
 
-/** What a member is told at its start. Bytes without a limit are `Infinity`. */
+/** The options of a `RaftNode`. Use `Infinity` to disable a byte limit. */
 export type RaftOptions = Readonly<{
   id: MemberId;
   start: RaftStart;
@@ -30,21 +31,22 @@ export type RaftOptions = Readonly<{
   electionTicks?: number;
   /** Default 1. */
   heartbeatTicks?: number;
-  /** Ask whether an election could be won before disturbing anybody. Default true. @see thesis, section 9.6. */
+  /** Hold a pre-vote before incrementing the term. Default true. @see thesis, section 9.6. */
   isPreVoteOn?: boolean;
   /** A leader that does not hear from a quorum steps down, and one that does is not challenged. Default true. @see section 6.2. */
   isCheckQuorumOn?: boolean;
   /** "lease-based" trusts clocks to run at nearly the same speed; it needs check-quorum. Default "safe". @see section 6.4. */
   reads?: "safe" | "lease-based";
   /**
-   * "few": a read asks only as many members as a quorum needs whether this leader still leads, those who were quick to say so. A host that
-   * wants this steps "confirm-reads" every moment while `hasHopefulReads`, and all are asked when one has not answered. Default "all".
+   * Which followers a leader asks to confirm a ReadIndex request. "few" makes quorum-only reads, which go only to the
+   * followers that completed the last quorum. The driver must then step "confirm-reads" frequently while
+   * `hasHopefulReads` is true, so that the leader falls back to all followers. Default "all".
    */
   readConfirmations?: "all" | "few";
   /**
-   * A leader tells a follower that has passed on a proposal how far the log will be committed once this follower has stored it, and does not wait for it to
-   * say that it has: a round trip less. Until then its commit index may be ahead of what is committed. Only where all members apply what they have
-   * stored (see `mayApplyUnstable`). Default false.
+   * Enables early commit. A leader tells a follower that forwarded a proposal which index will be committed once that
+   * follower has persisted it, which saves a round trip. Until then the follower's commit index may be ahead of the
+   * true one, so all members must apply only persisted entries (see `mayApplyUnstable`). Default false.
    */
   isCommitForetold?: boolean;
   /**
@@ -66,7 +68,7 @@ export type RaftOptions = Readonly<{
   readsMax?: number;
   /** Followers pass proposals on to the leader. Default true. */
   isForwardingOn?: boolean;
-  /** Questionable conf changes become empty entries when proposed. Default true. */
+  /** The leader replaces an invalid or overlapping conf change with an empty entry. Default true. */
   isConfChangeValidationOn?: boolean;
   /**
    * A leader that is removed or demoted steps down as soon as it has applied that. Default false: it goes on, without counting
@@ -90,7 +92,7 @@ export type RaftSettings = Required<
 > &
   Pick<RaftOptions, "sendsProbeEntriesOnce">;
 
-/** What the core needs from the world. */
+/** The injected dependencies of a `RaftNode`. */
 export type RaftPorts = Readonly<{ random: Pick<Random, "integer">; log: RaftLogSource }>;
 
 const mebibyte = 1_048_576;

@@ -10,7 +10,7 @@ import type { RaftPorts, RaftSettings } from "./raft-options.js";
 import { ReadQueue } from "./read-queue.js";
 import type { Leader, Role } from "./role.js";
 
-/** All that a member is. The functions of this package change it in place; nobody else sees it. */
+/** The complete Raft state of a member. It is internal to this package, whose functions modify it in place. */
 export type RaftState = {
   readonly id: MemberId;
   settings: RaftSettings;
@@ -23,18 +23,18 @@ export type RaftState = {
   vote: MemberId | undefined;
   role: Role;
   confState: ConfState;
-  /** `membersOf(confState)`: everything that goes to all goes in this order. */
+  /** Caches `membersOf(confState)`. Broadcasts use this order. */
   members: readonly MemberId[];
   electionElapsedTicks: number;
-  /** On a leader: how far others have been told that the log is or will be committed. Reads have to see what they may show from now on. */
+  /** On a leader, the highest commit index that it has sent, including early commits. Reads must wait for it. */
   foretold: LogIndex;
   /** The randomised timeout. */
   electionTimeoutTicks: number;
-  /** What the host has reported that it cannot do. One that cannot persist cannot apply either. */
+  /** The operation that the driver has reported as stalled. "persist" implies that apply is stalled too. */
   stall: "persist" | "apply" | undefined;
 };
 
-/** A follower of nobody in term 0 with an empty vote. */
+/** Creates the state of a follower in term 0, without a leader or a vote. */
 export function createState(settings: RaftSettings, ports: RaftPorts, confState: ConfState): RaftState {
   const log = new RaftLog(ports.log, settings);
   return {
@@ -74,7 +74,10 @@ export function quorumVoters(raft: RaftState, leader: Leader): VoterHalves {
   return leader.alone ?? raft.confState;
 }
 
-/** Only then does a leader know how far the cluster has committed. @see Raft paper, section 8. */
+/**
+ * A leader knows the cluster's commit index only after it has committed an entry of its own term. @see Raft paper,
+ * section 8.
+ */
 export function hasCommittedInTerm(raft: RaftState): boolean {
   return raft.log.term(raft.log.committed) === raft.term;
 }
@@ -109,8 +112,8 @@ export function createLeader(raft: RaftState): Leader {
 }
 
 /**
- * Makes the leader's table fit a changed configuration. A member that is new, or was removed and added again, is asked from the
- * end of the log on and counts as active, so that it can get a snapshot as soon as it answers.
+ * Updates the leader's progress map after a configuration change. A new or re-added member is probed from the end of
+ * the log. It starts as active, so that it can get a snapshot as soon as it responds.
  */
 export function updateProgress(raft: RaftState, leader: Leader, renewed: readonly MemberId[]): void {
   for (const member of [...leader.progress.keys()]) {

@@ -20,7 +20,7 @@ export type MemberProgress = Readonly<{
   isInflightFull: boolean;
 }>;
 
-/** A picture of a member. `progress` is empty except on a leader; its order is ascending. */
+/** A copy of a member's state. `progress` is sorted by member ID, and is empty except on a leader. */
 export type RaftStatus = Readonly<{
   id: MemberId;
   term: Term;
@@ -36,7 +36,6 @@ export type RaftStatus = Readonly<{
   progress: readonly MemberProgress[];
 }>;
 
-/** Takes the picture. */
 export function statusOf(raft: RaftState): RaftStatus {
   const { id, term, vote, log, role, confState } = raft;
   return {

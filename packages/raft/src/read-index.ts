@@ -1,3 +1,5 @@
+// ReadIndex serves linearizable reads without writing to the log. The leader records its commit index, confirms with a
+// quorum that it still leads, and returns that index. The requester serves the read once it has applied the index.
 import type { LogIndex, MemberId } from "@quorate/common";
 import { jointVote } from "./quorum.js";
 import { isVoter } from "./conf-change.js";
@@ -8,7 +10,7 @@ import type { ReadRequest } from "./read-queue.js";
 import { broadcastHeartbeat } from "./replicate.js";
 import type { Leader } from "./role.js";
 
-/** A read of this member's host: answered here, or asked of the leader. */
+/** Handles a local ReadIndex request. A follower forwards it to the leader. */
 export function requestRead(raft: RaftState, context: Uint8Array): RaftFault | undefined {
   const { role } = raft;
   if (role.kind === "leader") return readAsLeader(raft, role, { from: raft.id, context });
@@ -20,7 +22,7 @@ export function requestRead(raft: RaftState, context: Uint8Array): RaftFault | u
   return undefined;
 }
 
-/** A read that another member passed on. Whoever cannot help stays silent: the one who asked will ask again. */
+/** Handles a forwarded ReadIndex request. A member that knows no leader drops it, and the requester retries. */
 export function receiveReadRequest(raft: RaftState, request: ReadRequest): void {
   const { role } = raft;
   if (role.kind === "leader") readAsLeader(raft, role, request);
@@ -31,9 +33,9 @@ export function receiveReadRequest(raft: RaftState, request: ReadRequest): void 
 }
 
 /**
- * 1. Before the first commit of its term a leader does not know how far the cluster has committed, so the request waits; this holds
- * for a single voter too, whose stored commit index may lie behind what it acknowledged before a crash.
- * 2. Then the commit index of now is the answer, as soon as a quorum has confirmed that this leader still leads.
+ * A leader does not know the cluster's commit index before the first commit of its term, so the request waits until
+ * then. This applies to a single voter too, whose stored commit index may be lower than what it acknowledged before a
+ * crash. The current commit index is then returned as soon as a quorum has confirmed the leadership.
  * @see thesis, section 6.4.
  */
 function readAsLeader(raft: RaftState, leader: Leader, request: ReadRequest): RaftFault | undefined {
@@ -46,7 +48,7 @@ function readAsLeader(raft: RaftState, leader: Leader, request: ReadRequest): Ra
   return undefined;
 }
 
-/** The answer of now, where this leader is a quorum by itself and needs to ask nobody. */
+/** Returns the read index at once if this leader is a quorum by itself. */
 export function findLoneReadIndex(raft: RaftState): LogIndex | undefined {
   const isKnown =
     raft.role.kind === "leader" && isConfirmedByAsking(raft, raft.role, { from: raft.id }) && hasCommittedInTerm(raft);
@@ -66,23 +68,23 @@ function read(raft: RaftState, leader: Leader, request: ReadRequest): void {
   );
 }
 
-/** The members whose answers were needed last time, if they and this leader are a quorum; else all. */
+/** The voters that did not respond late last time, if they form a quorum with this leader. Otherwise all members. */
 function quickMembers(raft: RaftState, leader: Leader): readonly MemberId[] {
   const isQuick = (member: MemberId): boolean => !leader.reads.isLate(member) && isVoter(raft.confState, member);
   const result = jointVote(raft.confState, (voter) => voter === raft.id || isQuick(voter) || undefined);
   return result === "won" ? raft.members.filter(isQuick) : raft.members;
 }
 
-/** Somebody who was asked does not answer: all are. */
+/** Sends a heartbeat to all members if a quorum-only read is still unconfirmed since the previous call. */
 export function confirmStuckReads(raft: RaftState): void {
   const { role } = raft;
   if (role.kind === "leader" && role.reads.isStuck()) broadcastHeartbeat(raft, role);
 }
 
 /**
- * Whether this leader and the member that asks are a quorum, as they are among three. When it asked, that member was in this term: whoever
- * leads in a later one was elected after that, or without both of them, which is no quorum. What such a leader commits is written
- * while the read is under way, so the read need not see it.
+ * Whether this leader and the requester form a quorum, as in a cluster of three. No heartbeat round is needed then. The
+ * requester was in this term when it sent the request, and a later leader needs the vote of one of the two. That leader
+ * was therefore elected after the read began, so its writes are concurrent and the read need not see them.
  */
 function isConfirmedByAsking(
   raft: RaftState,
@@ -93,7 +95,7 @@ function isConfirmedByAsking(
   return jointVote(quorumVoters(raft, leader), (voter) => isSure(voter) || undefined) === "won";
 }
 
-/** The commit index has moved in this term: the requests that waited for it go on as if they came now. */
+/** Starts the requests that were waiting for the first commit of this term. */
 export function releaseWaitingReads(raft: RaftState, leader: Leader): void {
   if (leader.reads.length === 0 || !hasCommittedInTerm(raft)) return;
   for (const request of leader.reads.takeWaiting()) read(raft, leader, request);

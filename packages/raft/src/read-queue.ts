@@ -1,15 +1,17 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { jointCommitted, type VoterHalves } from "./quorum.js";
 
-/** A request for a read index. `from` is the member that asks, `askedIn` its term when it did, if that is known. */
+/** A ReadIndex request. `from` is the requester, and `askedIn` its term at the time of the request, if known. */
 export type ReadRequest = Readonly<{ from: MemberId; context: Uint8Array; askedIn?: Term | undefined }>;
 
-/** A request that knows its index and waits for the proof that its leader still leads. */
+/** A request whose index is fixed, and which waits for a quorum to confirm the leadership. */
 export type UnconfirmedRead = Readonly<{ number: number; index: LogIndex; request: ReadRequest }>;
 
 /**
- * The reads of one leadership. They are numbered from 1 as they arrive; a member that has heard the number of one from the leader
- * vouches for it and for all before it, so one round of heartbeats serves everything that waits.
+ * The pending ReadIndex requests of one leader term, numbered from 1. A heartbeat carries the newest number, and its
+ * response confirms that read and all earlier ones, so one heartbeat round serves every pending read.
+ *
+ * A quorum-only read is one whose heartbeat went only to the fastest followers (`readConfirmations: "few"`).
  * @see thesis, section 6.4.
  */
 export class ReadQueue {
@@ -20,15 +22,16 @@ export class ReadQueue {
   #newest = 0;
   /** Members whose last answer came when a quorum had answered already. */
   readonly #late = new Set<MemberId>();
+  /** The number of the newest read whose heartbeat went to all members. */
   #askedEverybody = 0;
-  /** The newest read when `isStuck` was asked last. */
+  /** The number of the newest read at the previous call of `isStuck`. */
   #newestBefore = 0;
 
   get length(): number {
     return this.#waiting.length + this.#unconfirmed.length;
   }
 
-  /** What heartbeats have to carry: the number of the newest unconfirmed read. */
+  /** The number of the newest unconfirmed read, which heartbeats carry. */
   get toConfirm(): number | undefined {
     return this.#unconfirmed.length === 0 ? undefined : this.#newest;
   }
@@ -37,17 +40,17 @@ export class ReadQueue {
     return this.#late.has(member);
   }
 
-  /** Everybody is being asked about all reads so far. */
+  /** Records that a heartbeat for all reads so far is being sent to every member. */
   askedEverybody(): void {
     this.#askedEverybody = this.#newest;
   }
 
-  /** True while reads wait about which only some were asked. */
+  /** True while quorum-only reads are pending. */
   get hasHopes(): boolean {
     return this.#unconfirmed.length > 0 && this.#newest > this.#askedEverybody;
   }
 
-  /** Whether such a read waited already when this was asked before. Then it is forgotten who was late. */
+  /** Whether a quorum-only read has been pending since the previous call. If so, resets the set of late members. */
   isStuck(): boolean {
     const first = Math.max(this.#unconfirmed[0]?.number ?? 0, this.#askedEverybody + 1);
     const isStuck = this.hasHopes && first <= this.#newestBefore;
@@ -68,14 +71,14 @@ export class ReadQueue {
     return waiting;
   }
 
-  /** Numbers a request; the leader itself vouches for it. */
+  /** Assigns the next number to a request, and records the leader's own confirmation. */
   add(request: ReadRequest, index: LogIndex, self: MemberId): void {
     this.#newest++;
     this.#unconfirmed.push({ number: this.#newest, index, request });
     this.#acknowledged.set(self, this.#newest);
   }
 
-  /** A member vouches for all reads up to `number`. @returns the reads that a quorum vouches for now, in order. */
+  /** Records that `member` confirms all reads up to `number`. @returns the reads that now have a quorum, in order. */
   acknowledge(member: MemberId, number: number, voters: VoterHalves): readonly UnconfirmedRead[] {
     const acknowledged = this.#acknowledged;
     const oldest = this.#unconfirmed[0]?.number ?? Number.POSITIVE_INFINITY;

@@ -9,7 +9,7 @@ import type { Persisted } from "./raft-input.js";
 /** The name of a role. */
 export type RoleKind = "follower" | "pre-candidate" | "candidate" | "leader";
 
-/** What the host may want to show or act upon, and need not keep. */
+/** Volatile state that the application may observe. It need not be persisted. */
 export type SoftState = Readonly<{ leader: MemberId | undefined; role: RoleKind }>;
 
 /** The answer to a read request: it may be served once `index` has been applied. */
@@ -20,28 +20,30 @@ export type PersistRequest = Readonly<{
   hardState: HardState | undefined;
   entries: readonly Entry[];
   snapshot: Snapshot | undefined;
-  /** False: nothing here is a promise, so the write may become durable whenever it likes. */
+  /**
+   * False if no entries, term or vote changed, so the write need not be synced. A snapshot must be synced regardless.
+   */
   mustSync: boolean;
   /** Step this when the write, and all before it, is durable. Absent: nobody waits for it. */
   done: Persisted | undefined;
 }>;
 
 /**
- * Work for the driver, gathered since the last call. The core has done none of it. The driver may
- * send `sendNow` before `persist` is durable, but `sendAfterPersist` only afterwards.
+ * The work for the driver that has accumulated since the last `Ready`. The driver may send `sendNow` before `persist`
+ * is durable, but `sendAfterPersist` only afterwards.
  */
 export type Ready = Readonly<{
   /** Present when it changed. */
   softState: SoftState | undefined;
   readStates: readonly ReadState[];
   persist: PersistRequest | undefined;
-  /** Safe before the write lands. */
+  /** Messages that may be sent before `persist` is durable. */
   sendNow: readonly Envelope[];
   /** Votes and acknowledgements: promises that must survive a crash. `persist` is present when this is not empty. */
   sendAfterPersist: readonly Envelope[];
   /** Apply once, in order, then step "applied". */
   committed: readonly Entry[];
-  /** What the core will not carry, each with its reason. */
+  /** The rejected inputs, each with its reason. */
   refused: readonly RaftFault[];
   events: readonly RaftEvent[];
 }>;

@@ -15,8 +15,8 @@ type TermedMessage = Extract<RaftMessage, { term: unknown }>;
 type LeaderMessage = Extract<RaftMessage, { kind: "append" | "heartbeat" | "snapshot" }>;
 
 /**
- * A message of another member. Requests of members that are not in the configuration pass: a new member's is empty, and a demoted
- * one's may be old.
+ * Handles a message from another member. Requests from senders outside the configuration are accepted, because the
+ * local configuration may be empty (on a new member) or outdated.
  */
 export function receiveMessage(raft: RaftState, from: MemberId, message: RaftMessage): RaftFault | undefined {
   if (from === raft.id && !mayComeBack(message)) {
@@ -28,7 +28,7 @@ export function receiveMessage(raft: RaftState, from: MemberId, message: RaftMes
   return dispatch(raft, from, message);
 }
 
-/** What this member passed on to a leader that has passed it on to the next one: by now that may be this member. */
+/** A forwarded request can return to its origin, if that member has become the leader in the meantime. */
 function mayComeBack(message: RaftMessage): boolean {
   return message.kind === "propose" || message.kind === "read-index";
 }
@@ -46,7 +46,7 @@ function isResponse(message: RaftMessage): boolean {
   }
 }
 
-/** A message that may be acted upon once its term has been looked at. Also what this member promises itself. */
+/** Checks the term of a message, if it has one, and passes the message to its handler. */
 export function dispatch(raft: RaftState, from: MemberId, message: RaftMessage): RaftFault | undefined {
   switch (message.kind) {
     case "propose":
@@ -60,7 +60,10 @@ export function dispatch(raft: RaftState, from: MemberId, message: RaftMessage):
   }
 }
 
-/** Brings the terms together. @returns false when the message ends here. @see Raft paper, section 5.1. */
+/**
+ * Compares the terms, and becomes a follower if the message's term requires it. @returns false to drop the message.
+ * @see Raft paper, section 5.1.
+ */
 function isTermRight(raft: RaftState, from: MemberId, message: TermedMessage): boolean {
   if (message.term === raft.term) return true;
   if (message.term < raft.term) {
@@ -80,7 +83,7 @@ function isTermRight(raft: RaftState, from: MemberId, message: TermedMessage): b
       becomeFollower(raft, message.term, from);
       return true;
     case "pre-vote-response":
-      // It answers for a term that we would enter if we won. A refusal comes with the term of the one who refuses.
+      // A granted pre-vote carries the term that this member would enter. A rejection carries the voter's actual term.
       if (!message.isGranted) becomeFollower(raft, message.term, undefined);
       return true;
     default:
@@ -90,8 +93,8 @@ function isTermRight(raft: RaftState, from: MemberId, message: TermedMessage): b
 }
 
 /**
- * While a leader is known to be alive nobody is helped to depose it: a member that was cut off, or removed without learning of it,
- * would disturb the cluster with its high term.
+ * Ignores vote requests while the leader is known to be alive. Otherwise a member that was partitioned, or removed
+ * without learning of it, would disrupt the cluster with its higher term.
  * @see thesis, sections 4.2.3 and 6.4.1.
  */
 function ignoresCandidates(raft: RaftState, candidate: MemberId, message: TermedMessage): boolean {
@@ -109,9 +112,9 @@ function answerLowerTerm(raft: RaftState, from: MemberId, message: TermedMessage
   switch (message.kind) {
     case "append":
     case "heartbeat":
-      // With these options nobody raises the sender's term by asking for votes:
-      // 1. We campaigned while cut off and are in a later term. 2. We are back, and the leader's lease keeps others from hearing us.
-      // 3. We ignore the leader, whose term is lower. Only this answer gets us out: the leader steps down and all elect anew.
+      // This member may have raised its term while partitioned. With check-quorum or pre-vote, its vote requests do not
+      // raise the others' terms, and it ignores the leader because of the lower term. This response ends the deadlock:
+      // the leader sees the higher term and steps down, and a new election follows.
       if (!settings.isCheckQuorumOn && !settings.isPreVoteOn) return;
       outbox.sendOncePersisted(raft.id, from, {
         kind: "append-response",

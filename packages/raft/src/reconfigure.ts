@@ -10,7 +10,7 @@ import type { Leader } from "./role.js";
 import { endTransfer } from "./transfer.js";
 
 /**
- * A committed change takes effect here, at the moment the host applies it.
+ * Applies a committed conf change. As in etcd, a change takes effect when it is applied, not when it is appended.
  * @throws RaftError "raft/invalid-conf-change": an entry like that must never have been committed, so the process has to stop.
  * @see thesis, sections 4.1 to 4.3.
  */

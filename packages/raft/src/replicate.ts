@@ -7,14 +7,14 @@ import type { Leader } from "./role.js";
 
 const noEntries: readonly Entry[] = [];
 
-/** Offers every other member what it may get now, also when that is only news of the commit index. */
+/** Sends an append to every follower that is not paused. An empty one still carries the commit index. */
 export function broadcastAppend(raft: RaftState, leader: Leader): void {
   for (const member of raft.members) {
     if (member !== raft.id) sendAppend(raft, leader, member);
   }
 }
 
-/** The commit index has moved: news for all but those who were told before. */
+/** Sends the new commit index to all followers, except those that already got it as an early commit. */
 export function broadcastCommit(raft: RaftState, leader: Leader): void {
   if (!raft.settings.isCommitForetold) return broadcastAppend(raft, leader);
   for (const member of raft.members) {
@@ -25,7 +25,7 @@ export function broadcastCommit(raft: RaftState, leader: Leader): void {
   }
 }
 
-/** Tells those who wait for what they have passed on how far it will be committed. */
+/** Sends early commits to the followers that wait for proposals that they forwarded. */
 export function broadcastForetold(raft: RaftState, leader: Leader): void {
   for (const member of raft.members) {
     const progress = leader.progress.get(member);
@@ -34,12 +34,12 @@ export function broadcastForetold(raft: RaftState, leader: Leader): void {
   }
 }
 
-/** An append, empty if need be. @returns false when the member may get nothing now. */
+/** Sends an append, even an empty one. @returns false if nothing can be sent to the member now. */
 export function sendAppend(raft: RaftState, leader: Leader, to: MemberId): boolean {
   return sendAppendWhen(raft, leader, to, true);
 }
 
-/** An append with entries. @returns false when there are none or the member may get nothing now. */
+/** Sends an append only if it has entries. @returns false if nothing was sent. */
 export function sendEntries(raft: RaftState, leader: Leader, to: MemberId): boolean {
   return sendAppendWhen(raft, leader, to, false);
 }
@@ -63,7 +63,7 @@ function sendAppendWhen(raft: RaftState, leader: Leader, to: MemberId, mayBeEmpt
   return true;
 }
 
-/** What the member's window has room for. Undefined when that is not available as entries. */
+/** The next entries that flow control allows. Undefined if they are compacted and the member needs a snapshot. */
 function nextEntries(raft: RaftState, to: MemberId, progress: Progress): readonly Entry[] | "loading" | undefined {
   const { log, compacted, settings } = raft;
   if (progress.state === "replicate" && progress.inflights.isFull) return noEntries;
@@ -72,7 +72,7 @@ function nextEntries(raft: RaftState, to: MemberId, progress: Progress): readonl
   return log.entriesToSend(progress.next, settings.messageBytesMax);
 }
 
-/** Only to a member that is known to be there: a snapshot is too much for somebody who may not listen. */
+/** Sends a snapshot, but only to a recently active member, because snapshots are expensive. */
 function sendSnapshot(raft: RaftState, to: MemberId, progress: Progress): boolean {
   if (!progress.isActive) return false;
   const snapshot = raft.log.snapshotToSend();
@@ -85,7 +85,7 @@ function sendSnapshot(raft: RaftState, to: MemberId, progress: Progress): boolea
   return true;
 }
 
-/** Tells members, by default all, that this leader lives. Carries the newest read that waits for a quorum. */
+/** Sends a heartbeat to `members`, by default all. It carries the number of the newest unconfirmed read. */
 export function broadcastHeartbeat(raft: RaftState, leader: Leader, members = raft.members): void {
   const read = leader.reads.toConfirm;
   if (members === raft.members) leader.reads.askedEverybody();
@@ -93,7 +93,7 @@ export function broadcastHeartbeat(raft: RaftState, leader: Leader, members = ra
     if (member === raft.id) continue;
     const progress = leader.progress.get(member);
     assert(progress !== undefined, "every member has a progress");
-    // Never past what the member is known to have: it could not tell whether its own entries up to there are the leader's.
+    // Cap the commit index at `match`, because the follower's entries beyond it may differ from the leader's.
     const commit = Math.min(progress.match, raft.log.committed) as LogIndex;
     raft.outbox.send(raft.id, member, { kind: "heartbeat", term: raft.term, commit, read });
     progress.noteHeartbeat(commit);

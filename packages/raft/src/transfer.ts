@@ -27,7 +27,9 @@ export function receiveTransfer(raft: RaftState, transferee: MemberId): void {
   }
 }
 
-/** Until it ends no proposals are taken, so that the target can catch up; it gets one election timeout for it. */
+/**
+ * Starts a transfer. Proposals are rejected until it ends, so that the target can catch up within one election timeout.
+ */
 function startTransfer(raft: RaftState, leader: Leader, to: MemberId): void {
   const progress = leader.progress.get(to);
   if (progress === undefined || raft.confState.learners.includes(to) || leader.transferee === to) return;
@@ -40,7 +42,7 @@ function startTransfer(raft: RaftState, leader: Leader, to: MemberId): void {
   else sendAppend(raft, leader, to);
 }
 
-/** Goes on leading. */
+/** Aborts the transfer in progress, if any. This member remains the leader. */
 export function endTransfer(raft: RaftState, leader: Leader, reason: "timed-out" | "replaced" | "not-a-voter"): void {
   const to = leader.transferee;
   if (to === undefined) return;

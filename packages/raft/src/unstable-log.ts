@@ -41,20 +41,22 @@ export class UnstableLog {
     return this.entries.slice(this.#inProgressEnd, this.entries.end);
   }
 
-  /** All of it has been handed out for writing. */
+  /** Marks the entries and the snapshot as being written. */
   accept(): void {
     this.#inProgressEnd = this.entries.end;
     if (this.#snapshot !== undefined) this.#isSnapshotInProgress = true;
   }
 
-  /** Undefined when this part does not know. */
+  /** Undefined if `index` is not in the unstable log. */
   term(index: LogIndex): Term | undefined {
     const entry = this.entries.at(index);
     if (entry !== undefined) return entry.term;
     return this.#snapshot !== undefined && this.#snapshot.index === index ? this.#snapshot.term : undefined;
   }
 
-  /** Adds entries; what conflicts with them is cut, and if it lies in storage it will be when these are written. */
+  /**
+   * Appends entries, truncating conflicting ones. Conflicting entries in storage are truncated when these are written.
+   */
   append(entries: readonly Entry[]): void {
     const from = (entries[0] as Entry).index;
     if (from !== this.entries.end) {
@@ -83,7 +85,7 @@ export class UnstableLog {
     this.#isSnapshotInProgress = false;
   }
 
-  /** Takes a snapshot in the place of everything. */
+  /** Replaces the whole log with a snapshot. */
   restore(snapshot: Snapshot): void {
     assert(snapshot.index > 0, "a snapshot covers at least one entry");
     const next = (snapshot.index + 1) as LogIndex;

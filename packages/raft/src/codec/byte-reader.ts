@@ -63,7 +63,9 @@ export class ByteReader {
     return this.raw(this.varint());
   }
 
-  /** How many things follow, each of at least `bytesMin` bytes: a count that cannot be true is noticed before anything is made. */
+  /**
+   * Reads the number of items that follow, each at least `bytesMin` long. Rejects a count that the input cannot hold.
+   */
   count(bytesMin: number): number {
     const start = this.#offset;
     const count = this.varint();
@@ -71,7 +73,7 @@ export class ByteReader {
     return count;
   }
 
-  /** One of a list of names, by its place. */
+  /** Reads one byte as an index into `names`. */
   choice<Name>(names: readonly Name[]): Name {
     const start = this.#offset;
     const name = names[this.byte()];

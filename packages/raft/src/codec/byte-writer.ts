@@ -2,7 +2,7 @@ import { assert, checkBytes } from "@quorate/common";
 
 const initialBytes = 256;
 
-/** Identities pass through here. A view of each writer's own bytes would have V8 move them out of its heap. */
+/** Scratch space for IDs. A `DataView` on each writer's buffer would make V8 move that buffer off its heap. */
 const idBytes = new Uint8Array(8);
 const idView = new DataView(idBytes.buffer);
 
@@ -11,7 +11,7 @@ export class ByteWriter {
   #bytes: Uint8Array;
   #length = 0;
 
-  /** @param room how many bytes are expected, or memory for them. */
+  /** @param room the initial capacity in bytes, or the buffer to write into. */
   constructor(room: number | Uint8Array = initialBytes) {
     this.#bytes = typeof room === "number" ? new Uint8Array(room) : room;
   }
@@ -26,7 +26,7 @@ export class ByteWriter {
     this.#bytes[this.#length++] = value;
   }
 
-  /** A counter: seven bits a byte, lowest first. @param value a safe integer, not negative. */
+  /** Writes seven bits per byte, lowest first. @param value a safe integer, not negative. */
   varint(value: number): void {
     assert(Number.isSafeInteger(value) && value >= 0, "counters are safe integers, not negative");
     this.#reserve(8);
@@ -39,7 +39,7 @@ export class ByteWriter {
     bytes[this.#length++] = rest;
   }
 
-  /** An identity: eight bytes, unsigned. */
+  /** Writes an ID as eight bytes, unsigned. */
   id(value: bigint): void {
     idView.setBigUint64(0, value, true);
     this.raw(idBytes);
@@ -59,12 +59,12 @@ export class ByteWriter {
     this.raw(value);
   }
 
-  /** What was written, in a buffer of its own or the one written to if that is full. The writer must not be used afterwards. */
+  /** Returns the written bytes, copied unless they fill the buffer exactly. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.slice(0, this.#length);
   }
 
-  /** What was written, where it lies. */
+  /** Returns the written bytes without copying them. */
   view(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }

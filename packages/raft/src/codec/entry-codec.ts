@@ -7,7 +7,7 @@ import { readConfState, writeConfState } from "./conf-change-codec.js";
 import { encodedEntryBytes, putEntry } from "./entry-encoder.js";
 import { entryKinds, formatVersion } from "./format.js";
 
-/** One entry by itself, as a log stores it, in a buffer of its own: what is left after the head is the data. */
+/** Encodes one entry for the WAL into a new buffer: a header, followed by the data without a length. */
 export function encodeEntry(entry: Entry): Uint8Array {
   checkBytes(entry.data, "entry.data");
   const bytes = new Uint8Array(encodedEntryBytes(entry));
@@ -64,7 +64,7 @@ export function decodeConfState(bytes: Uint8Array): ConfState {
   return confState;
 }
 
-/** Where a snapshot stands, without its data: what a log records of it. */
+/** Encodes a snapshot's index, term and configuration for the WAL. */
 export function encodeSnapshotMetadata(metadata: SnapshotMetadata): Uint8Array {
   const writer = new ByteWriter(64);
   writer.byte(formatVersion);
@@ -105,7 +105,7 @@ export function readSnapshot(reader: ByteReader): Snapshot {
   return { ...metadata, data: reader.bytes() };
 }
 
-/** Appends entries that follow the one at `previous` in a log: their indexes are not written. */
+/** Appends consecutive entries without their indexes, which `readEntries` derives from the previous index. */
 export function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
   writer.varint(entries.length);
   for (const entry of entries) {
@@ -138,7 +138,7 @@ export function readEntryKind(reader: ByteReader): EntryKind {
   return reader.choice(entryKinds);
 }
 
-/** The first byte of everything. */
+/** Reads and checks the format version, which is the first byte of every encoding. */
 export function readVersion(reader: ByteReader): void {
   const version = reader.byte();
   if (version !== formatVersion) reader.fail(`format version ${version} is not ${formatVersion}`, 0);

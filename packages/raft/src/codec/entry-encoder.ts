@@ -7,7 +7,7 @@ export function encodedEntryBytes(entry: Entry): number {
   return 2 + varintLength(entry.term) + varintLength(entry.index) + entry.data.length;
 }
 
-/** Writes an entry at `at`, where there is room for it. @returns the place after it. */
+/** Writes an entry at `at`. The caller ensures that it fits. @returns the offset after the entry. */
 export function putEntry(bytes: Uint8Array, at: number, entry: Entry): number {
   const head = putEntryHead(bytes, at, entry);
   bytes.set(entry.data, head);
@@ -20,7 +20,9 @@ function putEntryHead(bytes: Uint8Array, at: number, entry: Entry): number {
   return writeVarint(bytes, writeVarint(bytes, at + 2, entry.term), entry.index);
 }
 
-/** What `encodeEntry` writes before the entry's data: for those who can write two pieces in a row, and need not copy large data. */
+/**
+ * Encodes only the header of an entry, so that a caller can write header and data separately without copying the data.
+ */
 export function encodeEntryHead(entry: Entry): Uint8Array {
   const head = new Uint8Array(encodedEntryBytes(entry) - entry.data.length);
   putEntryHead(head, 0, entry);
@@ -28,9 +30,9 @@ export function encodeEntryHead(entry: Entry): Uint8Array {
 }
 
 /**
- * Encodes entries as `encodeEntry` does, many of them out of one piece of memory: making a buffer for each costs more than filling
- * it. For bytes that are written and let go: a single one that is kept keeps its neighbours alive, and posting one to another thread
- * would copy the whole piece.
+ * Encodes entries as `encodeEntry` does, but into a shared slab, because allocating a buffer costs more than filling
+ * it. Use it only for short-lived results: retaining one keeps the whole slab alive, and posting one to another thread
+ * copies the whole slab.
  */
 export class EntryEncoder {
   readonly #slab = new ByteSlab();

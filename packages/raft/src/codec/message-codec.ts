@@ -15,7 +15,7 @@ import {
 } from "./entry-codec.js";
 import { formatVersion } from "./format.js";
 
-/** The place of a kind is its number on the wire: add at the end, never move. */
+/** A kind is encoded as its index in this list, so only append to it. */
 const kinds = [
   "append",
   "append-response",
@@ -33,10 +33,10 @@ const kinds = [
   "read-index-response",
 ] as const satisfies RaftMessage["kind"][];
 
-/** Format and kind, and four numbers. */
+/** One byte each for the format version and the kind, and four varints. */
 const appendHeadBytesMax = 2 + 4 * 8;
 
-/** One message between members, without who sends it to whom. */
+/** Encodes a message. The sender and the recipient are not included. */
 export function encodeMessage(message: RaftMessage): Uint8Array {
   return writeMessage(new ByteWriter(capacityFor(message)), message).finish();
 }
@@ -49,8 +49,8 @@ function writeMessage(writer: ByteWriter, message: RaftMessage): ByteWriter {
 }
 
 /**
- * Encodes messages as `encodeMessage` does. A leader gives the same list of entries to all followers that are equally far; its bytes
- * are made once and copied.
+ * Encodes messages as `encodeMessage` does. A leader sends the same array of entries to all followers with the same
+ * next index, so the encoding of the most recent array is cached.
  */
 export class MessageEncoder {
   readonly #slab = new ByteSlab();
@@ -66,7 +66,10 @@ export class MessageEncoder {
     return writer.finish();
   }
 
-  /** The same bytes in pieces, which may be views. The last one may be part of messages to other members as well: nobody may change it. */
+  /**
+   * Returns the encoding in chunks, without joining them. The last chunk may be shared with other messages and must not
+   * be modified.
+   */
   encodeParts(message: RaftMessage): readonly Uint8Array[] {
     if (message.kind === "propose") return [writeMessage(this.#writerFor(message), message).view()];
     if (message.kind !== "append" || message.entries.length === 0) return [encodeMessage(message)];
@@ -244,7 +247,7 @@ function readRejection(reader: ByteReader): AppendRejection | undefined {
   return { hint: reader.varint() as LogIndex, hintTerm: mark === 1 ? undefined : ((mark - 2) as Term) };
 }
 
-/** Reads are numbered from 1: 0 is none. */
+/** Writes the sequence number of the ReadIndex request that a heartbeat confirms. Numbers start at 1; 0 means none. */
 function writeRead(writer: ByteWriter, read: number | undefined): void {
   assert(read !== 0, "reads are numbered from 1");
   writer.varint(read ?? 0);
@@ -270,7 +273,7 @@ function readProposed(reader: ByteReader): readonly ProposedEntry[] {
   for (let i = 0; i < count; i++) {
     const kind = readEntryKind(reader);
     const data = reader.bytes();
-    // A leader reads the conf changes it is asked to carry: what it cannot read must not get as far as its log.
+    // Validate conf changes here, so that a malformed one never reaches the leader's log.
     if (kind !== "normal") decodeConfChange(kind, data);
     entries.push({ kind, data });
   }

@@ -3,7 +3,7 @@ import type { RaftEvent } from "../raft-event.js";
 
 type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** An event in words, for a log line or a span event. */
+/** The description of an event, for a log line or a span event. */
 export type EventLine = Readonly<{ level: "debug" | "info" | "warn"; message: string; fields: Fields }>;
 
 const hex = (member: MemberId | undefined): string | undefined => member?.toString(16);

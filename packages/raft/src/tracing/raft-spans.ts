@@ -14,8 +14,8 @@ const tracedMax = 10_000;
 const ticksMax = 100;
 
 /**
- * Turns what goes into a `RaftNode` and what comes out of it into spans. The driver shows it each input and each
- * `Ready`, and names the requests that are sampled. The node knows nothing of it.
+ * Creates trace spans from the inputs and outputs of a `RaftNode`, which itself knows nothing of tracing. The driver
+ * passes in each input and each `Ready`, and registers the sampled requests.
  */
 export class RaftSpans<Key = string> {
   readonly #tracer: Tracer;

@@ -2,7 +2,7 @@ import { batchRecordBytes, putRecord, recordBytes, recordDataBytesMax, RecordTyp
 import type { WalBatch, WalSnapshot } from "./wal.js";
 import { WalError } from "./wal-error.js";
 
-/** A batch buffer starts with this many bytes and goes back to it when a burst is over. */
+/** The initial size of a batch buffer, to which it shrinks again after a burst. */
 export const batchBufferBytes = 1 << 20;
 /** A buffer that has grown over this is dropped after use. */
 const keptBytesMax = 8 << 20;
@@ -11,8 +11,8 @@ const keptBytesMax = 8 << 20;
 export type AllocateBytes = (length: number) => Uint8Array;
 
 /**
- * Gathers the records of one batch: the only copy of the bytes that are handed over. Room for the record at the batch's front is
- * kept free.
+ * Collects the records of one group commit. The caller's bytes are copied only once, into this buffer. Space for the
+ * batch header is reserved at the start.
  */
 export class BatchBuffer {
   readonly #allocate: AllocateBytes;
@@ -27,12 +27,12 @@ export class BatchBuffer {
     this.#bytes = allocate(batchBufferBytes);
   }
 
-  /** The memory; `[0, used)` counts. */
+  /** The underlying memory, of which `[0, used)` is valid. */
   get bytes(): Uint8Array {
     return this.#bytes;
   }
 
-  /** Bytes of the batch, its front included. */
+  /** The size of the batch, including its header. */
   get used(): number {
     return this.#used;
   }
@@ -73,7 +73,7 @@ export class BatchBuffer {
     this.#used = putRecord(this.#bytes, this.#used, RecordType.snapshot, snapshot.index, snapshot.data);
   }
 
-  /** Adds what every log begins with. */
+  /** Adds the metadata record, with which every segment begins. */
   addMetadata(metadata: Uint8Array): void {
     this.#reserve(this.#used + recordBytes(checkedLength(metadata)));
     this.#used = putRecord(this.#bytes, this.#used, RecordType.metadata, 0, metadata);

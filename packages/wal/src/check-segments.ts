@@ -11,7 +11,7 @@ type SegmentEnd = Readonly<{ reader: SegmentReader; offset: number; chain: numbe
 
 /**
  * Verifies all segments of a log that may be in use, in bounded memory. Yields the size of each batch.
- * Damage in the very last batch is not reported, because it cannot be told from a write in progress.
+ * Corruption in the very last batch is not reported, because it is indistinguishable from a write in progress.
  * @returns whether the log has every entry from the first one on.
  * @throws WalError, also for a sector that cannot be read; the disk's other errors.
  */

@@ -22,8 +22,8 @@ function buildTable(): Int32Array {
 }
 
 /**
- * CRC-32C (Castagnoli) of `bytes[start, end)`, going on from `initial`: the checksum of a concatenation is the checksum of the second
- * part that goes on from the first's.
+ * CRC-32C (Castagnoli) of `bytes[start, end)`, continued from `initial`. Passing the checksum of the preceding bytes as
+ * `initial` yields the checksum of the concatenation.
  * @returns an unsigned 32-bit number.
  */
 export function crc32c(bytes: Uint8Array, start: number, end: number, initial: number): number {
@@ -31,7 +31,7 @@ export function crc32c(bytes: Uint8Array, start: number, end: number, initial: n
   return tableCrc32c(bytes, start, end, initial);
 }
 
-/** The same in JavaScript alone: for short runs, and to check the native one. */
+/** A table-driven implementation of `crc32c`, for short inputs and for testing the native one. */
 export function tableCrc32c(bytes: Uint8Array, start: number, end: number, initial: number): number {
   const t = table;
   let crc = ~initial;

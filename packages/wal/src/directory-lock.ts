@@ -4,17 +4,17 @@ import { type Clock, checkNodeVersion, checkOptions, checkPath, type Logger, wit
 import { type LockFile, lockFileNatively } from "./file-lock.js";
 import { WalError } from "./wal-error.js";
 
-/** How often a waiting start looks again. */
+/** The interval between attempts to take the lock. */
 const retryMs = 50;
-/** After this long the wait is worth a line in the log. */
+/** A wait that lasts this long is logged. */
 const reportAfterMs = 10_000;
 const lockFileName = "lock";
 
-/** The right to use a directory, until it is released or the process ends in whatever way. */
+/** Exclusive use of a directory, until it is released or the process ends. */
 export interface DirectoryLock {
   /** The file that carries the lock. It stays when the lock is released. */
   readonly path: string;
-  /** Lets others in. Does nothing the second time. */
+  /** Releases the lock. Further calls do nothing. */
   release(): void;
 }
 
@@ -23,7 +23,7 @@ export type LockOptions = Readonly<{
   signal?: AbortSignal | undefined;
   /** False: fail with "wal/locked" instead of waiting for another owner. Default true. */
   wait?: boolean | undefined;
-  /** The path that the log line about a long wait names: the file that people know. Default: the lock file. */
+  /** The path to name in the log line about a long wait, such as the database file. Default: the lock file. */
   reportedPath?: string | undefined;
 }>;
 

@@ -4,7 +4,7 @@ import { FoundRecords } from "./found-records.js";
 import { SegmentReader } from "./segment-reader.js";
 import type { WalEntry } from "./wal.js";
 
-/** Where a batch begins. A later scan can start there. */
+/** The start of a batch, where a later scan can resume: segment number, byte offset and running checksum. */
 export type ScanPlace = Readonly<{ sequence: number; offset: number; chain: number }>;
 
 /** The entries of one batch. One whose index does not follow the previous one replaces the log from there on. */

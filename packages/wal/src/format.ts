@@ -1,7 +1,12 @@
 import type { LogIndex } from "@quorate/common";
 import { crc32c } from "./crc32c.js";
 
-// docs/decisions/0003-log-format.md explains the layout. All numbers are little-endian.
+// The on-disk format of the WAL. A segment file is a header followed by batches. A batch is one write: a header record
+// followed by data records. Each record's CRC continues from that of the record before it, and this running checksum
+// detects missing, reordered and stale records.
+//
+// A record is: CRC (4 bytes), data length (4), type (4), index (8), data, padding. All numbers are little-endian. See
+// docs/decisions/0003-log-format.md.
 
 /** The first eight bytes of every segment. */
 export const magic = new Uint8Array([0x51, 0x55, 0x4f, 0x52, 0x2d, 0x57, 0x41, 0x4c]); // "QUOR-WAL"
@@ -17,7 +22,7 @@ const batchDataBytes = 24;
 /** A record's data is shorter than this. */
 export const recordDataBytesMax = 2 ** 31;
 
-/** What a record holds. 0 is no record: the unused rest of a segment. */
+/** The record types. Type 0 marks the unused rest of a segment. */
 export const RecordType = { batch: 1, metadata: 2, entry: 3, state: 4, snapshot: 5, reset: 6 } as const;
 
 /** Bytes a record with that much data takes: header, data, and one to eight bytes of padding. */
@@ -45,16 +50,16 @@ export function putUint53(bytes: Uint8Array, at: number, value: number): void {
   putUint32(bytes, at + 4, Math.floor(value / 2 ** 32));
 }
 
-/** Reads a whole number from eight bytes; above 2^53 it is not exact, which its reader has to refuse. */
+/** Reads an integer from eight bytes. Values above 2^53 are inexact, and the caller must reject them. */
 export function getUint53(bytes: Uint8Array, at: number): number {
   return getUint32(bytes, at) + getUint32(bytes, at + 4) * 2 ** 32;
 }
 
 /**
- * Writes a record but for its checksum, which the thread that writes the file adds.
- * The padding's bytes are never zero, so a record that was torn off ends with a zero byte and a whole one does not.
- * @param head goes before `data`: together they are the record's data.
- * @returns where the record ends.
+ * Writes a record except for its checksum, which the thread that writes the file adds.
+ * Padding bytes are never zero, so a complete record ends with a nonzero byte and a torn one with zero.
+ * @param head a prefix of the record's data, written before `data`.
+ * @returns the offset after the record.
  */
 export function putRecord(
   bytes: Uint8Array,
@@ -75,38 +80,38 @@ export function putRecord(
   if (head !== undefined) bytes.set(head, start);
   copyData(bytes, start + headBytes, data);
   const padding = end - start - dataBytes;
-  for (let i = end - padding; i < end; i++) bytes[i] = padding; // a call for so few costs more
+  for (let i = end - padding; i < end; i++) bytes[i] = padding; // cheaper than `fill` for so few bytes
   return end;
 }
 
-/** From here on the call of native code pays. */
+/** From this size on, a call into native code is faster. */
 const nativeCopyBytesMin = 256;
 
 /**
- * Into memory that threads share, `set` copies byte by byte unless source and target happen to lie
- * alike: twelve times the time of a plain copy. Whoever fills a batch holds its lock, so a plain copy
- * is safe. `Buffer.copy` does as `set` in later versions of Node, while `fill` copies its pattern in one piece.
+ * Copies into shared memory. There `set` copies byte by byte unless source and target have the same alignment, which is
+ * twelve times slower than a plain copy. A plain copy is safe because the appender holds the batch's lock.
+ * `Buffer.copy` behaves like `set` in later versions of Node, whereas `fill` copies its pattern in one operation.
  */
 function copyData(bytes: Uint8Array, at: number, data: Uint8Array): void {
   if (data.length < nativeCopyBytesMin) bytes.set(data, at);
   else Buffer.prototype.fill.call(bytes, data, at, at + data.length);
 }
 
-/** What the record at the front of a batch says. */
+/** The contents of the header record of a batch. */
 export type BatchHead = {
-  /** Counts the batches of the log. */
+  /** The sequence number of the batch within the log. */
   number: number;
   /** The segment's bytes below this offset had been synced when the batch was written. */
   durableOffset: number;
   /** Bytes of the whole batch, this record included. */
   batchBytes: number;
-  /** The checksum chain before this batch. */
+  /** The running checksum before this batch. */
   previousChain: number;
   /** Where the batch lies in its segment. */
   offset: number;
 };
 
-/** Writes the record at the front of a batch but for its checksum. */
+/** Writes the header record of a batch, except for its checksum. */
 export function putBatchHead(bytes: Uint8Array, at: number, head: BatchHead, salt: number): void {
   putUint32(bytes, at, 0);
   putUint32(bytes, at + 4, batchDataBytes);
@@ -121,8 +126,8 @@ export function putBatchHead(bytes: Uint8Array, at: number, head: BatchHead, sal
 }
 
 /**
- * Reads the record at the front of a batch, whatever chain it belongs to: it carries the value it goes on from.
- * @returns undefined when those bytes are no such record.
+ * Reads the header record of a batch. It can be verified on its own, because it stores the preceding checksum.
+ * @returns undefined if the bytes are not a valid batch header.
  */
 export function getBatchHead(bytes: Uint8Array, at: number, salt: number): BatchHead | undefined {
   if (getUint32(bytes, at + 8) !== RecordType.batch || getUint32(bytes, at + 4) !== batchDataBytes) return undefined;
@@ -138,19 +143,19 @@ export function getBatchHead(bytes: Uint8Array, at: number, salt: number): Batch
   };
 }
 
-/** The front of a segment. */
+/** The header of a segment file. */
 export type SegmentHeader = {
   sequence: number;
   /** The index the next new entry had when the segment was begun. */
   firstIndex: LogIndex;
-  /** The chain and the end of the segment before it; both 0 in the first segment of a log. */
+  /** The final running checksum and the end offset of the previous segment. Both are 0 in a log's first segment. */
   previousChain: number;
   previousEnd: number;
-  /** Drawn for each segment; batches repeat it, so that no value a client writes can look like a batch. */
+  /** A random number that every batch header of the segment repeats, so that client data cannot imitate a batch. */
   salt: number;
 };
 
-/** The front of a segment as bytes. Its own checksum is where the segment's chain begins. */
+/** Encodes a segment header. Its CRC is the initial value of the segment's running checksum. */
 export function encodeSegmentHeader(header: SegmentHeader): { bytes: Uint8Array; chain: number } {
   const bytes = new Uint8Array(segmentHeaderBytes);
   bytes.set(magic);
@@ -166,14 +171,14 @@ export function encodeSegmentHeader(header: SegmentHeader): { bytes: Uint8Array;
   return { bytes, chain };
 }
 
-/** What the first bytes of a file are. */
+/** The result of decoding a segment header. "foreign" means that the file is not a segment of this format. */
 export type HeaderReading =
   | { kind: "header"; header: SegmentHeader; chain: number }
   | { kind: "foreign" }
   | { kind: "newer"; version: number }
   | { kind: "damaged" };
 
-/** Reads the front of a segment from at least its first `segmentHeaderBytes` bytes, or all there are. */
+/** Decodes a segment header from the first `segmentHeaderBytes` bytes of a file, or from all of a shorter file. */
 export function decodeSegmentHeader(bytes: Uint8Array): HeaderReading {
   const length = Math.min(bytes.length, magic.length);
   let isBlank = true;
@@ -195,7 +200,9 @@ export function decodeSegmentHeader(bytes: Uint8Array): HeaderReading {
   return { kind: "header", header, chain };
 }
 
-/** Whether the header's checksum shows that it was written with another magic or version than it has: ours. */
+/**
+ * Whether the CRC matches once our magic and version are substituted. The header is then corrupt, not foreign or newer.
+ */
 function hasDamagedFront(bytes: Uint8Array): boolean {
   if (bytes.length < segmentHeaderBytes) return false;
   const written = new Uint8Array(bytes.subarray(0, segmentHeaderBytes - 4));
@@ -221,7 +228,7 @@ function hex16(value: number): string {
   return value.toString(16).padStart(16, "0");
 }
 
-/** Files in a log's directory whose names begin like this belong to its owner. */
+/** Files in a log's directory with this prefix belong to the process that uses the log, and recovery ignores them. */
 export const ownerPrefix = "owner.";
 
 /** The empty file in a log's directory that its owner locks. */

@@ -2,13 +2,13 @@ import type { LogIndex } from "@quorate/common";
 import { getUint32, getUint53, RecordType, recordHeaderBytes } from "./format.js";
 
 /**
- * The records of a segment whose checksums have been compared. Only their places are kept: a segment has hundreds of thousands, and a
- * snapshot covers most of them as a rule.
+ * The records of a segment whose checksums have been verified. Only their positions are stored, not an object for each,
+ * because a segment has hundreds of thousands and a snapshot usually covers most of them.
  */
 export class FoundRecords {
   /** Where the batch of each record begins in its segment. */
   readonly #batches: number[] = [];
-  /** The bytes that each record was read with, and where it begins in them. */
+  /** For each record, the chunk of the file that contains it, and its offset in that chunk. */
   readonly #pieces: Uint8Array[] = [];
   readonly #starts: number[] = [];
 

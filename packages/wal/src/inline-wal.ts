@@ -9,11 +9,14 @@ import { WalError } from "./wal-error.js";
 
 const allocate = (length: number): Uint8Array => new Uint8Array(length);
 
-/** The log without a thread of its own: for simulations, tests and tools. What comes in one turn, or during a sync, is one batch. */
+/**
+ * A WAL that writes on the caller's thread, for simulations, tests and tools. Appends made synchronously, or during a
+ * sync, form one batch.
+ */
 export class InlineWal implements Wal {
   readonly #log: SegmentLog;
   readonly #pending: PendingAppends;
-  /** Gathers while the other is written. */
+  /** Double buffering: this batch collects appends while `#writing` is written. */
   #filling: BatchBuffer;
   #writing: BatchBuffer;
   #fillingAppends = 0;
@@ -53,7 +56,7 @@ export class InlineWal implements Wal {
   release(upTo: LogIndex): void {
     checkNumber(upTo, "upTo", Number.NEGATIVE_INFINITY);
     if (!this.#isOpen()) return;
-    if (this.#log.isDiskFull) return this.#log.release(upTo); // It may free the space that is waited for.
+    if (this.#log.isDiskFull) return this.#log.release(upTo); // This may free the space that a write waits for.
     this.#releaseUpTo = upTo;
     this.#schedule();
   }

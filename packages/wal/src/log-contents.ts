@@ -5,7 +5,7 @@ import type { LogTail } from "./segment-log.js";
 import type { SegmentReader } from "./segment-reader.js";
 import type { WalEntry, WalSnapshot } from "./wal.js";
 
-/** What the records say together. */
+/** Replays the records of a log's segments to reconstruct its metadata, state, snapshot and entries. */
 export class LogContents {
   readonly #coveredUpTo: LogIndex | undefined;
   #metadata: Uint8Array | undefined;
@@ -14,14 +14,19 @@ export class LogContents {
   #entries: WalEntry[] = [];
   #lastIndex: LogIndex | undefined;
 
-  /** @param coveredUpTo what the last snapshot of the log covers; undefined when entries that it covers are wanted as well. */
+  /**
+   * @param coveredUpTo the index of the log's last snapshot. Entries up to it are skipped; undefined keeps them all.
+   */
   constructor(coveredUpTo: LogIndex | undefined) {
     this.#coveredUpTo = coveredUpTo;
   }
 
-  /** Adds a segment's records. Its first batch repeats what the segments before it say. @throws WalError "wal/corrupt". */
+  /**
+   * Replays a segment. Its first batch repeats the metadata, state and snapshot of earlier ones. @throws WalError
+   * "wal/corrupt".
+   */
   addSegment(source: SegmentReader, found: FoundRecords): void {
-    // The first segment that is read says where its entries begin.
+    // The header of the first segment that is read determines the first index.
     this.#lastIndex ??= Math.max(0, source.header.firstIndex - 1) as LogIndex;
     for (let record = 0; record < found.length; record++) this.#add(source, found, record);
     if (this.#metadata === undefined) throw source.corrupt(segmentHeaderBytes, "the segment has no metadata");
@@ -50,7 +55,7 @@ export class LogContents {
     }
   }
 
-  /** What is repeated at the beginning of the next segment. */
+  /** The values that the next segment must repeat at its start. */
   last(): Pick<LogTail, "lastIndex" | "metadata" | "state" | "snapshot"> {
     return {
       lastIndex: this.#lastIndex ?? (0 as LogIndex),
@@ -60,7 +65,7 @@ export class LogContents {
     };
   }
 
-  /** True when every entry there ever was is here, however much of it snapshots cover. */
+  /** True if the entries start at index 1, including those that snapshots cover. */
   get hasAllEntries(): boolean {
     return this.#entries[0]?.index === 1;
   }
@@ -99,7 +104,7 @@ export class LogContents {
     const { index } = snapshot;
     const isAhead = this.#lastIndex === undefined || index > this.#lastIndex;
     if (isAhead || type === RecordType.reset) {
-      // The snapshot came from elsewhere: the log goes on behind it, whatever it held.
+      // The snapshot was received from another member, and replaces all entries.
       this.#lastIndex = index;
       this.#entries = [];
     }

@@ -10,20 +10,20 @@ import { SharedBatchesTaker } from "./shared-batches.js";
 import type { FromLogThread, LogThreadData, ToLogThread } from "./threaded-wal.js";
 import { ioError, removedError } from "./wal-error.js";
 
-/** The log has to have been quiet for so long before space is prepared while no one waits for it. */
+/** Preallocation that is not urgent starts only after the log has been idle for this long. */
 const quietMs = 20;
 
-/** An idle log checks this often that its segment still has its name. */
+/** The interval at which an idle log checks that its segment file has not been removed or replaced. */
 const idleCheckMs = 1000;
 
 const pause = new Int32Array(new SharedArrayBuffer(4));
 
-/** The thread blocks: on its disk, and on the owner's signal. It has no use for an event loop. */
+/** The main loop of the WAL thread. It uses no event loop, but blocks on disk I/O and on the appender's signal. */
 class LogThread {
   readonly #data: LogThreadData;
   readonly #batches: SharedBatchesTaker;
   readonly #reports: SharedReportsWriter;
-  /** The step that has found the disk full. */
+  /** The operation to repeat because the disk was full. */
   #retry: (() => void) | undefined;
   #isOver = false;
   #isClosing = false;
@@ -51,7 +51,7 @@ class LogThread {
     const path = `${options.directory}/${segmentName(last.sequence, last.firstIndex)}`;
     if (identifyFile(path) === undefined) throw removedError(path);
     const file = disk.open(path, "write");
-    // Only a new segment needs it, and loading it takes a start longer than opening the log.
+    // Loaded lazily: only a new segment needs `node:crypto`, and loading it takes longer than opening the log.
     const randomUint32 = (): number => process.getBuiltinModule("node:crypto").randomBytes(4).readUInt32LE();
     const ports: SegmentLogPorts = {
       disk,
@@ -69,7 +69,7 @@ class LogThread {
 
   #loop(log: SegmentLog): void {
     const receive = (): void => this.#receive();
-    // Not before the first batch: on a nearly full disk the database needs the space to open.
+    // Do not preallocate before the first batch: on a nearly full disk, the database needs the space to open.
     let hasSpaceToPrepare = false;
     let patienceMs = quietMs;
     while (!this.#isOver) {
@@ -102,7 +102,7 @@ class LogThread {
 
   #retryAfterPause(log: SegmentLog, retry: () => void): void {
     if (this.#isClosing) return this.#finish(log);
-    // A release may free the space that is waited for.
+    // Deleting released segments may free the space that the write needs.
     if (this.#releaseUpTo !== undefined) log.release(this.#releaseUpTo);
     this.#releaseUpTo = undefined;
     // New appends do not shorten the pause.

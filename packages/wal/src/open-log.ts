@@ -69,7 +69,7 @@ class PromisedLog implements Log {
   readonly #pending = new Set<(error: Error) => void>();
   #lastIndex: number;
   #snapshot: LogRecord | undefined;
-  /** These two include the pending writes. */
+  /** Unlike `#lastIndex` and `#snapshot`, these two indexes include the pending writes. */
   #appendedIndex: number;
   #coveredIndex: number;
   #failure: Error | undefined;

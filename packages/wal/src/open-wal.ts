@@ -25,15 +25,15 @@ import type { Recovered, Wal, WalOptions, WalPorts } from "./wal.js";
 import { ioError } from "./wal-error.js";
 import { sealRecords } from "./write-place.js";
 
-/** What a segment may hold before the next is begun, as etcd has it. */
+/** The size at which a new segment is started, as in etcd. */
 export const defaultSegmentBytesMax = 64_000_000;
 const defaultSegmentsKept = 5;
 const defaultPendingBytesMax = 256 * 1024 * 1024;
 
 /**
- * Opens the log in a directory, or makes one. A batch that was torn off at its end is cut away; everything that is returned has been
- * written anew where that was in doubt, and synced, so that it cannot be lost after it was acted on.
- * @param given ports that are left out are the machine's; the default `fatal` ends the process.
+ * Opens or creates the log in a directory. A torn batch at the end is truncated. Recovered records that may not have
+ * been synced are rewritten and synced, so that they cannot be lost after the caller has acted on them.
+ * @param given omitted ports default to the real implementations. The default `fatal` ends the process.
  * @throws WalError "wal/corrupt", "wal/missing-segment", "wal/foreign", "wal/newer-version", "wal/no-space", "wal/io";
  * "wal/locked" when the log is already open.
  */
@@ -152,7 +152,7 @@ function start(
   return wal;
 }
 
-/** Prepares the space of the first batches. @returns where it ends. */
+/** Preallocates space for the first batches. @returns the offset at which that space ends. */
 function prepareSpace(
   settings: SegmentLogOptions,
   tail: LogTail,
@@ -176,7 +176,7 @@ function prepareSpace(
   }
 }
 
-/** Makes a log with one segment. The directory gets its name when the segment is whole, so there is never half a log. */
+/** Creates a log with one segment. It is renamed into place once complete, so a crash never leaves a partial log. */
 async function createLog(
   options: { directory: string; segmentBytesMax: number; metadata: Uint8Array; salt: number },
   disk: Disk,
@@ -184,7 +184,7 @@ async function createLog(
   const { directory, metadata, salt } = options;
   const segment: Segment = { sequence: 0, firstIndex: 0 as LogIndex };
   const isInPlace = disk.exists(directory);
-  // An interrupted attempt's files are deleted, so the name is none that an operator would give to an old log.
+  // Leftovers in this directory are deleted, so its name must not be one that an operator might give to an old log.
   const home = isInPlace ? directory : `${directory}.quorate-tmp`;
   const name = segmentName(segment.sequence, segment.firstIndex);
   const header = encodeSegmentHeader({ ...segment, salt, previousChain: 0, previousEnd: 0 });
@@ -222,7 +222,7 @@ async function createLog(
   return { tail: { segments: [segment], ...rest }, file };
 }
 
-/** Makes what was read the truth: nothing behind it, all of it on disk. */
+/** Makes the disk match the recovered log: truncates a torn tail, and rewrites and syncs the unsynced part. */
 async function settle(
   reading: LogReading,
   options: { directory: string; segmentBytesMax: number },
@@ -238,7 +238,7 @@ async function settle(
     file = disk.open(path, "write");
     if (torn !== undefined) {
       file.truncate(torn.offset);
-      // Durable before anything is written behind it: what was cut off must not come back.
+      // Sync the truncation before writing again, so that the torn bytes cannot reappear after a crash.
       await synced(file);
       const fields = { path, "wal.repaired.bytes": torn.bytes, "wal.offset": torn.offset, error: torn.reason };
       ports.logger.info("repaired WAL", fields);
@@ -266,8 +266,8 @@ function synced(file: DiskFile): Promise<void> {
 }
 
 /**
- * Makes the log's name durable, and the names it is found under: the process that made them may have been killed before it did so.
- * A directory above that may not be read was made by someone else.
+ * Syncs the log's directory and all its ancestors, because the process that created them may have been killed before
+ * syncing them. Stops at an unreadable ancestor, which this user cannot have created.
  */
 function syncNames(directory: string, disk: Disk): void {
   disk.syncDirectory(directory);

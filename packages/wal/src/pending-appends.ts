@@ -6,7 +6,7 @@ import { WalError } from "./wal-error.js";
 
 type Pending = { done: () => void; links: WalBatch["links"]; entries: number; traced: TracedAppend | undefined };
 
-/** Calls that wait for the disk, in order, and the order of entries that they have to keep. */
+/** The queue of appends that wait for the disk. It also checks that entry indexes have no gaps. */
 export class PendingAppends {
   readonly #instruments: Instruments;
   #waiting: Pending[] = [];
@@ -29,7 +29,7 @@ export class PendingAppends {
     return { batches: this.#batches, syncs: this.#syncs, entries: this.#entries, bytes: this.#bytes };
   }
 
-  /** @throws WalError "wal/gap" when the entries leave one behind the log, or among themselves. */
+  /** @throws WalError "wal/gap" if there is a gap before or between the batch's entries. */
   checkOrder(batch: WalBatch): void {
     const { reset } = batch;
     let expectedAtMost = ((reset?.index ?? this.#lastIndex) + 1) as LogIndex;
@@ -44,7 +44,7 @@ export class PendingAppends {
     }
   }
 
-  /** The batch has been taken over. */
+  /** Queues the callback of a batch that has been buffered. */
   addBatch(batch: WalBatch, done: () => void): void {
     const last = batch.entries.at(-1) ?? batch.reset;
     if (last !== undefined) this.#lastIndex = last.index;
@@ -52,13 +52,13 @@ export class PendingAppends {
     this.#waiting.push({ done, links: batch.links, entries: batch.entries.length, traced });
   }
 
-  /** The snapshot has been taken over. */
+  /** Queues the callback of a snapshot record that has been buffered. */
   addSnapshot(snapshot: WalSnapshot, done: () => void): void {
     if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index;
     this.#waiting.push({ done, links: undefined, entries: 0, traced: undefined });
   }
 
-  /** The oldest `count` calls are as durable as they asked for. */
+  /** Completes the oldest `count` calls, which have been written and, if they required it, synced. */
   complete(count: number, report: BatchReport): void {
     const completed = this.#waiting.splice(0, count);
     let entries = 0;
@@ -68,7 +68,7 @@ export class PendingAppends {
     this.#entries += entries;
     this.#bytes += report.bytes;
     for (const { traced } of completed) traced?.end(report, { appends: count, entries });
-    // Those who wait come first; counting can follow.
+    // Run the callbacks before recording metrics, to keep latency low.
     for (const pending of completed) pending.done();
     this.#instruments.recordBatch(report, { appends: count, entries }, completed);
   }

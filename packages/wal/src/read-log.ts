@@ -11,20 +11,20 @@ import { ioError, WalError } from "./wal-error.js";
 export type LogReading = Readonly<{
   tail: LogTail;
   entries: readonly WalEntry[];
-  /** The entries begin with the first there ever was: no snapshot is needed to understand them. */
+  /** True if the entries start at index 1, so that no snapshot is needed. */
   isWhole: boolean;
-  /** Where in the last segment the bytes begin of which no sync is known, and the chain of checksums there. */
+  /** The position in the last segment up to which the bytes are known to be synced. */
   synced: SyncedPart;
-  /** Set when the last segment ends with a batch that was never finished: everything from `offset` on has to go. */
+  /** Set if the last segment ends with a torn batch, which must be truncated at `offset`. */
   torn: Readonly<{ file: string; offset: number; bytes: number; reason: string }> | undefined;
 }>;
 
-/** A place in a segment: everything before `offset` was synced by whoever wrote it. */
+/** A byte offset in a segment, and the running checksum at that offset. */
 export type SyncedPart = Readonly<{ offset: number; chain: number }>;
 
 /**
- * `isWhole`: all entries are wanted, also those that a snapshot covers. Where the first of them are gone, those after the snapshot are given; with
- * `wantsCovered` whatever is left.
+ * `isWhole` requests the complete log, including entries that a snapshot covers. If the first entries have been
+ * deleted, it returns only those after the snapshot, whereas `wantsCovered` returns all that remain.
  */
 type ReadOptions = Readonly<{ directory: string; isWhole?: boolean | undefined; wantsCovered?: boolean | undefined }>;
 
@@ -77,7 +77,7 @@ function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger 
   let previous: ReadSegment | undefined;
   for (const [position, segment] of segments.entries()) {
     if (position < needed) {
-      // Not needed, but it may not be foreign or of a newer version either.
+      // The segment's records are not needed, but its header is checked for a foreign format or a newer version.
       new SegmentReader(disk, pathOf(segment)).close();
       continue;
     }
@@ -96,8 +96,8 @@ function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger 
 }
 
 /**
- * Where reading has to begin. A segment's name says which index came next when it was begun: one that begins no later than right after the
- * last snapshot has everything that snapshot does not cover.
+ * Returns the position of the first segment to read: the newest one whose first index is at most one past the
+ * snapshot's. The segments before it contain only entries that the snapshot covers.
  */
 function firstNeeded(segments: readonly Segment[], covered: LogIndex): number {
   let first = segments.length - 1;
@@ -125,7 +125,7 @@ function missingSegment(directory: string, follower: Segment, sequence: number):
   return new WalError({ code: "wal/missing-segment", file, sequence });
 }
 
-/** A segment whose checksums have been compared. */
+/** A segment whose checksums have been verified. */
 type ReadSegment = Readonly<{
   source: SegmentReader;
   found: FoundRecords;
@@ -154,7 +154,7 @@ function readSegment(disk: Disk, path: string, name: Segment, options: { isLast:
         batchNumber = batch.head.number;
         continue;
       }
-      // What a segment begins with was synced before the segment had a name.
+      // The first batch was synced before the segment was renamed into place, so it cannot be torn.
       if (found.length === 0) throw source.corrupt(offset, "the segment's first batch is missing or damaged");
       if (!options.isLast && batch.kind === "broken") throw source.corrupt(batch.at, batch.reason);
       const torn = options.isLast ? tornTail(source, offset, batch) : undefined;
@@ -176,7 +176,7 @@ function checkFollows(read: ReadSegment, { source, tail }: ReadSegment): void {
   throw source.corrupt(tail.offset, "the segment is not what the one after it goes on from");
 }
 
-/** Decides whether what follows the last whole batch was never finished, or was damaged later. */
+/** Decides whether the bytes after the last complete batch are a torn write or corruption. Throws for corruption. */
 function tornTail(reader: SegmentReader, at: number, batch: Exclude<ReadBatch, { kind: "batch" }>): LogReading["torn"] {
   if (batch.kind === "end") return undefined;
   if (reader.wasSyncedAt(at)) throw reader.corrupt(batch.at, batch.reason);

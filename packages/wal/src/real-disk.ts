@@ -24,7 +24,7 @@ const flags = { create: "wx+", read: "r", write: "r+" } as const;
 /** `skipsCache` is accepted for compatibility and has no effect. */
 type RealDiskOptions = Readonly<{ skipsCache?: boolean }>;
 
-/** The machine's disk. Everything blocks the thread it is called in; `sync` calls back before it returns. */
+/** The real file system. Every method blocks the calling thread, and `sync` calls back before it returns. */
 export class RealDisk implements Disk {
   // biome-ignore lint/complexity/noUselessConstructor: released callers pass options
   constructor(_options: RealDiskOptions = {}) {}
@@ -66,9 +66,9 @@ export class RealDisk implements Disk {
 }
 
 /**
- * Identifies the file that a path leads to. An open file keeps its inode number to itself.
- * @returns undefined when the path leads to nothing.
- * @throws the system's error when it cannot tell.
+ * Returns the device and inode numbers of a path. The inode number of an open file is never reused.
+ * @returns undefined if the path does not exist.
+ * @throws the system's error if the lookup fails for another reason.
  */
 export function identifyFile(path: string): string | undefined {
   try {
@@ -93,7 +93,7 @@ function writeAt(descriptor: number, bytes: Uint8Array, position: number): void 
 /** A file of the machine's disk. */
 export class RealDiskFile implements DiskFile {
   readonly #descriptor: number;
-  /** A change of size is more than fdatasync promises to keep. */
+  /** After a change of size, `sync` uses fsync instead of fdatasync. */
   #isSizeChanged = false;
   #isClosed = false;
 
@@ -101,7 +101,7 @@ export class RealDiskFile implements DiskFile {
     this.#descriptor = descriptor;
   }
 
-  /** The open file, for as long as its size is on the disk: then a sync of data is all that a write needs. */
+  /** The file descriptor, or undefined while a change of size is not synced, when fdatasync would not be enough. */
   get settledDescriptor(): number | undefined {
     return this.#isSizeChanged ? undefined : this.#descriptor;
   }

@@ -9,10 +9,12 @@ import { WritePlace, type WrittenBatch } from "./write-place.js";
 /** A segment on disk. */
 export type Segment = Readonly<{ sequence: number; firstIndex: LogIndex }>;
 
-/** Where the next batch goes, and what a new segment has to begin with: all that a writer must know of the past. */
+/**
+ * The state that a writer needs to continue a log: the next write position, and the records that a new segment repeats.
+ */
 export type LogTail = Readonly<{
   segments: readonly Segment[];
-  /** Of the last segment. */
+  /** `salt`, `offset` and the running checksum `chain` belong to the last segment. */
   salt: number;
   offset: number;
   chain: number;
@@ -36,7 +38,7 @@ export type SegmentLogPorts = Readonly<{
   disk: Disk;
   monotonicMs: () => number;
   randomUint32: () => number;
-  /** See `identifyFile`. Absent on a disk from which nothing disappears. */
+  /** See `identifyFile`. Absent for a simulated disk, where no other process removes files. */
   identify?: ((path: string) => string | undefined) | undefined;
   /** The disk is full: `retry` has to be called after a pause, unless the log is closed first. */
   waitForSpace: (retry: () => void) => void;
@@ -46,15 +48,15 @@ export type SegmentLogPorts = Readonly<{
   failed: (error: WalError) => void;
 }>;
 
-/** A batch is acknowledged only if the segment was found under its name at most this long ago. */
+/** A batch is acknowledged only if the segment's path was verified at most this long ago. */
 const nameCheckMs = 5;
 
-/** What a batch cost. One object for all batches: read it before the next. */
+/** The size and timing of a batch. The object is reused, so read it before the next batch is written. */
 export type BatchOutcome = { bytes: number; writeMs: number; syncMs: number | undefined };
 
 /**
- * Writes batches into segments, one at a time: the part of the log that touches the disk. It runs in the log thread, or in the caller's
- * on the `Disk` port of a simulation.
+ * The disk side of the WAL: writes one batch at a time to segment files, starts new segments ("cuts", as in etcd) and
+ * deletes released ones. It runs on the WAL thread, or on the caller's thread in an `InlineWal`.
  */
 export class SegmentLog {
   readonly #options: SegmentLogOptions;
@@ -66,18 +68,18 @@ export class SegmentLog {
   #segments: Segment[];
   #file: DiskFile;
   #snapshot: WalSnapshot | undefined;
-  /** Of the last snapshot whose record is durable: without it the entries it covers would be missed. */
+  /** The index of the last snapshot whose record is synced. Only entries up to it may be deleted. */
   #coveredUpTo: number;
   #releasedUpTo = 0;
-  /** Segments up to this one do not count as worth keeping. */
+  /** Segments up to this sequence number are deleted once released, regardless of `segmentsKept`. */
   #retiredSequence = -1;
   #hasFailed = false;
   #isDiskFull = false;
-  /** What the name of the last segment led to when it was opened. */
+  /** The result of `identify` for the last segment when it was opened. */
   #identity: string | undefined;
   #nameCheckedMs = Number.NEGATIVE_INFINITY;
 
-  /** `last.file` is the last segment, whose bytes up to `tail.offset` have been synced; it has its space up to `last.spaceUpTo`. */
+  /** `last.file` is the last segment. It is synced up to `tail.offset` and preallocated up to `last.spaceUpTo`. */
   constructor(
     options: SegmentLogOptions,
     ports: SegmentLogPorts,
@@ -111,7 +113,10 @@ export class SegmentLog {
     return this.#place.offset;
   }
 
-  /** Writes one batch. `done` runs when it is as durable as asked; `ready` when the next may be written, after a cut if one was due. */
+  /**
+   * Writes one batch. `done` runs once it is written and, with `mustSync`, synced. `ready` runs when the next batch may
+   * be written, after a cut if one was due.
+   */
   write(batch: WrittenBatch, mustSync: boolean, done: (outcome: BatchOutcome) => void, ready: () => void): void {
     if (this.#hasFailed) return;
     const began = this.#ports.monotonicMs();
@@ -152,8 +157,8 @@ export class SegmentLog {
   }
 
   /**
-   * Ends the log if the last segment's name no longer leads to the open file. Writes and syncs of
-   * such a file succeed, but the next start would not find them.
+   * Fails the log if the last segment's path no longer refers to the open file. Writes and syncs of such a file
+   * succeed, but the next start would not find them.
    */
   checkName(): void {
     const { identify, monotonicMs } = this.#ports;
@@ -174,7 +179,7 @@ export class SegmentLog {
     this.#sync(done);
   }
 
-  /** Entries up to there will not be needed: removes what may go, now or when a segment is ended. */
+  /** Marks the entries up to `upTo` as no longer needed. Their segments are deleted now or after a later cut. */
   release(upTo: LogIndex): void {
     this.#releasedUpTo = Math.max(this.#releasedUpTo, upTo);
     this.#purge();
@@ -202,13 +207,13 @@ export class SegmentLog {
         if (!isNoSpace(error)) this.#fail("remove", path, error);
         return;
       }
-      // One at a time: a gap between segments would look like a lost one.
+      // Sync after each deletion, because a gap between segments would look like a lost segment.
       if (!this.#syncDirectory("remove", path)) return;
       this.#segments.shift();
     }
   }
 
-  /** Whether preparing space has fallen behind the batches. */
+  /** Whether the batches are about to reach the end of the preallocated space. */
   get isSpaceShort(): boolean {
     return this.#ahead.isShort(this.#place.offset);
   }
@@ -217,7 +222,7 @@ export class SegmentLog {
     return this.#ahead.hasWork(this.#place.offset);
   }
 
-  /** Prepares one slice of the space that batches will need. Batches may be written meanwhile. @returns whether there is more to prepare. */
+  /** Preallocates one slice. Batches may be written between calls. @returns whether to call it again. */
   prepareSpace(): boolean {
     if (this.#hasFailed) return false;
     try {
@@ -228,7 +233,7 @@ export class SegmentLog {
     }
   }
 
-  /** Lets go of the files. */
+  /** Closes the files. */
   close(): void {
     this.#ahead.close();
     this.#file.close();
@@ -254,10 +259,13 @@ export class SegmentLog {
     this.#snapshot = this.#place.seal(batch) ?? this.#snapshot;
   }
 
-  /** Ends the segment and begins the next. The old one is durable before the new one has a name: a segment that is followed is whole. */
+  /**
+   * Starts a new segment. The old one is synced before the new one is renamed into place, so only the last segment can
+   * be torn.
+   */
   #cut(ready: () => void): void {
     this.sync(() => {
-      // The next segment must not be made in a directory that has taken the place of the log's.
+      // Do not create the next segment in a directory that has replaced the log's.
       if (this.#isRemoved()) return this.#end(removedError(this.#fileName()));
       const segment: Segment = {
         sequence: this.#last().sequence + 1,
@@ -310,8 +318,8 @@ export class SegmentLog {
   }
 
   /**
-   * Runs a step, again and again while the disk is full. Only for steps before a sync, which can be
-   * repeated with the same bytes: a crash in between leaves a torn batch that nobody was told of.
+   * Runs `step`, and retries it for as long as the disk is full. Use it only for steps before a sync, which can be
+   * repeated with the same bytes. A crash in between leaves a torn batch that was never acknowledged.
    * @param path named in an error; undefined for the last segment.
    */
   #whenSpace<T>(operation: string, path: string | undefined, step: () => T, next: (result: T) => void): void {
@@ -379,7 +387,10 @@ export class SegmentLog {
   }
 }
 
-/** What every segment begins with, so that the ones before it are never needed to read it. */
+/**
+ * Builds the first batch of a segment. It repeats the metadata, state and snapshot, so that older segments can be
+ * deleted.
+ */
 export function openingBatch(
   metadata: Uint8Array,
   state: Uint8Array | undefined,

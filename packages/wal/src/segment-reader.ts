@@ -18,27 +18,27 @@ import { WalError } from "./wal-error.js";
 
 /** Bytes read from a file at once. Entries are views into such a piece. */
 const pieceBytesDefault = 4 << 20;
-/** A tear leaves whole sectors, or the end of one, as they were: zero. */
+/** A torn write leaves whole sectors, or the end of one, with their previous contents, which are zeros. */
 const sectorBytes = 512;
 
-/** What a stretch of a file is compared with. */
+/** Compared with file contents to find the last nonzero byte. */
 const zeros = new Uint8Array(65_536);
 /** Bytes that are read at once to be compared: little enough to stay in the processor's cache. */
 const comparedBytes = 8 * zeros.length;
 
-/** The next thing in a segment. */
+/** The result of reading a batch. */
 export type ReadBatch =
   | { kind: "batch"; end: number; chain: number; head: BatchHead }
   /** Nothing but zeros from there on. */
   | { kind: "end" }
-  /** Bytes that are no whole batch. `claimedEnd` is where it would have ended, if its front can be read. */
+  /** An incomplete or corrupt batch. `claimedEnd` is its end according to its header, if that is readable. */
   | { kind: "broken"; at: number; reason: string; claimedEnd: number | undefined };
 
-/** Reads one segment. Nothing it reads is believed before its checksum has been compared. */
+/** Reads one segment and verifies its checksums. */
 export class SegmentReader {
   readonly path: string;
   readonly header: SegmentHeader;
-  /** Where the chain of checksums begins. */
+  /** The initial value of the running checksum, which is the CRC of the segment header. */
   readonly firstChain: number;
   readonly size: number;
   readonly #file: DiskFile;
@@ -72,7 +72,7 @@ export class SegmentReader {
     return new WalError({ code: "wal/corrupt", file: this.path, offset, reason });
   }
 
-  /** Reads the batch at `at`, which must go on from `chain`, and adds its records to `found`. */
+  /** Reads the batch at `at`, which must continue the running checksum `chain`, and adds its records to `found`. */
   readBatch(at: number, chain: number, found: FoundRecords): ReadBatch {
     const front = this.#bytes(at, batchRecordBytes);
     if (front.length < batchRecordBytes) return this.#endOrBroken(at, "the batch ends before its front does");
@@ -104,15 +104,15 @@ export class SegmentReader {
     return { kind: "batch", end: claimedEnd, chain: next, head };
   }
 
-  /** The chain of checksums before the batch at `at`; undefined when none begins there. */
+  /** The running checksum before the batch at `at`, or undefined if no batch starts there. */
   chainBefore(at: number): number | undefined {
     const front = this.#file.read(at, batchRecordBytes);
     return front.length < batchRecordBytes ? undefined : getBatchHead(front, 0, this.header.salt)?.previousChain;
   }
 
   /**
-   * Whether a later batch proves that the bytes at `at` had been synced: it was written when everything up to a place behind them was
-   * durable. Whatever is wrong with them is then no torn write.
+   * Whether a later batch header proves, by its `durableOffset`, that the bytes at `at` had been synced. If so, an
+   * error in them is corruption and not a torn write.
    */
   wasSyncedAt(at: number): boolean {
     for (const head of this.#headsAfter(at)) if (head.durableOffset > at) return true;
@@ -120,8 +120,8 @@ export class SegmentReader {
   }
 
   /**
-   * Whether the broken batch at `at` looks as a write looks that was not finished: some sector of it still ends with the zero that was
-   * there before. Every record ends with a byte that is not zero, so a whole batch that was damaged later does not, as a rule.
+   * Whether the broken batch at `at` looks like a torn write: one of its sectors still ends with a zero byte. Every
+   * record ends with a nonzero byte, so a complete batch that was corrupted later usually does not look like this.
    */
   looksTorn(at: number, claimedEnd: number | undefined): boolean {
     const end = claimedEnd ?? this.#likelyEnd(at);
@@ -134,19 +134,19 @@ export class SegmentReader {
     return false;
   }
 
-  /** Where a batch whose front cannot be read ended: where the next one begins, or with the last byte that was written. */
+  /** Estimates the end of a batch with an unreadable header: the start of the next batch, or the last nonzero byte. */
   #likelyEnd(at: number): number {
     for (const head of this.#headsAfter(at)) return head.offset;
     const written = Math.max(this.#lastNonZero(at) + 1, at + batchRecordBytes);
     return Math.ceil(written / 8) * 8;
   }
 
-  /** The batches whose front can be read and lies where it was written. */
+  /** Finds the valid batch headers after `at` whose recorded offset matches their position. */
   *#headsAfter(at: number): Iterable<BatchHead> {
     const last = this.#lastNonZero(at);
     for (let from = at + 8; from + batchRecordBytes <= last + 1; from += 8) {
       const bytes = this.#bytes(from, batchRecordBytes);
-      // A cheap look first: nearly no place passes it.
+      // A cheap test that rules out almost every offset before a CRC is computed.
       if (bytes[8] !== RecordType.batch || bytes[4] === 0) continue;
       const head = getBatchHead(bytes, 0, this.header.salt);
       if (head !== undefined && head.offset === from) yield head;
@@ -174,7 +174,7 @@ export class SegmentReader {
     for (let end = this.size; end > from; ) {
       const start = Math.max(from, end - spare.length);
       const bytes = this.#file.read(start, end - start, spare);
-      // Up to a whole segment of zeros is looked at in every start, in code that has not run often enough to be fast: so the system compares.
+      // Every start scans up to a whole segment of zeros before V8 has optimized this loop, so compare in native code.
       for (let to = bytes.length; to > 0; ) {
         const at = Math.max(0, to - zeros.length);
         if (Buffer.compare(bytes.subarray(at, to), zeros.subarray(0, to - at)) !== 0) {
@@ -199,7 +199,7 @@ export class SegmentReader {
     return this.#piece.subarray(from, from + length);
   }
 
-  /** Makes the piece hold `length` bytes from `at`, or all there are. @returns where they begin in it. */
+  /** Loads `length` bytes at `at`, or the rest of the file, into `#piece`. @returns their offset in it. */
   #hold(at: number, length: number): number {
     const from = at - this.#pieceStart;
     if (from >= 0 && from + length <= this.#piece.length) return from;

@@ -2,21 +2,27 @@ import { collectGarbage, withCode } from "@quorate/common";
 import { BatchBuffer } from "./batch-buffer.js";
 import type { WalBatch, WalSnapshot } from "./wal.js";
 
-/** Places in the control words. The log thread waits on `signal`. */
+/**
+ * Indexes into the shared control array. The WAL thread waits on `signal`. `filling` is the slot that the appender
+ * fills, `takes` counts the batches taken, and `waiting` counts the threads that wait for `lock`.
+ */
 const Word = { signal: 0, lock: 1, filling: 2, takes: 3, waiting: 4, slots: 8 } as const;
 const SlotWord = { used: 0, appends: 1, mustSync: 2, generation: 3, size: 4 } as const;
 const Lock = { free: 0, owner: 1, thread: 2 } as const;
 const controlBytes = 128;
 const replacedBytesMax = 4 << 20;
 
-/** Memory of a slot, sent when it is new. Whoever takes a slot of a generation has to have received it. */
+/**
+ * The message that announces a newly allocated buffer for a slot. The WAL thread needs it to take a batch of that
+ * generation.
+ */
 export type SlotMemory = Readonly<{ kind: "memory"; slot: number; generation: number; memory: SharedArrayBuffer }>;
 
 function slotWord(slot: number, word: number): number {
   return Word.slots + slot * SlotWord.size + word;
 }
 
-/** Waits a moment for the other side, which holds the lock for a copy or for a few instructions. */
+/** Acquires the lock. The wait is short, because the other thread holds it only for one copy or a few instructions. */
 function lockFor(words: Int32Array, owner: number): void {
   for (;;) {
     const holder = Atomics.compareExchange(words, Word.lock, Lock.free, owner);
@@ -33,8 +39,8 @@ function unlock(words: Int32Array): void {
 }
 
 /**
- * Two batches in shared memory: the owner fills one while the log thread writes the other. The thread takes the filled one by itself as
- * soon as its sync is over, without waiting for the owner's event loop.
+ * The appender's side of a double buffer in shared memory. The appender fills one slot while the WAL thread writes the
+ * other. The WAL thread swaps the slots as soon as its sync ends, without waiting for the appender's event loop.
  */
 export class SharedBatchesOwner {
   readonly control: SharedArrayBuffer = new SharedArrayBuffer(controlBytes);
@@ -67,12 +73,15 @@ export class SharedBatchesOwner {
     this.#fill((buffer) => buffer.addSnapshot(snapshot), true);
   }
 
-  /** Gives up the memory of a burst, which would otherwise stay until further appends. Call it only when all are written. */
+  /**
+   * Frees buffers that grew in a burst, which would otherwise stay until the next append. Call it only when no append
+   * is pending.
+   */
   shrink(): void {
     for (const buffer of this.#slots) if (buffer.isOversized) buffer.reset();
   }
 
-  /** Wakes the thread only when `run` has returned: what is added meanwhile is one batch. */
+  /** Defers `wake` until `run` has returned, so that its appends form one batch. */
   gather(run: () => void): void {
     this.#isGathering = true;
     try {
@@ -118,7 +127,7 @@ export class SharedBatchesOwner {
 
 type Filled = { slot: number; used: number; appends: number; mustSync: boolean; generation: number };
 
-/** Takes the filled slot, if anything is in it, and has the other one filled from now on. */
+/** Swaps the slots and returns the filled one, or undefined if it is empty. */
 function takeFilled(words: Int32Array): Filled | undefined {
   const slot = Atomics.load(words, Word.filling);
   if (Atomics.load(words, slotWord(slot, SlotWord.appends)) === 0) return undefined;
@@ -140,7 +149,7 @@ function takeFilled(words: Int32Array): Filled | undefined {
 /** A batch the log thread has taken; its bytes stay as they are until the next is taken. */
 export type TakenBatch = { bytes: Uint8Array; used: number; appends: number; mustSync: boolean };
 
-/** The log thread's side. */
+/** The WAL thread's side of the double buffer. */
 export class SharedBatchesTaker {
   readonly #words: Int32Array;
   readonly #memory: { generation: number; bytes: Uint8Array }[] = [];
@@ -150,7 +159,7 @@ export class SharedBatchesTaker {
     this.#words = new Int32Array(control);
   }
 
-  /** To be read before looking for work, and given to `wait`. */
+  /** The wake-up counter. Read it before checking for work and pass it to `wait`, so that no wake-up is lost. */
   get signal(): number {
     return Atomics.load(this.#words, Word.signal);
   }
@@ -160,7 +169,9 @@ export class SharedBatchesTaker {
     return Atomics.wait(this.#words, Word.signal, signal, timeoutMs) !== "timed-out";
   }
 
-  /** V8 does not count shared memory, and this thread allocates too little to be collected otherwise. */
+  /**
+   * Forces a garbage collection. V8 does not count shared memory, and this thread allocates too little to trigger one.
+   */
   freeReplacedMemory(): void {
     if (this.#replacedBytes < replacedBytesMax) return;
     this.#replacedBytes = 0;
@@ -172,7 +183,9 @@ export class SharedBatchesTaker {
     this.#memory[message.slot] = { generation: message.generation, bytes: new Uint8Array(message.memory) };
   }
 
-  /** Takes what has been filled. `receive` has to bring the messages that were sent so far. */
+  /**
+   * Takes the filled batch. `receive` must process all messages sent so far, which may include the slot's new buffer.
+   */
   take(receive: () => void): TakenBatch | undefined {
     const taken = takeFilled(this.#words);
     if (taken === undefined) return undefined;

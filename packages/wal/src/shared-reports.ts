@@ -1,4 +1,6 @@
-/** What the log thread tells of each batch that is as durable as asked. */
+// The WAL thread reports completed batches to the appender through a ring buffer in shared memory. Waking the appender
+// with a message instead would take a third longer.
+/** The report of a batch that has been written and, if required, synced. */
 export type ThreadReport = {
   appends: number;
   bytes: number;
@@ -10,16 +12,16 @@ export type ThreadReport = {
 
 const slots = 256;
 const slotNumbers = 8;
-/** Places in the words: reports written, reports read. Both only grow, and wrap. */
+/** Indexes of the two counters in the header: reports written and reports read. Both wrap around at 32 bits. */
 const Word = { written: 0, read: 1 } as const;
 const headBytes = 64;
 
-/** Memory for reports, made by the owner. */
+/** Allocates the ring buffer. */
 export function createReportMemory(): SharedArrayBuffer {
   return new SharedArrayBuffer(headBytes + slots * slotNumbers * Float64Array.BYTES_PER_ELEMENT);
 }
 
-/** The owner's side: hears of reports without a message, which would cost it a third more time to wake. */
+/** The appender's side of the ring buffer. */
 export class SharedReportsReader {
   readonly #words: Int32Array;
   readonly #numbers: Float64Array;
@@ -27,7 +29,7 @@ export class SharedReportsReader {
   #read = 0;
   #isOver = false;
 
-  /** `handle` is called for each report, in order, in turns of the event loop of their own. */
+  /** `handle` is called asynchronously for each report, in order. */
   constructor(memory: SharedArrayBuffer, handle: (report: ThreadReport) => void) {
     this.#words = new Int32Array(memory, 0, headBytes / Int32Array.BYTES_PER_ELEMENT);
     this.#numbers = new Float64Array(memory, headBytes);
@@ -51,14 +53,14 @@ export class SharedReportsReader {
       };
       this.#read = (this.#read + 1) | 0;
       Atomics.store(this.#words, Word.read, this.#read);
-      // The thread only waits while all slots are taken.
+      // The WAL thread waits only when the ring buffer is full.
       const unread = (Atomics.load(this.#words, Word.written) - this.#read) | 0;
       if (unread >= slots - 1) Atomics.notify(this.#words, Word.read);
       this.#handle(report);
     }
   }
 
-  /** Nothing is handled any more. */
+  /** Stops handling reports. */
   close(): void {
     this.#isOver = true;
     Atomics.notify(this.#words, Word.written);
@@ -91,7 +93,9 @@ export class SharedReportsWriter {
     this.#numbers = new Float64Array(memory, headBytes);
   }
 
-  /** Adds a report. Waits while the owner is too busy to read: it has no more to write meanwhile either. */
+  /**
+   * Adds a report. Blocks while the ring buffer is full; an appender that is too busy to read is not appending either.
+   */
   add(report: ThreadReport): void {
     for (;;) {
       const read = Atomics.load(this.#words, Word.read);

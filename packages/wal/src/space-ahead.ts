@@ -1,30 +1,32 @@
 import { type Disk, type DiskFile, isNoSpace } from "@quorate/common";
 
-/** Zeros written in one go: about a third of a millisecond with its sync on the disks this was measured on. */
+/**
+ * Bytes that one step fills with zeros. With its sync, that took about a third of a millisecond on the measured disks.
+ */
 const sliceBytes = 256 * 1024;
-/** Zeros kept in front of the batches while the log is busy. */
+/** Preallocated bytes to keep ahead of the write position while the log is busy. */
 const leadBytes = 1024 * 1024;
-/** Zeros kept there while it is quiet. A member that nobody writes to shall not write a whole segment for nothing. */
+/** The same while the log is idle. It is limited so that a member without writes does not fill a whole segment. */
 const quietLeadBytes = 4 * leadBytes;
 const zeros = new Uint8Array(sliceBytes);
 /**
- * Linux keeps what one call has written as one piece of its cache, and walks through all pages of
- * the piece each time that one of them is written or synced. So zeros for short batches are written
- * page by page.
+ * Linux caches the data of one write call as one folio, and visits all pages of a folio whenever one of them is written
+ * or synced. While batches are small, zeros are therefore written one page at a time.
  */
 const pageBytes = 4096;
-/** A batch with entries is longer. Others only say how far the log is committed. */
+/** Smaller batches have no entries and only update the commit index. */
 const entryBatchBytesMin = 96;
 
-/** Above this average size of a batch, zeros would double much writing to save little of each sync. */
+/** Above this average batch size, preallocation would double the written bytes and save little of each sync. */
 const filledBatchBytesMax = 16 * 1024;
 
-/** The name of a segment that is not yet one. */
+/** The temporary name of the next segment while it is prepared. */
 export const nextSegmentFile = "next.tmp";
 
 /**
- * Prepares space for batches. A sync that has to record new extents costs up to twice one that only writes data, so zeros are written
- * ahead in slices: in the current segment first, then, when half of it is used, in the next one.
+ * Preallocates segment space by writing zeros. A sync that must record new extents costs up to twice as much as one
+ * that only overwrites data. Zeros are written in slices: first in the current segment and, once half of that is used,
+ * in the next one.
  */
 export class SpaceAhead {
   readonly #directory: string;
@@ -32,13 +34,16 @@ export class SpaceAhead {
   readonly #fills: boolean;
   readonly #disk: Disk;
   #current: string | undefined;
-  /** The current segment, opened once more: each open file is told of a failed sync once, and who writes batches has to hear of it. */
+  /**
+   * A second descriptor of the current segment. A write error is reported once per descriptor, and a sync of zeros must
+   * not consume the report that the batch writer needs.
+   */
   #filler: DiskFile | undefined;
-  /** Bytes of the current segment whose space is known to be there. */
+  /** The end of the preallocated space in the current segment. */
   #filled = 0;
   #next: DiskFile | undefined;
   #nextFilled = 0;
-  /** A full disk is no reason to stop before a batch meets it. */
+  /** Set when preallocation finds the disk full. The log continues until a batch itself does not fit. */
   #hasGivenUp = false;
   #averageBatchBytes = 0;
   /** The last batch with entries was longer than a slice, or batches are long on average. */
@@ -53,7 +58,7 @@ export class SpaceAhead {
     this.#disk = disk;
   }
 
-  /** Batches go to `file` at `path` now, which has its space up to `spaceUpTo` at least. */
+  /** Switches to the segment `file` at `path`, which is preallocated at least up to `spaceUpTo`. */
   begin(file: DiskFile, path: string, spaceUpTo: number): void {
     const isPrepared = file === this.#next;
     this.#filler?.close();
@@ -65,8 +70,8 @@ export class SpaceAhead {
   }
 
   /**
-   * Takes note of a batch. While batches are long no zeros are written: each would be written over at once, and
-   * what a sync of so much takes hardly changes with the extents that it records.
+   * Records the size of a written batch. Preallocation pauses while batches are large, because the zeros would be
+   * overwritten at once and recording extents adds little to a large sync.
    */
   wrote(batchBytes: number): void {
     if (batchBytes < entryBatchBytesMin) return;
@@ -104,7 +109,9 @@ export class SpaceAhead {
     return Math.min(this.#segmentBytesMax, 2 * (offset - this.#segmentBytesMax / 2));
   }
 
-  /** Writes and syncs one slice. @returns whether there is more to do. @throws what the disk throws, but for a full disk. */
+  /**
+   * Writes and syncs one slice. @returns whether to call it again. @throws the disk's errors, except for a full disk.
+   */
   prepareSlice(offset: number): boolean {
     if (!this.hasWork(offset)) return false;
     try {
@@ -128,7 +135,7 @@ export class SpaceAhead {
     this.#hasGivenUp = false;
   }
 
-  /** The file of the next segment, prepared or not; the caller writes its front and gives it its name. */
+  /** Returns the file of the next segment, preallocated or not. The caller writes its header and renames it. */
   takeNext(): { path: string; file: DiskFile } {
     this.#next ??= this.#create();
     this.#hasGivenUp = false;

@@ -10,10 +10,10 @@ import { SharedBatchesOwner, type SlotMemory } from "./shared-batches.js";
 import type { Wal, WalBatch, WalSnapshot, WalStats } from "./wal.js";
 import { WalError, type WalFault } from "./wal-error.js";
 
-/** What the owner tells the log thread. */
+/** Messages from the appender to the WAL thread. */
 export type ToLogThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { kind: "retire" } | { kind: "close" };
 
-/** What the log thread tells its owner, beside reports of batches. */
+/** Messages from the WAL thread to the appender. Batch reports use shared memory instead. */
 export type FromLogThread =
   | { kind: "space"; isFull: boolean }
   | { kind: "failed"; fault: WalFault; cause: unknown }
@@ -23,20 +23,23 @@ export type FromLogThread =
 export type LogThreadData = Readonly<{
   options: SegmentLogOptions;
   tail: LogTail;
-  /** Up to where batches find their space in the last segment. */
+  /** The end of the preallocated space in the last segment. */
   spaceUpTo: number;
   control: SharedArrayBuffer;
   reports: SharedArrayBuffer;
   port: MessagePort;
 }>;
 
-/** From source, as tests run, the thread is the built one: Node does not follow `.js` imports to `.ts` files. */
+/**
+ * Even when run from source, as in tests, the worker loads the built file: Node does not resolve `.js` imports to
+ * `.ts`.
+ */
 const threadFile = new URL(
   import.meta.url.endsWith(".ts") ? "../dist/log-thread.js" : "./log-thread.js",
   import.meta.url,
 );
 
-/** The thread makes little garbage, and what it may use for it stays resident. */
+/** The thread allocates little, and its young generation stays resident, so that is kept small. */
 const maxYoungGenerationSizeMb = 3;
 
 type ThreadedPorts = Readonly<{
@@ -46,8 +49,8 @@ type ThreadedPorts = Readonly<{
 }>;
 
 /**
- * The log in a thread of its own, on the machine's disk. The owner's thread never touches the disk,
- * so its event loop keeps running while a write or a sync stalls.
+ * A WAL that writes to the real disk from a worker thread, the WAL thread. The calling thread (the appender) never
+ * touches the disk, so its event loop keeps running while a write or sync stalls.
  */
 export class ThreadedWal implements Wal {
   readonly #directory: string;
@@ -155,13 +158,13 @@ export class ThreadedWal implements Wal {
     if (this.#hasFailed) return;
     this.#segments = report.segments;
     this.#segmentBytes = report.segmentBytes;
-    // Those who hear of one batch often append to the next: let all of them, so that they share a sync.
+    // Completion callbacks often append again. Wake the thread only after all have run, so that they share a sync.
     this.#batches.gather(() => this.#pending.complete(report.appends, report));
     if (this.#pending.count === 0) this.#batches.shrink();
   }
 
   #receive(message: FromLogThread): void {
-    // What was reported before counts first.
+    // Handle the batch reports that preceded this message first.
     this.#reports.drain();
     if (message.kind === "space") {
       this.#isDiskFull = message.isFull;

@@ -1,10 +1,10 @@
 import { CodedError, isNoSpace, type LogIndex } from "@quorate/common";
 
-/** Everything this package refuses or fails with. `file` is a path, `offset` counts bytes from the beginning of that file. */
+/** The details of every error of this package. `file` is a path, and `offset` a byte offset in that file. */
 export type WalFault =
-  /** Bytes that were once safely on disk are not what was written. */
+  /** Bytes that had been synced have changed. */
   | { code: "wal/corrupt"; file: string; offset: number; reason: string }
-  /** A file of the log's name that this package did not write. */
+  /** A file has a segment's name but was not written by this package. */
   | { code: "wal/foreign"; file: string; reason?: string }
   /** Written by a newer release. */
   | { code: "wal/newer-version"; file: string; version: number; supported: number }
@@ -34,7 +34,7 @@ export type WalFault =
 /** The one error class of this package. */
 export class WalError extends CodedError<WalFault> {}
 
-/** Names a failed operation of the operating system. */
+/** Wraps an operating system error in a `WalError`. */
 export function ioError(operation: string, file: string, cause: unknown): WalError {
   if (cause instanceof WalError) return cause;
   if (isNoSpace(cause)) return new WalError({ code: "wal/no-space", file, operation }, { cause });

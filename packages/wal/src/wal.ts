@@ -2,26 +2,25 @@ import type { Clock, Disk, Logger, LogIndex, Meter, Pacing, Random, SpanContext,
 import type { LockFile } from "./file-lock.js";
 
 /**
- * One entry of the replicated log; the log does not look into its bytes. What is appended may have a
- * `head`, which is written before `data` as one piece with it, so that nobody has to join large
- * data with a few bytes first. What is read has none.
+ * One log entry, whose bytes are opaque to the WAL. An appended entry may have a `head`, which is stored as a prefix of
+ * `data`, so that the caller need not copy large data to prepend a header. Entries that are read back have no `head`.
  */
 export type WalEntry = Readonly<{ index: LogIndex; head?: Uint8Array; data: Uint8Array }>;
 
-/** Says that a snapshot of everything up to `index` exists elsewhere; `data` is the caller's own (term, membership). */
+/** Records that a snapshot up to `index` is stored elsewhere. `data` is opaque, such as the term and the membership. */
 export type WalSnapshot = Readonly<{ index: LogIndex; data: Uint8Array }>;
 
-/** What is appended at once, and survives a crash at once or not at all. */
+/** The records of one append. A crash preserves all of them or none. */
 export type WalBatch = Readonly<{
   /**
-   * Comes first: a snapshot from elsewhere in the place of the whole log. Nothing that was appended before counts any more, entries beyond its
-   * index neither, and the first entry after it has the next index.
+   * A received snapshot that replaces the whole log, written before `entries`. It discards all earlier entries, even
+   * those beyond its index, and the next entry must follow that index.
    */
   reset?: WalSnapshot | undefined;
   entries: readonly WalEntry[];
-  /** Replaces the state recorded before. */
+  /** Opaque state, such as Raft's hard state. It replaces the previously recorded state. */
   state?: Uint8Array | undefined;
-  /** False: written but not waited for, as the commit index alone may be. */
+  /** If false, the batch is written without a sync, which suffices when only the commit index has changed. */
   mustSync: boolean;
   /** Spans of the requests inside. Each sampled one gets a `wal.append` child; the batch's own `wal.sync` links to all. */
   links?: readonly SpanContext[] | undefined;
@@ -47,7 +46,7 @@ export type WalOptions = Readonly<{
   directory: string;
   /** A segment that has reached this size is followed by a new one. Default 64_000_000. */
   segmentBytesMax?: number | undefined;
-  /** Segments that stay though they are released. Default 5. */
+  /** The number of segments to keep even if they are released. Default 5. */
   segmentsKept?: number | undefined;
   /** Bytes that may wait for the disk before `append` throws. Default 256 MiB. */
   pendingBytesMax?: number | undefined;
@@ -61,7 +60,8 @@ export type WalOptions = Readonly<{
   /** Written into a new log, and carried from segment to segment. */
   metadata: Uint8Array;
   /**
-   * What the snapshots cover is gone: give all entries there ever were, and no snapshot. Where the first of them are gone, too, it makes no difference.
+   * Recover the complete log from index 1, without a snapshot, because the snapshotted state has been lost. This has no
+   * effect if the first entries have been deleted.
    */
   isWhole?: boolean | undefined;
   /** Never wait for the disk: a crash of the machine may lose acknowledged entries. */
@@ -77,11 +77,11 @@ export type WalPorts = Readonly<{
   logger: Logger;
   tracer?: Tracer | undefined;
   meter: Meter;
-  /** Where salts of segments come from; the system's own source when absent. */
+  /** The source of segment salts. Default: the system's. */
   random?: Random | undefined;
   /** @deprecated It is never called, because the caller's thread does not wait for the log thread. */
   flush?: (() => void) | undefined;
-  /** Is told the duration of each sync, to slow other work on the disk down. */
+  /** Receives the duration of each sync, so that it can throttle other work on the disk. */
   pacing?: Pick<Pacing, "noteSync"> | undefined;
   /** A sync failed, a write failed for another reason than a full disk, the log was removed, or the thread died: nothing more is acknowledged, and the process has to end. */
   fatal: (error: Error) => void;
@@ -106,26 +106,31 @@ export type WalStats = Readonly<{
 }>;
 
 /**
- * A write-ahead log. One owner appends; `done` runs in the order of the calls, never before the call has returned. After `fatal` calls do
- * nothing: nothing more is acknowledged.
+ * A write-ahead log with a single appender. `done` callbacks run in call order, and never before their call has
+ * returned. After `fatal`, calls do nothing and nothing more is acknowledged.
  */
 export interface Wal {
   /**
-   * Appends entries and a state. `done` runs when they survive a crash (at once written when `mustSync` is false); an empty batch waits
-   * for those before it. The bytes are copied before the call returns.
+   * Appends entries and a state. `done` runs once they are synced, or only written if `mustSync` is false. An empty
+   * batch completes after the earlier ones. The bytes are copied before the call returns.
    * @throws WalError "wal/gap", "wal/too-much-pending", "wal/closed"; nothing was appended then.
    */
   append(batch: WalBatch, done: () => void): void;
   /** Records that a snapshot exists; synced. @throws WalError as `append`. */
   saveSnapshot(snapshot: WalSnapshot, done: () => void): void;
   /**
-   * Entries up to `upTo` will not be asked for again: segments wholly below may go, but for the `segmentsKept` newest, and for those that no
-   * recorded snapshot covers.
+   * Allows the deletion of segments that contain only entries up to `upTo`. The `segmentsKept` newest segments are
+   * kept, as are those that no recorded snapshot covers.
    */
   release(upTo: LogIndex): void;
-  /** Begins a new segment. The present ones go as soon as they are released, whatever `segmentsKept` says: one of them is corrupt. */
+  /**
+   * Starts a new segment because an existing one is corrupt. The existing ones are deleted once released, regardless of
+   * `segmentsKept`.
+   */
   retireSegments(): void;
-  /** Waits for everything appended, syncs it and lets go of the files. What waits for free space is dropped unacknowledged. */
+  /**
+   * Writes and syncs all appends, then closes the files. Appends that wait for free space are dropped unacknowledged.
+   */
   close(): Promise<void>;
   stats(): WalStats;
 }

@@ -3,10 +3,10 @@ import { crc32c } from "./crc32c.js";
 import { getUint32, getUint53, putBatchHead, putUint32, RecordType, recordBytes, recordHeaderBytes } from "./format.js";
 import type { WalSnapshot } from "./wal.js";
 
-/** A gathered batch: records in `[0, used)`, room for the batch's front before them. */
+/** A batch in `bytes[0, used)`: space for the batch header, followed by the records. */
 export type WrittenBatch = Readonly<{ bytes: Uint8Array; used: number }>;
 
-/** Where the next batch goes in a segment, and what a later segment has to repeat of those before. */
+/** The write position and running checksum in the current segment, and the state that the next segment must repeat. */
 export class WritePlace {
   salt: number;
   /** The end of what has been written. */
@@ -36,8 +36,8 @@ export class WritePlace {
   }
 
   /**
-   * Fills in the batch's front and the chain of checksums.
-   * @returns the snapshot that the batch has recorded last.
+   * Fills in the batch header and the checksums.
+   * @returns the last snapshot record in the batch, if any.
    */
   seal({ bytes, used }: WrittenBatch): WalSnapshot | undefined {
     const head = {
@@ -66,8 +66,8 @@ export class WritePlace {
 }
 
 /**
- * Fills in the checksums of the records in `bytes[0, used)`, each going on from the one before it.
- * @returns the chain after the last.
+ * Fills in the checksums of the records in `bytes[0, used)`, each continuing from the previous one.
+ * @returns the checksum of the last record.
  */
 export function sealRecords(
   bytes: Uint8Array,

@@ -1,8 +1,8 @@
-/** Ends a command: the text goes to standard error after "Error: ", the code is the program's. */
+/** An error that ends a command. Its message is printed on standard error after "Error: ". */
 export class CommandFailure extends Error {
   override readonly name = "CommandFailure";
   readonly exitCode: number;
-  /** "text": `Error: <message>`. "usage": the command's usage after it. "silent": nothing, all has been said. */
+  /** "text" prints `Error: <message>`, "usage" adds the command's usage, and "silent" prints nothing. */
   readonly shown: "text" | "usage" | "silent";
 
   constructor(

@@ -36,7 +36,7 @@ import { watch } from "./commands/watch.js";
 import { witness } from "./commands/witness.js";
 import type { Command } from "./frame/command.js";
 
-/** The program. The order of the commands is the one in which near names are suggested. */
+/** Builds the command tree of `quoratectl`. Suggestions for a misspelled command follow the order of this list. */
 export function rootCommand(programName: string): Command {
   const root: Command = {
     name: programName,

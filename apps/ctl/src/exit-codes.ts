@@ -1,18 +1,18 @@
-/** Exit codes, as etcdctl's. A program that was started passes its own on. */
+/** The exit codes, which match etcdctl's. A command that runs a child process exits with the child's code. */
 export const ExitCode = {
   Success: 0,
-  /** A refused request, an unknown command or flag, an unhealthy endpoint. */
+  /** A rejected request, an unknown command or flag, or an unhealthy endpoint. */
   Error: 1,
-  /** No connection, or none with these credentials. */
+  /** The connection or the authentication failed. */
   BadConnection: 2,
-  /** What was read from standard input is not what a command wants. */
+  /** Standard input is malformed. */
   InvalidInput: 3,
-  /** A value or output format that the command does not have. */
+  /** The command does not support a value or an output format. */
   BadFeature: 4,
-  /** A watch or a snapshot that was cut off. */
+  /** A watch or a snapshot was interrupted. */
   Interrupted: 5,
   /** A wrong number or shape of arguments. */
   BadArguments: 128,
-  /** As the shell shows a program that was ended by SIGPIPE: nobody reads the output any more. */
+  /** The reader of the output has closed the pipe. This is 128 + SIGPIPE, as a shell reports it. */
   BrokenPipe: 141,
 } as const;

@@ -1,4 +1,4 @@
-// The one door of the package.
+// The public API of the package.
 export { rootCommand } from "./commands.js";
 export { runCommandLine } from "./frame/run.js";
 export { realWorld } from "./process/real-world.js";

@@ -12,7 +12,9 @@ export function run(): void {
   process.exitCode = ExitCode.Error;
 }
 
-/** A command would blame the file that it opens for a library that does not load. */
+/**
+ * Checks that the SQLite addon loads. Otherwise a command would report that failure as a problem of the file it opens.
+ */
 function findPlatformProblem(): string | undefined {
   try {
     const Database = createRequire(import.meta.url)("better-sqlite3") as new (path: string) => { close(): void };

@@ -2,43 +2,43 @@ import type { X509Certificate } from "node:crypto";
 import type { Clock, Endpoint, Transport } from "@quorate/client";
 import type { TlsSettings, TransportOptions } from "./connection/transport-options.js";
 
-/** A stream of output. Writes are finished when they return, so what is printed keeps its order over both streams. */
+/** An output stream. Writes are synchronous, so standard output and standard error keep their relative order. */
 export interface OutputStream {
-  /** Text is written as UTF-8, bytes as they are. @throws ClosedPipe when nobody reads any more. */
+  /** Writes text as UTF-8, and bytes unchanged. @throws ClosedPipe if the reader has closed the pipe. */
   write(chunk: string | Uint8Array): void;
-  /** Whether people see it as it comes. Absent: it is a pipe or a file. */
+  /** True for a terminal. False or absent for a pipe or a file. */
   readonly isTerminal?: boolean;
   /** The height of the terminal, if it is known. */
   readonly rows?: number | undefined;
-  /** Its width. */
+  /** The width of the terminal, if it is known. */
   readonly columns?: number | undefined;
 }
 
 /** Standard input. It is read once. */
 export interface InputStream {
   readonly isTerminal: boolean;
-  /** Everything up to the end. */
+  /** Reads the input to its end. */
   all(): Promise<Uint8Array>;
   /**
-   * Line by line, each with its line end; the last one has none if the input ends without.
-   * @param options `isUnbuffered`: nothing behind a line is consumed, so another reader can go on there.
+   * Yields each line with its line break. The last line may have none.
+   * @param options with `isUnbuffered`, nothing after a line is consumed, so another reader can continue there.
    */
   lines(options?: { readonly isUnbuffered: boolean }): AsyncIterable<string>;
 }
 
-/** A file that is being written. Writes are finished when they return. @throws Error as node:fs does */
+/** A file that is open for synchronous writes. Its methods throw as node:fs does. */
 export interface OutputFile {
   write(bytes: Uint8Array): void;
-  /** What was written survives a loss of power when this returns. */
+  /** Makes the written data durable (fsync). */
   sync(): void;
   close(): void;
 }
 
-/** How a program that was started ended. */
+/** How a child process ended. */
 export type ChildEnd =
   | { readonly kind: "exited"; readonly code: number }
   | { readonly kind: "signalled"; readonly signal: string }
-  /** It could not be started. The message is the system's. */
+  /** The process could not be started. */
   | { readonly kind: "failed"; readonly message: string };
 
 /** How a program is run. */
@@ -54,15 +54,17 @@ export type JobSignal = EndingSignal | "SIGKILL";
 /** A command, with every process that it starts. */
 export interface Job {
   readonly commandEnded: Promise<ChildEnd>;
-  /** How the command has ended, once all other processes have ended too. */
+  /** Resolves with the command's exit status once all other processes of the job have ended too. */
   readonly ended: Promise<ChildEnd>;
-  /** Whether the command gets the signals of a terminal's keys. */
+  /**
+   * Whether the command is in the terminal's foreground process group, and so receives signals such as Ctrl-C directly.
+   */
   isInForeground(): boolean;
   signalCommand(signal: JobSignal): void;
   signalAll(signal: JobSignal): void;
 }
 
-/** Everything a command may touch. The real one is made in `main.ts`, tests pass one of their own. */
+/** The interface through which commands do all their I/O. `realWorld` implements it, and tests inject a fake. */
 export interface World {
   /** The name this program was called by: "quoratectl" or "etcdctl". */
   readonly programName: string;
@@ -71,24 +73,24 @@ export interface World {
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;
   readonly clock: Clock;
-  /** The wall clock, for what people read. */
+  /** The wall-clock time, for display. */
   now(): Date;
-  /** The memory that is left beside a member in the same container. */
+  /** The memory that is still available if this process shares a container with a member. */
   spareBytes?(): number;
   /** @throws Error as node:fs does. */
   readFile(path: string): Uint8Array;
-  /** Makes a file that only its owner may read, or empties the one that is there. @throws Error as node:fs does. */
+  /** Creates a file that only its owner can read, replacing any existing one. @throws Error as node:fs does. */
   createFile(path: string): OutputFile;
   /** The file may replace another one. The new name is on disk when this returns. @throws Error as node:fs does. */
   renameFile(from: string, to: string): void;
-  /** True when nothing is there, or a file: a device, a pipe or a directory must not be replaced by one. */
+  /** Whether the path is absent or a regular file. A device, a pipe or a directory must not be replaced. */
   mayReplace(path: string): boolean;
-  /** No matter whether it is there. */
+  /** Succeeds also if the file does not exist. */
   removeFile(path: string): void;
   /** The targets of the SRV records of a name, best first. @throws Error as node:dns does. */
   resolveService(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>;
   openTransport(endpoint: Endpoint, options: TransportOptions): Transport;
-  /** A page of a member, such as /metrics; `undefined` when it cannot be had in time. */
+  /** Sends an HTTP GET to a member, for a path such as /metrics. Returns `undefined` on any failure or timeout. */
   fetchPage(
     endpoint: string,
     tls: TlsSettings | undefined,
@@ -107,15 +109,18 @@ export interface World {
   runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd>;
   /** As `runProgram` without input, but it also keeps track of the processes that the program starts. */
   startJob(argv: readonly string[], env: ProgramOptions["env"]): Promise<Job>;
-  /** Runs a command line of the program for files. @returns its exit code; undefined when that program is not installed. */
+  /** Runs a `quorateutl` command line. @returns its exit code, or undefined if `quorateutl` is not installed. */
   runOffline?(argv: readonly string[]): Promise<number | undefined>;
-  /** Calls `run` for the signals, by default SIGINT and SIGTERM, instead of ending, until it is taken back. Without this, signals end the program. */
+  /**
+   * Installs `run` as the handler of the signals, by default SIGINT and SIGTERM, which otherwise end the program.
+   * @returns a function that removes the handler.
+   */
   onInterrupt(run: (signal?: EndingSignal) => void, signals?: readonly EndingSignal[]): () => void;
-  /** Asks on the terminal, without echo if it is a secret. Without a terminal, a line of standard input is the answer. */
+  /** Prints a prompt and reads one line of standard input. On a terminal, a secret is not echoed. */
   ask(question: string, options: { readonly isSecret: boolean }): Promise<string>;
 }
 
-/** Thrown by writes to a pipe that nobody reads any more. */
+/** Thrown by a write to a pipe whose reader has closed it (EPIPE). */
 export class ClosedPipe extends Error {
   override readonly name = "ClosedPipe";
 }

@@ -30,7 +30,7 @@ const alarmDisarm = defineCommand({
     for (const { memberID, alarm } of alarms) {
       const leftMs = untilMs - context.world.clock.nowMs();
       const one = { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm };
-      // To end an alarm twice does no harm.
+      // Deactivating an alarm is idempotent, so it is safe to retry.
       const answer = await session.call(rpcs.alarm, one, { timeoutMs: leftMs, retryWrites: "always" });
       ended.push(...answer.alarms);
     }

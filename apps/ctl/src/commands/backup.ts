@@ -1,3 +1,5 @@
+// Commands for the continuous backup. One member, the uploader, writes base snapshots (full copies of the database) and
+// the Raft log to an archive. A timeline is one continuous history of the cluster in that archive.
 import { setTimeout as delay } from "node:timers/promises";
 import { rpcs } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common";

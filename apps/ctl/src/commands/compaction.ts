@@ -16,7 +16,7 @@ export const compaction = defineCommand({
     }
     const revision = readRevision(context.args[0] ?? "");
     const session = await context.connect();
-    const { timeoutMs } = context; // after the environment: here ETCDCTL_COMMAND_TIMEOUT counts
+    const { timeoutMs } = context; // Read after `connect`, so that ETCDCTL_COMMAND_TIMEOUT applies.
     await session.call(rpcs.compact, { revision, physical: context.flags.physical }, { timeoutMs });
     context.printText((page) => page.line(`compacted revision ${revision}`));
     return ExitCode.Success;

@@ -3,7 +3,7 @@ import { argumentBytes } from "../frame/argument-bytes.js";
 import { parseInt64, quoteText, ValueError } from "../frame/go-values.js";
 import { unquote } from "./words.js";
 
-/** A line that is no comparison; says how it was read. */
+/** A malformed comparison in the input of `txn`. The message shows how far it was parsed. */
 export class ComparisonError extends Error {
   override readonly name = "ComparisonError";
 }
@@ -35,7 +35,7 @@ export function parseComparison(line: string): Compare {
   return Compare.create({ result, target: what.target, key: argumentBytes(key), targetUnion });
 }
 
-/** As much of the parts as there is, in the order of the line. */
+/** Parses key, operator and value in that order, and stops at the first one that is malformed. */
 function readParts(text: string): { key: string; operator: string; value: string; isWhole: boolean } {
   const parts = { key: "", operator: "", value: "", isWhole: false };
   const first = quoted.exec(text);
@@ -68,7 +68,7 @@ const value: TargetWord = {
   target: Target.VALUE,
   read: (text) => ({ kind: "value", value: argumentBytes(text) }),
 };
-/** etcdctl crashes on it. The id is written as everywhere else, in hexadecimal. */
+/** etcdctl crashes on this target. The lease ID is hexadecimal, as in other commands. */
 const lease: TargetWord = { target: Target.LEASE, read: (text) => number("lease", text, 16) };
 
 const targets = new Map<string, TargetWord>([

@@ -5,10 +5,10 @@ import type { FlagTable } from "../frame/flag-table.js";
 import { globalsOf } from "../frame/global-flags.js";
 import { quoteText } from "../frame/go-values.js";
 
-/** Words that may follow a command, by its path: "etcdctl lease". */
+/** Maps a command path, such as "etcdctl lease", to the subcommands and flags that may follow it. */
 type Words = ReadonlyMap<string, readonly { readonly word: string; readonly help: string }[]>;
 
-/** @param root the program, which is not complete yet when this is called. */
+/** @param root returns the root command, which is still being built when this function is called. */
 export function completionCommand(programName: string, root: () => Command): Command {
   return defineCommand({
     name: "completion",
@@ -61,8 +61,8 @@ function cases(words: Words): string {
 }
 
 /**
- * Finds which command is being written, by its words without flags as far as they name commands, and what may follow it.
- * Flags wait for their first dash, as etcdctl's do: where no command can follow, the shell offers files.
+ * Generates shell code that finds the current command from the typed words, and sets `choices` to its completions. As
+ * in etcdctl, flags are offered only after a dash, so the shell offers files where no subcommand can follow.
  */
 function findChoices(program: string, words: Words, { typed, current }: { typed: string; current: string }): string {
   const known = [...words.keys()].map((path) => `"${path}"`).join("|");

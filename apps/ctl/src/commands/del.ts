@@ -35,7 +35,10 @@ export const del = defineCommand({
   },
 });
 
-/** Warns before a range that may be meant otherwise, and gives two seconds to interrupt. @throws CommandFailure, exit code 128 */
+/**
+ * Builds the request. For a range end without --range, it warns and waits two seconds so that the user can interrupt.
+ * @throws CommandFailure, exit code 128
+ */
 export async function readDel(
   args: readonly string[],
   flags: FlagValues<typeof delFlags>,
@@ -59,7 +62,7 @@ export async function readDel(
   return { ...range, prevKv: flags["prev-kv"] };
 }
 
-/** The forms of an answer to del. */
+/** The output formats of a DeleteRange response. */
 export function delForms(answer: DeleteRangeResponse): Forms {
   return {
     simple(page, options) {

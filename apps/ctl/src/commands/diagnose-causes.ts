@@ -2,6 +2,7 @@ import { type DiagnoseResponse, type Finding, Finding_Severity as Severity } fro
 import type { Page } from "../output/page.js";
 import { harmless } from "../output/terminal-text.js";
 
+/** A root cause, the findings that follow from it, and the cluster's automatic reactions to it. */
 type Cause = { finding: Finding; symptoms: Finding[]; reactions: string[] };
 
 /** A finding about an endpoint, and the member that advertises it. */
@@ -15,7 +16,10 @@ export function causesOf({ analysis, findings }: DiagnoseResponse): Cause[] {
   return analysis.causes.filter((cause): cause is Cause => cause.finding !== undefined);
 }
 
-/** Adds what only a client can see. An endpoint that does not respond is a symptom of its member's fault. */
+/**
+ * Merges the client's own findings into a diagnosis. An endpoint that does not respond becomes a symptom of its
+ * member's fault, if one is known.
+ */
 export function withFindings(
   response: DiagnoseResponse,
   first: readonly Finding[],

@@ -1,9 +1,12 @@
+// Each endpoint reports the cluster as its member sees it, and these views differ during a network partition. Endpoints
+// can even serve different stores, which are independent copies of the data with separate histories. This file groups
+// the views by store and ranks them.
 import { type DiagnoseResponse, Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 
-/** The diagnosis of one endpoint. Its own member is the first. */
+/** The diagnosis from one endpoint. The first entry of `response.members` is the member that responded. */
 export type View = Readonly<{ endpoint: string; response: DiagnoseResponse }>;
 
-/** Groups views by the store that they describe. The best-informed view comes first, whatever the given order. */
+/** Groups views by the store that they describe. The most complete view comes first, regardless of the input order. */
 export function groupByStore(views: readonly View[]): View[][] {
   const groups: View[][] = [];
   for (const view of views.toSorted(compare)) {
@@ -14,7 +17,10 @@ export function groupByStore(views: readonly View[]): View[][] {
   return groups;
 }
 
-/** Empty if the first view lacks nothing. Otherwise all known conditions, since its next attempt may miss other members. */
+/**
+ * The member states to send to the first view's member, so that it can diagnose members that it cannot reach. Empty if
+ * it lacks none. Otherwise all known states are included, because its next attempt may miss other members.
+ */
 export function conditionsToRelay(views: readonly View[]): MemberCondition[] {
   const known = new Map(views.flatMap(heardBy).map((member) => [member.memberId, member]));
   const isLacking = views[0]?.response.members.some(({ silent, memberId }) => silent && known.has(memberId));
@@ -54,7 +60,7 @@ function compare(a: View, b: View): number {
 
 function isOtherStore(one: View, other: View): boolean {
   if (one.response.header?.clusterId !== other.response.header?.clusterId) return true;
-  // Clusters that were bootstrapped with the same flags have the same IDs.
+  // Clusters that were bootstrapped with the same flags have the same IDs, so compare their store generations too.
   const [ours = [], theirs = []] = [one, other].map((view) =>
     heardBy(view).flatMap(({ store }) => store?.generation || []),
   );

@@ -19,7 +19,9 @@ import { describeLeaderless, findingsOf, findUnusable, isOutage, probeEndpoints 
 import { corruptEndpoints, repairingEndpoints } from "./repairing-endpoints.js";
 
 const probeMsMax = 2000;
-/** Once a quorum has responded, another endpoint is waited for only if it shows a sign of life within this time. */
+/**
+ * Once a quorum has responded, the command waits for another endpoint only if it responds to a probe within this time.
+ */
 const signOfLifeMs = 1000;
 
 export const diagnose = defineCommand({
@@ -66,9 +68,12 @@ Otherwise it succeeds whatever it finds, unless --check is given.`,
   },
 });
 
-/** Asks all endpoints, and has the best-informed member judge what they report. @throws if none responds. */
+/**
+ * Queries all endpoints, and has the member with the most complete view analyze their reports. @throws if none
+ * responds.
+ */
 async function diagnoseAll(session: Session, timeoutMs: number): Promise<DiagnoseResponse> {
-  // Only writes can be sent without retries, which would make the other endpoints wait for a stopped member.
+  // Retries would delay the result for a stopped member. They can be disabled only for writes, so declare this as one.
   const rpc = session.endpoints.length > 1 ? ({ ...rpcs.diagnose, effect: "write" } as const) : rpcs.diagnose;
   const ask = (endpoint: string, request: DiagnoseRequest, signal?: AbortSignal) =>
     session.call(rpc, request, { endpoint, timeoutMs, signal, retryWrites: "never", isQuiet: true }).then(
@@ -84,7 +89,8 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
     [...new Set(session.endpoints)].sort().map(async (endpoint) => {
       const over = new AbortController();
       void quorum.promise.then(() => abortIfSilent(session, endpoint, over));
-      // A member that is cut off holds a call whose token it has never seen, but it checks for a leader first.
+      // A partitioned member blocks a call whose token it has not seen, but checks for a leader first, so a probe
+      // returns.
       void quorum.promise.then(async () => {
         if (over.signal.aborted) return;
         const [probe] = await probeEndpoints({ client: session.client, endpoints: [endpoint] }, signOfLifeMs);
@@ -115,7 +121,7 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
   return withFindings(response, findDifferentStores(stores), unusable);
 }
 
-/** The members by the addresses that they advertise. Empty without a response. */
+/** Maps advertised client addresses to member IDs. The map is empty if the request fails. */
 async function findOwners({ client }: Session, endpoint: string): Promise<ReadonlyMap<string, bigint>> {
   try {
     const { members } = await client.call(rpcs.memberList, {}, { endpoint, timeoutMs: signOfLifeMs });
@@ -130,7 +136,9 @@ function addressOf(url: string): string {
   return url.replace(/^\w+:\/\//, "");
 }
 
-/** A member that is cut off takes a while for its diagnosis, but lists the members at once. */
+/**
+ * Aborts a diagnosis if its endpoint is down. A partitioned member is slow to diagnose, but lists the members at once.
+ */
 async function abortIfSilent({ client }: Session, endpoint: string, over: AbortController): Promise<void> {
   const options = { endpoint, timeoutMs: signOfLifeMs, signal: over.signal };
   await client.call(rpcs.memberList, {}, options).catch((error: unknown) => {
@@ -153,7 +161,7 @@ function formsOf(answer: DiagnoseResponse): Forms {
   };
 }
 
-/** Each version with its members. Silent members, etcd and Quorate 0.1.0 report none. */
+/** Lists each version with its members. Unresponsive members, etcd and Quorate 0.1.0 report no version. */
 function versionsOf(members: readonly MemberCondition[]): string {
   const groups = Map.groupBy(members, ({ version }) => version || "unknown");
   const texts = [...groups].map(([version, group]) => `${version} (${group.map((one) => one.memberName).join(", ")})`);

@@ -9,7 +9,7 @@ import { readable } from "../output/readable.js";
 import type { Table } from "../output/table.js";
 import { badArguments } from "./message-forms.js";
 
-/** The flags that `du` has in both programs. */
+/** The flags of `du` in both `quoratectl` and `quorateutl`. */
 export const duFlags = {
   depth: { kind: "int", default: 1n, help: "levels of prefixes to list, from 1 to 16" },
   limit: { kind: "int", default: 20n, help: "number of prefixes to list, from 1 to 1000" },

@@ -1,4 +1,5 @@
-// Members collect each other's traces. One that is cut off has the failed requests, and only a client can still ask it.
+// A member collects request traces from its peers, but cannot reach a partitioned one, which is likely to have the
+// failed requests. The client therefore also queries each endpoint directly and merges the results.
 import { ClientError, rpcs, StatusCode } from "@quorate/client";
 import {
   type TraceRequest,
@@ -14,13 +15,13 @@ import { ExitCode } from "../exit-codes.js";
 import { silentLines } from "../output/silent-members.js";
 import { isOutage } from "./probe-endpoints.js";
 
-/** What a member lists without a limit, and at most. */
+/** The member's default and maximum for the number of listed traces. */
 const limitDefault = 100;
 const limitMax = 1000;
-/** A member that is cut off waits a second or two for the others' spans. */
+/** A partitioned member waits a second or two for its peers' spans before it responds. */
 const ownTracesMs = 3000;
 
-/** One request, from whichever endpoint finds it. @throws CommandFailure that names the members that may have it. */
+/** Fetches one trace from any endpoint that has it. @throws CommandFailure that names the unresponsive members. */
 export async function findTrace(session: Session, request: TraceRequest, timeoutMs: number): Promise<TraceResponse> {
   const found = await askAny(session, (options) => session.call(rpcs.trace, request, { ...options, timeoutMs }));
   if (!(found instanceof ClientError)) return found;
@@ -31,7 +32,7 @@ export async function findTrace(session: Session, request: TraceRequest, timeout
   throw new CommandFailure(ExitCode.Error, `no member that has responded remembers this request.\n${silent}`);
 }
 
-/** The requests of all members that any endpoint can tell of. */
+/** Lists the traces of all members that can be reached through any endpoint. */
 export async function listTraces(
   session: Session,
   given: Partial<TracesRequest>,
@@ -55,7 +56,9 @@ export async function listTraces(
   return mergeLists(orThrow(base), answers, request) ?? orThrow(first);
 }
 
-/** Adds the own lists of the members that `base` lacks. Undefined if the request to continue after is in none. */
+/**
+ * Merges in the local lists of the members that `base` lacks. Returns undefined if no list contains `request.after`.
+ */
 function mergeLists(
   base: TracesResponse,
   own: readonly TracesResponse[],
@@ -76,7 +79,7 @@ function mergeLists(
   return { ...base, traces: all.slice(start, end), more: end < count, count, silentMembers };
 }
 
-/** The first response of any endpoint, or else the most telling error. */
+/** Sends a request to all endpoints. Returns the first response, or else the most informative error. */
 async function askAny<Answer>(
   { endpoints }: Session,
   ask: (options: { endpoint?: string; signal?: AbortSignal; isQuiet?: boolean }) => Promise<Answer>,

@@ -11,7 +11,7 @@ import { quoteText } from "../frame/go-values.js";
 import { answerOf, cancelOf, typeName, watchForms } from "./watch-forms.js";
 import type { WatchValues, WatchWords, watchFlags } from "./watch-words.js";
 
-/** Begins to watch. Members without a leader are left for others. */
+/** Starts a watch. It requires a leader, so the client fails over from a member that has none. */
 export function openWatch(session: Session, words: WatchWords, flags: WatchValues): Watch<Uint8Array, Uint8Array> {
   const key = argumentBytes(words.key);
   const end = words.rangeEnd === undefined ? undefined : argumentBytes(words.rangeEnd);
@@ -25,9 +25,9 @@ export function openWatch(session: Session, words: WatchWords, flags: WatchValue
 }
 
 /**
- * Prints what comes. Returns when a member has ended the watch, which is said on standard error.
- * @param isProgressWanted whether a batch without events is printed, too.
- * @throws CommandFailure when a program failed, or the login.
+ * Prints the events of a watch. If a member cancels the watch, reports that on standard error and returns.
+ * @param isProgressWanted whether a batch without events, which is a progress notification, is printed too.
+ * @throws CommandFailure if the exec-command or the login fails.
  */
 export async function followWatch(
   session: Session,
@@ -42,9 +42,9 @@ export async function followWatch(
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    if (error.code === "client/closed") return; // the program is ending
+    if (error.code === "client/closed") return; // The program is exiting.
     if (isLoginFailure(error)) throw failureOf(error);
-    // A watch that has begun goes on with whichever member is there: this one has met nobody.
+    // An established watch fails over by itself, so this error means that no member was ever reached.
     if (error.status === StatusCode.Unavailable) throw session.explained(error);
     context.warn(`watch was canceled (${reasonOf(error)})`);
     context.print(watchForms(cancelOf(error)));

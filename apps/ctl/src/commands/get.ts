@@ -61,7 +61,7 @@ function onlyFor(flag: string, form: string): CommandFailure {
   return new CommandFailure(ExitCode.BadArguments, `${flag} is only for \`--write-out=${form}\``);
 }
 
-/** @throws CommandFailure for arguments and flags that cannot be. */
+/** Builds the Range request. @throws CommandFailure for invalid arguments and flags. */
 export function readGet(args: readonly string[], flags: GetValues): Partial<RangeRequest> {
   if (args.length === 0) {
     const message = "get command needs one argument as key and an optional argument as range_end";
@@ -116,7 +116,7 @@ function readSort(flags: GetValues): Pick<RangeRequest, "sortOrder" | "sortTarge
   if (sortTarget === undefined) {
     throw new CommandFailure(ExitCode.BadFeature, `bad sort target ${flags["sort-by"]}`);
   }
-  // Members answer in this order anyway, and need not sort.
+  // Ascending key order is the default, so spare the member the sort.
   const isPlain = order === SortOrder.ASCEND && sortTarget === SortTarget.KEY;
   return { sortOrder: isPlain ? SortOrder.NONE : order, sortTarget };
 }
@@ -126,7 +126,7 @@ function checkBounds(what: string, min: bigint, max: bigint): void {
   throw new CommandFailure(ExitCode.BadFeature, `getMin${what}(=${min}) > getMax${what}(=${max})`);
 }
 
-/** The pieces of a streamed answer as one. */
+/** Reads a RangeStream, and joins its chunks into one response. */
 async function readStream(session: Session, request: Partial<RangeRequest>): Promise<Listing> {
   const rpc = { ...streamRpcs.rangeStream, answer: listingChunkCodec };
   const chunks: Listing[] = [];
@@ -135,7 +135,7 @@ async function readStream(session: Session, request: Partial<RangeRequest>): Pro
   return joinListings(chunks);
 }
 
-/** The forms of an answer to get. */
+/** The output formats of a Range response. */
 export function getForms(answer: Listing, options: { readonly valuesOnly: boolean }): Forms {
   return {
     simple(page, print) {

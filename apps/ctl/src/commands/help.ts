@@ -4,7 +4,7 @@ import { type Command, defineCommand } from "../frame/command.js";
 import { helpText, usageText } from "../frame/help.js";
 import { styled } from "../output/terminal-text.js";
 
-/** @param root the program, which is not complete yet when this is called. */
+/** @param root returns the root command, which is still being built when this function is called. */
 export function helpCommand(root: () => Command): Command {
   return defineCommand({
     name: "help",

@@ -3,23 +3,25 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { argumentBytes } from "../frame/argument-bytes.js";
 
-/** The keys that a request is about, as requests write them. */
+/** A key range as it appears in requests: [key, range_end). */
 export type WireRange = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
-/** The end of a range without an end, and the key before all others. */
+/** As a range end, this means "unbounded". As a key, it is the smallest possible one. */
 const zeroByte = Uint8Array.of(0);
 
-/** How one key or two stand for a range. */
+/** The --prefix and --from-key flags. */
 export type RangeWords = { readonly prefix: boolean; readonly fromKey: boolean };
 
-/** @throws CommandFailure, exit code 128, for words that contradict each other. */
+/** @throws CommandFailure, exit code 128, if both flags are set. */
 export function checkRangeWords(words: RangeWords): void {
   if (!words.prefix || !words.fromKey) return;
   const message = "`--prefix` and `--from-key` cannot be set at the same time, choose one";
   throw new CommandFailure(ExitCode.BadArguments, message);
 }
 
-/** @throws CommandFailure, exit code 128, for an end beside a word that says where the range ends. */
+/**
+ * Builds a range from the arguments. @throws CommandFailure, exit code 128, for a range end together with either flag.
+ */
 export function readRange(args: readonly string[], words: RangeWords): WireRange {
   const [first = "", end] = args;
   if (end !== undefined && (words.prefix || words.fromKey)) {

@@ -1,7 +1,9 @@
 import { KeyValue, type MessageCodec, RangeResponse, RangeStreamResponse } from "@quorate/proto";
 import { wireFields } from "../connection/wire-fields.js";
 
-/** A response to a range whose pairs may be decoded one at a time. Decoded at once, short pairs take ten times their size. */
+/**
+ * A Range response whose pairs are decoded lazily. Decoding them all at once takes ten times the size of short pairs.
+ */
 export type Listing = Omit<RangeResponse, "kvs"> & { readonly kvs: Iterable<KeyValue> };
 
 const kvsField = 2;
@@ -15,7 +17,7 @@ export const listingChunkCodec = decoding(RangeStreamResponse, (bytes) =>
   joinListings(Array.from(contentsOf(bytes, rangeResponseField), listingOf)),
 );
 
-/** The chunks of a streamed response as one. */
+/** Joins the chunks of a streamed response into one response. */
 export function joinListings(chunks: readonly Listing[]): Listing {
   const filled = chunks.filter(({ kvs }) => !Array.isArray(kvs) || kvs.length > 0);
   function* pairs(): Generator<KeyValue> {
@@ -29,7 +31,7 @@ export function joinListings(chunks: readonly Listing[]): Listing {
   };
 }
 
-/** The consecutive parts of its `RangeResponse`. */
+/** Encodes the response in consecutive parts, whose concatenation is a `RangeResponse`. */
 export function* encodeListing({ header, kvs, more, count }: Listing): Generator<Uint8Array> {
   yield RangeResponse.encodePooled({ header });
   for (const pair of kvs) yield RangeResponse.encodePooled({ kvs: [pair] });
@@ -45,7 +47,7 @@ function listingOf(bytes: Uint8Array): Listing {
   }
   function* pairs(): Generator<KeyValue> {
     for (const content of contentsOf(bytes, kvsField)) yield KeyValue.decode(content);
-    yield* rest.kvs; // Those behind a field that only the codec can skip.
+    yield* rest.kvs; // The pairs that follow a field which `wireFields` could not parse.
   }
   const rest = RangeResponse.decode(Buffer.concat(others));
   return hasPairs ? { ...rest, kvs: { [Symbol.iterator]: pairs } } : rest;

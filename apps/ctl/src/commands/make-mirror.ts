@@ -58,7 +58,7 @@ export const makeMirror = defineCommand({
   },
 });
 
-/** The connection's settings in the words of the global flags. What is not given has to be absent: an empty file name is an error. */
+/** Translates the --dest-* flags into global flags. Unset files are omitted, because an empty file name is an error. */
 function destinationOf(endpoint: string, flags: MirrorValues): Partial<GlobalValues> {
   const files = { cert: flags["dest-cert"], key: flags["dest-key"], cacert: flags["dest-cacert"] };
   return {
@@ -69,7 +69,7 @@ function destinationOf(endpoint: string, flags: MirrorValues): Partial<GlobalVal
   };
 }
 
-/** Asked for before the password of the source, and in other words, as etcdctl does. */
+/** As in etcdctl, the destination's password has its own prompt, which comes before that of the source. */
 async function readDestinationLogin(
   flags: MirrorValues,
   world: World,
@@ -94,7 +94,7 @@ class Mirror {
   readonly #newPrefix: Uint8Array;
   readonly #operationsMax: number;
   readonly #startRevision: bigint;
-  /** Those that have answered: they exist, and are worth waiting for. */
+  /** The sessions whose cluster has responded at least once. Later requests to them have no timeout. */
   readonly #known = new Set<Session>();
   #copied = 0;
 
@@ -125,7 +125,7 @@ class Mirror {
     }
   }
 
-  /** @returns the revision of what was copied. */
+  /** Copies the current keys. @returns the revision at which they were read. */
   async #copyAll(): Promise<bigint> {
     const hasAll = this.#prefix.length === 0;
     const rangeEnd = hasAll ? Uint8Array.of(0) : prefixEnd(this.#prefix);
@@ -146,7 +146,7 @@ class Mirror {
     }
   }
 
-  /** The changes of one revision go together, as far as a transaction may be long. */
+  /** Writes the changes of each revision in one transaction, or in several if they exceed --max-txn-ops. */
   async #copyChanges(events: readonly WatchEvent<Uint8Array, Uint8Array>[]): Promise<void> {
     let operations: RequestOp[] = [];
     let revision: bigint | undefined;
@@ -173,7 +173,7 @@ class Mirror {
     request: Partial<Request>,
   ): Promise<Answer> {
     const timeoutMs = this.#known.has(session) ? noTimeout : undefined;
-    // To write the same twice does no harm: nobody else writes at the destination.
+    // Retrying a write is safe, assuming that the mirror is the only writer at the destination.
     const answer = await session.call(rpc, request, { timeoutMs, retryWrites: "always" });
     this.#known.add(session);
     return answer;

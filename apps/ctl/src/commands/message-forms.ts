@@ -7,12 +7,12 @@ import { messageJson } from "../output/json.js";
 import type { Page } from "../output/page.js";
 import { printHeaderFields } from "../output/pairs.js";
 
-/** What most answers are: a message with a header. */
+/** Any response message that has a header. */
 export type Answer = { readonly header: ResponseHeader | undefined };
 
 /**
- * The json and protobuf forms of an answer: the message itself.
- * @param ids whether --hex shows ids as hexadecimal text in json, as it does in commands about members only.
+ * The JSON and protobuf output formats of a response, which print the message unchanged.
+ * @param ids with "as wanted", --hex prints IDs in JSON as hexadecimal. Only the member commands do that.
  */
 export function messageForms<M extends object>(
   codec: MessageCodec<M>,
@@ -25,7 +25,7 @@ export function messageForms<M extends object>(
   };
 }
 
-/** All forms of an answer that has nothing to say but that it is done; its fields are those of the header. */
+/** The output formats of a response that has only a header. `line` is the message in the simple format. */
 export function doneForms<M extends Answer>(codec: MessageCodec<M>, answer: M, line: string): Forms {
   return {
     simple: (page) => page.line(line),
@@ -34,7 +34,7 @@ export function doneForms<M extends Answer>(codec: MessageCodec<M>, answer: M, l
   };
 }
 
-/** The fields form: the header's lines, then those of the answer. */
+/** Builds the printer for `-w fields`, which prints the header and then calls `print`. */
 export function fieldsBelowHeader(
   header: ResponseHeader | undefined,
   print: (page: Page, options: PrintOptions) => void,
@@ -52,7 +52,7 @@ export function badArguments(message: string): CommandFailure {
 
 /**
  * Reads the id of a member, in hexadecimal.
- * @param words what is said about a text that is none, given Go's words for why.
+ * @param words builds the error message from Go's parse error.
  * @throws CommandFailure, exit code 128
  */
 export function parseMemberId(

@@ -3,7 +3,7 @@ import { ExitCode } from "../exit-codes.js";
 import type { CommandContext } from "../frame/command.js";
 import type { FlagTable } from "../frame/flag-table.js";
 
-/** `snapshot status`, as both programs describe it. */
+/** The definition of `snapshot status`, shared by `quoratectl` and `quorateutl`. */
 export const statusSpec = {
   name: "status",
   usage: "<filename>",
@@ -11,7 +11,7 @@ export const statusSpec = {
   long: `Reads a whole snapshot, of etcd or Quorate, verifies it, and prints its hash, last revision, number of keys, size and storage version.`,
 } as const;
 
-/** `snapshot restore`, as both programs describe it. */
+/** The definition of `snapshot restore`, shared by `quoratectl` and `quorateutl`. */
 export const restoreSpec = {
   name: "restore",
   usage: "<filename>",
@@ -58,11 +58,11 @@ The directory must be empty or absent; lost+found may be in it. Nothing is overw
 } as const;
 
 /**
- * Hands a command over to the program for files, as etcdctl had these commands itself up to 3.5.
- * Connection flags and variables mean nothing to it and are left out.
- * @param words the command's name in that program.
- * @param flags those to pass on where they were given.
- * @throws CommandFailure when that program is not part of this installation.
+ * Delegates a command to `quorateutl`, because etcdctl had these commands itself up to 3.5. Connection flags and
+ * variables are not passed on.
+ * @param words the command's path in `quorateutl`.
+ * @param flags the flags to pass on if they were given.
+ * @throws CommandFailure if `quorateutl` is not installed.
  */
 export async function runOffline(
   context: Pick<CommandContext<FlagTable>, "args" | "flags" | "isGiven" | "world">,

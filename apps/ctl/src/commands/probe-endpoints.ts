@@ -2,11 +2,11 @@ import { ClientError, rpcs, StatusCode } from "@quorate/client";
 import { Finding, Finding_Severity as Severity } from "@quorate/proto";
 import type { Session } from "../connection/session.js";
 
-/** What anybody can find out about an endpoint: no more than /health says. */
+/** The state of an endpoint as an unauthenticated client can see it. It reveals no more than /health. */
 export type Probe = Readonly<{ endpoint: string }> &
   Readonly<{ state: "has-leader" | "no-leader" } | { state: "unreachable"; reason: string }>;
 
-/** Whether a request failed because of the cluster's state rather than because it was refused. */
+/** Whether a request failed because the cluster is unavailable, rather than because it was rejected. */
 export function isOutage({ code, status }: ClientError): boolean {
   if (code === "client/deadline" || code === "client/unreachable") return true;
   return status === StatusCode.Unavailable || status === StatusCode.DeadlineExceeded;
@@ -34,7 +34,10 @@ export function probeEndpoints(
   );
 }
 
-/** An endpoint has given no diagnosis, although another has. That is expected of etcd during a migration. */
+/**
+ * The finding for an endpoint that gave no diagnosis although another did. There is none for an etcd member, which is
+ * expected during a migration.
+ */
 export function findUnusable(endpoint: string, error: ClientError): Finding[] {
   if (error.status === StatusCode.Unimplemented) return [];
   const isSilent = error.code === "client/deadline" || error.code === "client/aborted";
@@ -51,7 +54,7 @@ function describeUnreachable({ endpoint, reason }: { endpoint: string; reason: s
   return Finding.create({ severity, kind: "endpoint-unreachable", sentence, advice });
 }
 
-/** The findings that the probes alone support, the worst first. */
+/** Derives findings from the probes alone, most severe first. */
 export function findingsOf(probes: readonly Probe[]): Finding[] {
   const severity = probes.some(({ state }) => state === "has-leader") ? Severity.WARNING : Severity.CRITICAL;
   const leaderless = probes.filter(({ state }) => state === "no-leader").map(({ endpoint }) => endpoint);

@@ -43,7 +43,10 @@ $ cat file | put <key>`,
   },
 });
 
-/** @param stdin where a missing value is read from; without it, there has to be one. @throws CommandFailure, exit code 128 */
+/**
+ * Builds the Put request. @param stdin supplies the value if there is no argument for it. @throws CommandFailure, exit
+ * code 128
+ */
 export async function readPut(
   args: readonly string[],
   flags: FlagValues<typeof putFlags>,
@@ -70,7 +73,7 @@ export async function readPut(
   };
 }
 
-/** The forms of an answer to put. */
+/** The output formats of a Put response. */
 export function putForms(answer: PutResponse): Forms {
   return {
     simple(page, options) {

@@ -12,7 +12,9 @@ export function repairingEndpoints(
   return withMetric(context, endpoints, /^quorate_repair_in_progress 1$/m);
 }
 
-/** Those that report corruption or a probable bug. They accept no gRPC if they have stopped applying entries. */
+/**
+ * The endpoints that report corruption or a probable bug. They accept no gRPC if they have stopped applying entries.
+ */
 export function corruptEndpoints(
   context: CommandContext<FlagTable>,
   endpoints: readonly string[],

@@ -17,6 +17,7 @@ const pollMs = 200;
 
 type Outcome = Readonly<{ isGood: boolean; text: string }>;
 
+/** A scrub reads a member's whole database and WAL and verifies their checksums, to detect corruption early. */
 export const scrub = defineCommand({
   name: "scrub",
   short: "Verifies the database and the WAL of the members with given endpoints",

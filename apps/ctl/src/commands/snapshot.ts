@@ -15,7 +15,9 @@ import { untilInterrupted } from "./concurrency/held.js";
 import { badArguments } from "./message-forms.js";
 import { restoreSpec, runOffline, statusSpec } from "./offline-forms.js";
 
-/** What a file has beyond whole pages when it ends with a SHA-256 digest. */
+/**
+ * A snapshot is a multiple of `pageBytes` followed by a SHA-256 digest, so its size shows whether the digest is there.
+ */
 const digestBytes = 32;
 const pageBytes = 512;
 /** V8 would let 64 MiB of received buffers accumulate. */
@@ -78,7 +80,7 @@ export const snapshot = defineCommand({
   commands: [snapshotRestore, snapshotSave, snapshotStatus],
 });
 
-/** What fetching a snapshot needs to know. `timeoutMs` is undefined when it may take as long as it likes. */
+/** The options of a snapshot download. If `timeoutMs` is undefined, the transfer has no time limit. */
 type Fetch = {
   readonly session: Session;
   readonly format: "etcd" | "sqlite";
@@ -88,7 +90,7 @@ type Fetch = {
 
 type Info = (message: string, fields: Readonly<Record<string, string>>) => void;
 
-/** @returns the storage version that the member has told; empty if it tells none. */
+/** @returns the storage version that the member reported, or "" if it reported none. */
 async function save(path: string, fetch: Fetch, world: World): Promise<string> {
   const part = `${path}.part`;
   const file = attempt(() => world.createFile(part), `could not open ${part} (open ${part}`);
@@ -122,9 +124,9 @@ async function fetchInto(
   let version = "";
   let size = 0;
   try {
-    // A large database takes its time before the first piece comes: silence alone is no reason to give up.
+    // A member may need long to prepare a large snapshot, so the first chunk has no timeout.
     const { maintenance } = fetch.session.client;
-    // etcd's own members do not know this, and send what they have.
+    // etcd members ignore this metadata and send their own format.
     const metadata = fetch.format === "etcd" ? {} : { metadata: { "quorate-snapshot-format": fetch.format } };
     const chunks = fetch.session.stream((options) => maintenance.snapshot({ ...options, ...metadata }), {
       timeoutMs: fetch.timeoutMs,
@@ -157,7 +159,9 @@ async function fetchInto(
   return { version, size };
 }
 
-/** @param words of what failed, up to the system's reason. @throws CommandFailure, exit code 5 */
+/**
+ * Runs a file operation. @param words the error message up to the system's reason. @throws CommandFailure, exit code 5
+ */
 function attempt<T>(run: () => T, words: string): T {
   try {
     return run();

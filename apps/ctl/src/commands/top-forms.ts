@@ -24,7 +24,7 @@ export function topForms(report: TopResponse, columns?: number): Forms {
   };
 }
 
-/** @param linesMax the lightest clients and prefixes are left out to fit it. */
+/** @param linesMax the clients and prefixes with the least load are omitted to stay within this many lines. */
 export function topLines(report: TopResponse, linesMax = Number.POSITIVE_INFINITY, columns?: number): string[] {
   const width = Math.max(2 * indent.length, columns || columnsDefault);
   for (let room = Math.max(2, Math.min(linesMax, report.clients.length + report.prefixes.length)); ; room--) {

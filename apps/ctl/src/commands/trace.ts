@@ -36,7 +36,8 @@ To trace a request of your own: put --trace <key> <value>`,
     const [id] = args;
     const session = await context.connect();
     if (id !== undefined) {
-      // Machine-readable output keeps the names that it was released with.
+      // Only the simple format uses the exported span names. Machine-readable formats keep the old ones for
+      // compatibility.
       const exportedNames = context.globals["write-out"] === "simple";
       const answer = await findTrace(session, { id, exportedNames }, timeoutMs);
       const silent = await silentLines(session, answer.silentMembers);

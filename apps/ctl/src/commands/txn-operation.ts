@@ -77,12 +77,15 @@ function find(words: readonly string[], line: string) {
     const found = findCommand(program, words, {});
     if (found.command !== program) return found;
   } catch (error) {
-    if (!(error instanceof CommandFailure)) throw error; // unknown: told below, with the line
+    if (!(error instanceof CommandFailure)) throw error; // An unknown command is reported below, with its line.
   }
   throw invalid(`invalid txn request: ${line}`);
 }
 
-/** The values of a command's own flags. The table that they were read by is the one that the type is made from. */
+/**
+ * Returns the parsed flags as an object. The cast is safe if they were parsed with `_table`, which only supplies the
+ * type.
+ */
 function valuesOf<T extends FlagTable>(_table: T, values: ReadonlyMap<string, FlagValue>): FlagValues<T> {
   return Object.fromEntries(values) as FlagValues<T>;
 }

@@ -60,8 +60,8 @@ put key2 "some extra key"
 type Source = { readonly lines: AsyncIterator<string>; readonly world: World };
 
 /**
- * The lines up to an empty one. On a terminal a wrong line can be typed again.
- * @throws CommandFailure, exit code 3, when the input ends before.
+ * Parses lines up to the next empty one. On a terminal, an invalid line can be typed again.
+ * @throws CommandFailure, exit code 3, if the input ends before the empty line.
  */
 async function readPart<T>(
   { lines, world }: Source,
@@ -83,7 +83,7 @@ async function readPart<T>(
   }
 }
 
-/** etcdctl says no more than "EOF", and scripts look for that: the log says what is missing. */
+/** The error is just "EOF", as in etcdctl, because scripts match it. A log line says which part is missing. */
 function endedEarly(part: string, world: World): CommandFailure {
   const message = "the input ends before the transaction does";
   const fields = { missing: `an empty line after the ${part}; all three parts need one` };

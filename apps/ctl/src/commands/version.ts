@@ -1,7 +1,7 @@
 import { productVersion } from "@quorate/common";
 import { defineCommand } from "../frame/command.js";
 
-/** The version of etcd whose command lines these are. */
+/** The version of etcdctl and etcdutl with which these tools are compatible. */
 export const etcdVersion = "3.7.1";
 export const apiVersion = "3.7";
 

@@ -4,12 +4,12 @@ import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { printHeaderFields, printPair, printPairFields } from "../output/pairs.js";
 
-/** A batch of events as the message it came in. */
+/** Converts the client library's event batch back into a `WatchResponse`. */
 export function answerOf(batch: WatchBatch<Uint8Array, Uint8Array>): WatchResponse {
   return WatchResponse.create({ header: ResponseHeader.create(batch.header), events: batch.events.map(eventOf) });
 }
 
-/** The message that ended a watch. */
+/** Rebuilds the `WatchResponse` that cancelled a watch. */
 export function cancelOf(error: ClientError): WatchResponse {
   return WatchResponse.create({
     header: ResponseHeader.create(error.header ?? {}),
@@ -30,7 +30,7 @@ export function typeName(event: Event): "PUT" | "DELETE" {
   return event.type === EventType.DELETE ? "DELETE" : "PUT";
 }
 
-/** The forms of an answer on a watch. */
+/** The output formats of a watch response. */
 export function watchForms(answer: WatchResponse): Forms {
   return {
     simple(page, options) {

@@ -10,13 +10,13 @@ import { splitWords } from "./words.js";
 
 type Context = CommandContext<typeof watchFlags>;
 
-/** A watch that runs beside others, and how many notices of progress were asked for and have not come. */
+/** An active watch, and the number of its progress requests that have no response yet. */
 type Running = { readonly watch: Watch<Uint8Array, Uint8Array>; asked: number };
 
 /**
  * Reads lines `watch [options] <key> [range_end] [-- program]` and `progress` until the input ends, or something fails.
- * @param given what the environment gives as key and end.
- * @throws CommandFailure: always, since the end of the input is one.
+ * @param given the key and range end from environment variables.
+ * @throws CommandFailure always, because the end of the input is an error too.
  */
 export async function watchInteractively(context: Context, given: readonly string[]): Promise<never> {
   const session = await context.connect();
@@ -46,7 +46,7 @@ class InteractiveWatch {
     this.failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
-    this.failed.catch(() => {}); // whoever waits meanwhile gets it
+    this.failed.catch(() => {}); // Avoids an unhandled rejection. Callers that await `failed` still get the error.
   }
 
   async read(line: string): Promise<void> {
@@ -74,7 +74,7 @@ class InteractiveWatch {
     }
   }
 
-  /** A wrong line is mentioned, and the session goes on: the watches before it are worth keeping. */
+  /** Reports an invalid line without exiting, so that the existing watches keep running. */
   #mention(line: string, error: unknown): undefined {
     if (!(error instanceof CommandFailure)) throw error;
     this.#context.warn(`Invalid command ${line} (${error.message})`);
@@ -83,11 +83,11 @@ class InteractiveWatch {
 
   #askProgress(): void {
     for (const one of this.#running) one.asked += 1;
-    // All watches share a stream, and the answer on it is for each of them.
+    // All watches share one stream, so a single progress request covers them all.
     [...this.#running][0]?.watch.requestProgress();
   }
 
-  /** Returns when the member has created the watch, so that `progress` in the next line is about it, too. */
+  /** Returns once the member has created the watch, so that a `progress` on the next line includes it. */
   async #watch(line: string, words: readonly string[]): Promise<void> {
     const request = this.#parse(line, words);
     if (request === undefined) return;
@@ -105,12 +105,12 @@ class InteractiveWatch {
     followWatch(this.#session, running.watch, request.words, this.#context, isProgressWanted)
       .finally(() => this.#running.delete(running))
       .catch(this.#fail);
-    await running.watch.ready.catch(() => {}); // said by `followWatch`
+    await running.watch.ready.catch(() => {}); // `followWatch` reports the error.
   }
 
   /**
-   * @returns undefined for a line that is only mentioned.
-   * @throws CommandFailure for a wrong flag in a script: it ends there, as with etcdctl. People may type the line again.
+   * @returns undefined for an invalid line, which has been reported.
+   * @throws CommandFailure for an invalid flag in a script, as in etcdctl. On a terminal the user can retype the line.
    */
   #parse(line: string, argv: readonly string[]): { words: WatchWords; flags: WatchValues } | undefined {
     let parsed: ParsedArguments;

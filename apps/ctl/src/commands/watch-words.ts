@@ -16,17 +16,17 @@ export const watchFlags = {
 
 export type WatchValues = FlagValues<typeof watchFlags>;
 
-/** Variables of the environment that stand for the key and the end of the range. */
+/** The environment variables that can supply the key and the range end. */
 export const watchVariables = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"] as const;
 
-/** What is to be watched, and which program to run for each event. */
+/** The key range to watch, and the program to run for each event. */
 export type WatchWords = {
   readonly key: string;
   readonly rangeEnd: string | undefined;
   readonly program: readonly string[];
 };
 
-/** The key, and maybe the end of the range, that the environment gives. @throws CommandFailure, exit code 128 */
+/** Reads the key and the optional range end from the environment. @throws CommandFailure, exit code 128 */
 export function readWatchVariables(world: World): readonly string[] {
   const [keyVariable, endVariable] = watchVariables;
   const key = world.env[keyVariable] ?? "";
@@ -36,8 +36,8 @@ export function readWatchVariables(world: World): readonly string[] {
 }
 
 /**
- * Tells keys from the words of the program behind `--`.
- * @param given what the environment gives; then the command line must not.
+ * Splits the arguments into the key range and the program that follows `--`.
+ * @param given the key and range end from the environment. If there are any, the command line must have none.
  * @throws CommandFailure, exit code 128
  */
 export function readWatchWords(
@@ -57,7 +57,7 @@ export function readWatchWords(
   const words = [...given, ...own];
   const [key, end] = words;
   if (key === undefined) throw wrong("bad number of arguments");
-  // As etcdctl does: with a third word, the second is not looked at either.
+  // As in etcdctl, the range end is ignored if there are more than two arguments.
   const rangeEnd = words.length === 2 ? end : undefined;
   if (isPrefix && rangeEnd !== undefined) throw wrong("`range_end` and `--prefix` are mutually exclusive");
   return { key, rangeEnd, program };

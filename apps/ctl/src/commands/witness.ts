@@ -1,3 +1,6 @@
+// A witness is an S3 bucket or a shared directory that lets one of two voters continue when the other fails. It holds a
+// small record that names the members which have all acknowledged writes. A member may serve alone after it has
+// replaced that record with one that names only itself.
 import { ClientError, type Rpc, rpcs, StatusCode } from "@quorate/client";
 import { type MemberCondition, WitnessAddResponse, WitnessRemoveResponse, WitnessStatusResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
@@ -10,7 +13,9 @@ import { messageJson } from "../output/json.js";
 import { harmless } from "../output/terminal-text.js";
 import { printCauses } from "./diagnose-causes.js";
 
-/** Longer than a member waits for a store or a peer that does not respond, because its reason is worth more than a timeout. */
+/**
+ * Exceeds the member's own timeout for the witness or a peer, so that its specific error is shown instead of a timeout.
+ */
 const storeTimeoutMs = 28_000;
 
 const add = defineCommand({
@@ -94,11 +99,14 @@ async function change<Request, Answer>(
   return session.call(rpc, request, { timeoutMs, isQuiet: true }).catch(explainFailure);
 }
 
-/** A member that waits for its peer cannot tell whether that is serving, but another endpoint may. */
+/**
+ * A member that is waiting for its peer cannot know whether the peer serves alone, so the other endpoints are queried
+ * too.
+ */
 async function readStatus(session: Session, timeoutMs: number): Promise<WitnessStatusResponse> {
   const first = await session.call(rpcs.witnessStatus, {}, { timeoutMs, isQuiet: true }).catch(explainFailure);
   if (session.endpoints.length < 2 || !first.findings.some(({ kind }) => kind === "witness-waiting")) return first;
-  // Only writes are sent without retries, which would wait for a stopped member.
+  // Retries would wait for a stopped member. They can be disabled only for writes, so declare this as one.
   const once = { ...rpcs.witnessStatus, effect: "write" } as const;
   const ask = (endpoint: string) =>
     session.call(once, {}, { endpoint, timeoutMs, retryWrites: "never", isQuiet: true }).catch(() => undefined);

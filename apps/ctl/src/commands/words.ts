@@ -6,8 +6,9 @@ import { argumentText } from "../frame/argument-bytes.js";
 const wordPattern = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*/g;
 
 /**
- * The words of a line that is typed into a command: apart by blanks, or in single quotes, or in double quotes with Go's escapes.
- * @throws CommandFailure, exit code 3, for an escape that there is not.
+ * Splits an input line into words, which are separated by white space, single-quoted, or double-quoted with Go's
+ * escapes.
+ * @throws CommandFailure, exit code 3, for an invalid escape.
  */
 export function splitWords(line: string): string[] {
   return (line.match(wordPattern) ?? []).map((word) => {
@@ -34,8 +35,8 @@ const letters: Readonly<Record<string, number>> = {
 const escapePattern = /\\(?:x([0-9a-fA-F]{2})|([0-7]{3})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([abtnvfr\\"]))|\\/g;
 
 /**
- * The text in Go's double quotes. Escaped bytes that are not UTF-8 are kept as `argumentBytes` reads them.
- * @returns undefined if an escape is none.
+ * Decodes a double-quoted Go string. Escaped bytes that are not UTF-8 are preserved for `argumentBytes`.
+ * @returns undefined for an invalid escape.
  */
 export function unquote(quoted: string): string | undefined {
   const parts: Uint8Array[] = [];

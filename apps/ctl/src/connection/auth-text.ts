@@ -2,9 +2,9 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 
 /**
- * Refuses names and passwords that are not UTF-8. Encoding would replace their stray bytes, so that a command would act
- * on another user, or another password would match.
- * @param fields of credentials, or of a request about users and roles.
+ * Rejects names and passwords that are not valid UTF-8. Encoding would replace the invalid bytes, so that a command
+ * could act on another user, or another password could match.
+ * @param fields the credentials, or a request of the Auth service.
  */
 export function checkAuthText(fields: object): void {
   for (const [field, value] of Object.entries(fields)) {

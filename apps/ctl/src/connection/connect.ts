@@ -14,9 +14,9 @@ import { readTlsSettings } from "./tls-settings.js";
 
 const requestBytesMaxDefault = 2 * 1024 * 1024;
 const answerBytesMaxDefault = 2 ** 31 - 1;
-/** How long a command waits at least that etcdctl would let wait for ever. Members give up a request of theirs after 7 s. */
+/** The shortest timeout for requests that have none in etcdctl. Members time out a request themselves after 7 s. */
 const patienceMsMin = 10_000;
-/** Members take more frequent questions for an attack. */
+/** Members treat more frequent keepalive pings as abuse. */
 const pingEveryMsMin = 10_000;
 
 /**
@@ -67,7 +67,7 @@ function bytesMax(flag: bigint, ifZero: number): number {
   return flag <= 0n ? ifZero : Number(flag);
 }
 
-/** A token wins over a name. A name without a password, and one with an empty password, is no login. */
+/** A token takes precedence over a user name. An empty name or password means that the client does not log in. */
 async function readCredentials(globals: GlobalValues, world: World): Promise<Credentials | undefined> {
   const { user, password } = globals;
   const token = globals["auth-jwt-token"];

@@ -1,13 +1,13 @@
 import { whyClientCertificateFails } from "@quorate/common";
 import type { TlsSettings } from "./transport-options.js";
 
-/** How an endpoint is spoken to. */
+/** The TLS configuration of one connection. */
 export type SocketOptions = { readonly isTls: boolean; readonly tls: TlsSettings | undefined };
 
 const wantsTls = "does the member require TLS (https://, --cacert)?";
 const wantsCertificate = "does the member require a client certificate (--cert, --key)?";
 
-/** What to look for when a connection ends before the member has said anything. */
+/** The error message, with a likely cause, for a connection that closed before the member sent anything. */
 export function closedTooSoon(options: SocketOptions): string {
   const what = "the connection was closed before HTTP/2 began";
   if (!options.isTls) return `${what}: ${wantsTls}`;
@@ -21,7 +21,7 @@ function withCertificateProblem(what: string, { tls }: SocketOptions): string | 
   return problem === undefined ? undefined : `${what}: ${problem}`;
 }
 
-/** A failed connection in a sentence that says what to look for. */
+/** The message of a connection error, extended with its likely cause. */
 export function explainFailure(error: Error, options: SocketOptions): string {
   const code = "code" in error ? String(error.code) : "";
   if (code === "ECONNREFUSED") return `${error.message}: nothing is listening at that address`;

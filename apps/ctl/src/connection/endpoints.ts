@@ -7,9 +7,10 @@ import type { World } from "../world.js";
 import { deadlineText } from "./go-error.js";
 
 /**
- * The members to ask: those of --discovery-srv if it is given, else those of --endpoints. Addresses that are none are mentioned in
- * the log and left out.
- * @throws CommandFailure when none is left. Etcd's client waits for ever for such addresses; its words are kept, not the wait.
+ * Returns the endpoints from --discovery-srv if it is given, or else from --endpoints. Invalid addresses are logged and
+ * skipped.
+ * @throws CommandFailure if no endpoint remains. For invalid addresses it has the timeout message of etcd's client, but
+ * it is thrown without waiting.
  */
 export async function findEndpoints(globals: GlobalValues, world: World): Promise<string[]> {
   const domain = globals["discovery-srv"];
@@ -33,7 +34,7 @@ function isUsable(url: string, world: World): boolean {
   }
 }
 
-/** The names under which members are looked up, as etcd's do it. */
+/** Looks up the endpoints in DNS, using the same SRV record names as etcd. */
 async function discover(domain: string, globals: GlobalValues, world: World): Promise<string[]> {
   const suffix = globals["discovery-srv-name"];
   const end = suffix === "" ? "" : `-${suffix}`;

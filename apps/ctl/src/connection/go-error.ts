@@ -2,15 +2,16 @@ import { type ClientError, rpcs, StatusCode, statusName } from "@quorate/client"
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 
-/** What etcd's own client says when time is up, for whatever reason. */
+/** The message of etcd's Go client for any timeout. */
 export const deadlineText = "context deadline exceeded";
 
-/** A failed request in the words of etcd's own client. */
+/** Formats the error of a request as etcd's Go client does. */
 export function errorText(error: ClientError): string {
   const { code, message, status } = error;
   if (code === "client/deadline" || status === StatusCode.DeadlineExceeded) return deadlineText;
   if (code.startsWith("client/") || status === undefined) return message;
-  // Texts that etcd's client knows stand alone; they begin like this, and have a code of their own.
+  // etcd's client prints the errors that it recognizes without the gRPC status. They have this prefix and a specific
+  // code.
   return message.startsWith("etcdserver: ") && !statusOnly.has(code) ? message : statusText(error);
 }
 
@@ -19,6 +20,7 @@ export function statusText(error: ClientError): string {
   return `rpc error: code = ${statusName(error.status ?? StatusCode.Unknown)} desc = ${error.message}`;
 }
 
+/** Error codes that only repeat the gRPC status, and do not identify a specific etcd error. */
 const statusOnly: ReadonlySet<string> = new Set([
   "etcd/canceled",
   "etcd/unknown",
@@ -37,12 +39,12 @@ const statusOnly: ReadonlySet<string> = new Set([
   "etcd/unauthenticated",
 ]);
 
-/** Whether the request that failed was the one for a token: then there is no connection with these credentials. */
+/** Whether the failed request was the Authenticate call that obtains a token. */
 export function isLoginFailure(error: ClientError): boolean {
   return error.method === rpcs.authenticate.path;
 }
 
-/** How a command ends when a request of its failed and it has nothing more to say. */
+/** Converts a request error that the command did not handle into an exit code and a message. */
 export function failureOf(error: ClientError): CommandFailure {
   const exitCode = isLoginFailure(error) ? ExitCode.BadConnection : ExitCode.Error;
   return new CommandFailure(exitCode, errorText(error), { cause: error });

@@ -19,12 +19,12 @@ import { MemberCall } from "./member-call.js";
 import { memberTarget } from "./member-target.js";
 import type { TransportOptions } from "./transport-options.js";
 
-/** A member may send this much of an answer before a command that does not keep up holds it up. */
+/** The HTTP/2 flow-control window: the response bytes that a member may send ahead of a slow command. */
 const answerWindow = 4 * 1024 * 1024;
 
 /**
- * gRPC over our own small HTTP/2 client: one endpoint, connected to by the first call. Node's own takes longer to load than all the rest of a
- * command (docs/decisions/0015-command-line.md).
+ * Creates a gRPC transport for one endpoint, which connects on the first call. It uses our own small HTTP/2 client,
+ * because loading `node:http2` takes longer than the rest of a command (docs/decisions/0015-command-line.md).
  */
 export function openHttp2Transport(endpoint: Endpoint, options: TransportOptions): Transport {
   return new Http2Transport(endpoint, options);
@@ -91,7 +91,7 @@ class Http2Transport implements Transport {
 }
 
 function openChannel({ url }: Endpoint, options: TransportOptions, onRead: (bytes: number) => void): CallChannel {
-  // The client has read the endpoint without knowing of the TLS flags.
+  // The client library parsed the endpoint without the TLS flags, so it is parsed again here.
   const endpoint = parseEndpoint(url, options.tls !== undefined);
   const { isTls } = endpoint;
   let how: SocketOptions = { isTls, tls: options.tls };

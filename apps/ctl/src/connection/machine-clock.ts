@@ -1,10 +1,10 @@
 import type { Clock } from "@quorate/client";
 import { RealClock } from "@quorate/common";
 
-/** The time of this machine, for connections. Most commands are over before `performance` is loaded. */
+/** The monotonic clock for connections. It uses `hrtime`, which spares short commands from loading `performance`. */
 export const connectionClock = new RealClock(() => Number(process.hrtime.bigint()) / 1e6);
 
-/** The same, for the client. */
+/** `connectionClock` with the interface that the client library expects. */
 export const machineClock: Clock = {
   nowMs: () => connectionClock.monotonicMs(),
   after: (delayMs, run) => connectionClock.after(delayMs, run),

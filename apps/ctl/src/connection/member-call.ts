@@ -9,10 +9,13 @@ import type { CallChannel, CallStream } from "@quorate/transport";
 import { responseRefusal } from "../frame/shared-container.js";
 import { machineClock } from "./machine-clock.js";
 
-/** What is asked, and within which limits. */
+/** The gRPC method path, settings and request size limit of a call. */
 export type CallTarget = Readonly<{ path: string; settings: CallSettings; requestBytesMax: number }>;
 
-/** A call with its deadline, its signal and the limit on what it sends. It tells its end once, and never while it is being made. */
+/**
+ * One gRPC call, with a deadline, an abort signal and a request size limit. It calls `onEnd` exactly once, and never
+ * from the constructor.
+ */
 export class MemberCall implements DuplexStream {
   readonly #handlers: StreamHandlers;
   readonly #requestBytesMax: number;
@@ -20,7 +23,7 @@ export class MemberCall implements DuplexStream {
   readonly #signal: AbortSignal | undefined;
   readonly #timer: { cancel(): void } | undefined;
   readonly #abort = () => this.cancel();
-  /** Absent when it was over before it began. */
+  /** Undefined if the call was already aborted or past its deadline when it was created. */
   readonly #stream: CallStream | undefined;
   #hasSent = false;
   #isOver = false;
@@ -78,7 +81,7 @@ export class MemberCall implements DuplexStream {
     this.#fail(StatusCode.Canceled, "the call was cancelled");
   }
 
-  /** Ends the call because its response does not fit into the container. */
+  /** Fails the call because its response would exceed the container's memory limit. */
   refuse(): void {
     this.#fail(
       StatusCode.ResourceExhausted,
@@ -87,7 +90,7 @@ export class MemberCall implements DuplexStream {
   }
 
   #fail(status: number, message: string): void {
-    // A member does nothing for a call without a message.
+    // A call that has sent no request message cannot have had an effect.
     const wasSent = this.#hasSent && this.#stream?.wasSent === true;
     this.#stream?.cancel();
     this.#end({ status, message, wasSent });

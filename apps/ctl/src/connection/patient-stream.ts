@@ -1,25 +1,25 @@
 import { ClientError, type Clock } from "@quorate/client";
 
-/** Opens a stream of a member. */
+/** Opens a server-streaming call to a member. */
 export type OpenStream<T> = (options: { readonly signal: AbortSignal; readonly timeoutMs: number }) => AsyncIterable<T>;
 
-/** How long a stream is waited for. */
+/** The timeouts of a server-streaming call. */
 export type StreamPatience = {
-  /** For all of it. Undefined: it may take as long as it likes once it has begun. */
+  /** The timeout of the whole stream. If undefined, the stream has no limit after its first message. */
   readonly timeoutMs: number | undefined;
-  /** For its beginning, if `timeoutMs` says nothing. */
+  /** The timeout for the first message, which applies if `timeoutMs` is undefined. */
   readonly patienceMs: number;
-  /** Members have to prepare the answer: only those that cannot be reached are given up. */
+  /** Set if the member may need long to prepare the response. `patienceMs` then limits only the attempts to connect. */
   readonly mayBeSilent: boolean;
   readonly signal: AbortSignal | undefined;
 };
 
-/** Wait before a stream is asked for again, of a member that could not be reached. */
+/** The delay before the stream is opened again after a member was unreachable. */
 const retryAfterMs = 200;
 
 /**
- * The messages of a stream. A member that cannot be reached is waited for; one that stops in the middle is not.
- * @throws ClientError; "client/deadline" when the time is up
+ * Yields the messages of a stream. It retries while the member is unreachable, but not after the first message.
+ * @throws ClientError, with the code "client/deadline" after a timeout.
  */
 export async function* patientStream<T>(
   open: OpenStream<T>,
@@ -48,7 +48,7 @@ export async function* patientStream<T>(
   }
 }
 
-/** One attempt, which is cut off if nothing comes in time. */
+/** Makes one attempt, and aborts it if the first message does not arrive in time. */
 async function* openOnce<T>(
   open: OpenStream<T>,
   { timeoutMs, patienceMs, mayBeSilent, signal, passedMs }: StreamPatience & { readonly passedMs: number },

@@ -1,3 +1,5 @@
+// A command that runs in a member's container shares its memory limit, and decoding a large response could get the
+// member killed. The guard estimates the memory that a response will need, before it is decoded.
 import { rpcs, streamRpcs } from "@quorate/client";
 import { messages, services } from "@quorate/proto";
 import { memoryCheck, spareBytes } from "../frame/shared-container.js";
@@ -5,7 +7,7 @@ import type { World } from "../world.js";
 import type { ResponseGuard } from "./transport-options.js";
 import { wireFields } from "./wire-fields.js";
 
-/** What a decoded field takes, with its share of the objects that are made from it, in bytes. */
+/** The estimated heap bytes for each decoded field, including the objects that are derived from it. */
 const fieldBytes = 120;
 /** The client library and the command each convert the events of a watch. */
 const watchCopies = 3;

@@ -7,16 +7,15 @@ import type { World } from "../world.js";
 import { type OpenStream, patientStream, type StreamPatience } from "./patient-stream.js";
 import { deadlineText, errorText, statusText } from "./go-error.js";
 
-/** Time for a request that has no bound. */
+/** The `timeoutMs` of a request that has no deadline. */
 export const noTimeout = Number.POSITIVE_INFINITY;
 
 /** A command's connection to the cluster. */
 export class Session {
-  /** For what `call` does not do: watches, leases that are kept alive, streams. */
+  /** The underlying client, for operations that are not unary calls: watches, lease keep-alives and streams. */
   readonly client: Client;
   /**
-   * How long commands wait for an answer that --command-timeout does not bound. etcdctl waits for ever there, and a script with
-   * it.
+   * The timeout for requests to which --command-timeout does not apply. etcdctl has none, which can hang a script.
    */
   readonly patienceMs: number;
   readonly credentials: Credentials | undefined;
@@ -43,7 +42,7 @@ export class Session {
     this.#world = world;
   }
 
-  /** The traces of the requests so far, as ids of W3C's trace context; none without --trace. */
+  /** The W3C trace IDs of the requests sent so far. Empty without --trace. */
   get traces(): readonly string[] {
     return this.#traces;
   }
@@ -54,10 +53,11 @@ export class Session {
   }
 
   /**
-   * One request, repeated until it is answered, refused, or the time is up. A failure leaves a line in the log on standard error,
-   * unless `isQuiet`.
-   * @param options without `timeoutMs`, the time is `patienceMs`, and the error says in a sentence who has not answered.
-   * @throws ClientError; `errorText` has the words for it, and the frame prints it when a command does not catch it.
+   * Sends a unary request, and retries it until it succeeds, is rejected or times out. A failure is logged on standard
+   * error unless `isQuiet` is set.
+   * @param options without `timeoutMs`, `patienceMs` applies, and a timeout error names the endpoints that did not
+   * respond.
+   * @throws ClientError. If the command does not catch it, `runCommandLine` prints it with `errorText`.
    */
   async call<Request, Answer>(
     rpc: Rpc<Request, Answer>,
@@ -89,7 +89,8 @@ export class Session {
   }
 
   /**
-   * The messages of a stream; without `timeoutMs` they have to begin within `patienceMs`. See `patientStream`.
+   * Yields the messages of a stream. Without `timeoutMs`, the first must arrive within `patienceMs`. See
+   * `patientStream`.
    * @throws ClientError
    */
   async *stream<T>(
@@ -106,8 +107,8 @@ export class Session {
   }
 
   /**
-   * Says in a sentence that nobody has answered, if that is what a request without a bound has failed of; the last refusal if
-   * there was one.
+   * Replaces a timeout or connection error with one that says that no member has responded. If the last attempt was
+   * rejected by a member, returns that error instead. Other errors are returned unchanged.
    */
   explained(error: unknown): unknown {
     if (!(error instanceof ClientError) || !isUnanswered(error)) return error;
@@ -123,7 +124,7 @@ export class Session {
     this.client.close();
   }
 
-  /** Has the member remember the request, and export its trace if it has a collector. */
+  /** Returns metadata that makes the member retain the request's trace, and export it if it has a collector. */
   #newTrace(): Pick<CallOptions, "metadata"> {
     if (!this.#isTraced) return {};
     const id = randomBytes(16).toString("hex");
@@ -161,7 +162,7 @@ function withUnknownOutcome(error: ClientError): ClientError {
   return new ClientError({ code, message, status, mayHaveRun: true, method, endpoint, cause: error });
 }
 
-/** Whether a request has failed because nobody was there, or because nobody has said anything. */
+/** Whether a request failed because no member was available or none responded in time. */
 function isUnanswered({ code }: ClientError): boolean {
   return code === "client/deadline" || code === "client/unreachable" || code === "etcd/unavailable";
 }

@@ -7,8 +7,8 @@ import type { World } from "../world.js";
 import type { TlsSettings } from "./transport-options.js";
 
 /**
- * Reads what the TLS flags name.
- * @returns undefined when none of them asks for TLS: then only endpoints with https use it.
+ * Reads the files that the TLS flags name.
+ * @returns undefined if no flag enables TLS. Only https endpoints use TLS in that case.
  * @throws CommandFailure, exit code 128, for files that cannot be read or used.
  */
 export function readTlsSettings(
@@ -51,7 +51,7 @@ function readAuthorities(path: string, world: World): Uint8Array {
     if (!(error instanceof TlsFileError)) throw error;
     if (!isMalformed(authorities.bytes))
       throw new CommandFailure(ExitCode.BadArguments, error.message, { cause: error });
-    // etcdctl reads every block of PEM, a key for instance, as a certificate, and says no more than this.
+    // etcdctl parses every PEM block, even a key, as a certificate. Its message is kept, and the reason is logged.
     const fields = { file: path, error: error.fault.reason };
     const entry = { level: "warn", logger: "etcd-client", message: "cannot use the CA bundle", fields } as const;
     world.stderr.write(logLine(world, entry));
@@ -82,7 +82,7 @@ const systemTexts: Readonly<Record<string, string>> = {
   EROFS: "read-only file system",
 };
 
-/** The system's words for a failed operation, as Go prints them. */
+/** Formats a system error as Go does. */
 export function systemText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const code = "code" in error ? String(error.code) : "";

@@ -1,6 +1,6 @@
 import type { KeepAlivePings } from "@quorate/client";
 
-/** How members prove who they are, and how this program does. PEM. */
+/** The CA bundle for verifying members, and the client's certificate and key, all in PEM. */
 export type TlsSettings = {
   readonly ca?: Uint8Array;
   readonly cert?: Uint8Array;
@@ -8,11 +8,11 @@ export type TlsSettings = {
   readonly insecureSkipVerify?: boolean;
 };
 
-/** Keeps the responses of a command from getting a member in its container killed. */
+/** Limits the memory that responses use, so that a command cannot get a member in the same container OOM-killed. */
 export type ResponseGuard = Readonly<{
-  /** Is told of all that a socket reads. @returns false when no memory is left. */
+  /** Must be called for every read from a socket. @returns false when no memory is left. */
   received(bytes: number): boolean;
-  /** Whether a message that has arrived can also be decoded and printed. */
+  /** Whether enough memory is left to decode and print a received message. */
   fits(path: string, message: Uint8Array): boolean;
 }>;
 
@@ -20,13 +20,13 @@ export type ResponseGuard = Readonly<{
 export type TransportOptions = {
   /** Used for endpoints with https, and for those without a scheme or with `unix`. */
   readonly tls: TlsSettings | undefined;
-  /** The same, as the files are now. */
+  /** Returns the TLS settings from the current contents of the files, which may have been rotated. */
   readonly currentTls?: () => TlsSettings | undefined;
   readonly connectTimeoutMs: number;
   readonly pings: KeepAlivePings;
   readonly requestBytesMax: number;
   readonly answerBytesMax: number;
-  /** True if the memory of the container has set `answerBytesMax`. */
+  /** True if `answerBytesMax` was derived from the container's memory limit. */
   readonly isLimitedByMemory?: boolean;
   readonly guard?: ResponseGuard | undefined;
 };

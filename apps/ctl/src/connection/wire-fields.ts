@@ -5,8 +5,8 @@ const lengthType = 2;
 export type WireField = Readonly<{ number: number; start: number; contentStart: number; end: number }>;
 
 /**
- * The fields of a protobuf message, without decoding them. A field that cannot be read extends to the end, with the number 0, for
- * the message's codec to judge.
+ * Yields the positions of a protobuf message's fields without decoding them. A field that cannot be parsed is yielded
+ * with the number 0 and extends to the end, so that the message's decoder can handle it.
  */
 export function* wireFields(bytes: Uint8Array): Generator<WireField> {
   let at = 0;

@@ -1,6 +1,6 @@
 /**
- * The bytes of an argument. Arguments that are not UTF-8 hold each stray byte as a lone surrogate from U+DC80 to U+DCFF
- * (`argumentText` put it there), so that keys and values are what was typed.
+ * Returns the original bytes of an argument, so that keys and values are binary-safe. `argumentText` represents each
+ * byte that is not valid UTF-8 as a lone surrogate from U+DC80 to U+DCFF, and this function reverses that.
  */
 export function argumentBytes(text: string): Uint8Array {
   if (text.isWellFormed()) return new TextEncoder().encode(text);
@@ -21,7 +21,7 @@ export function argumentText(bytes: Uint8Array): string {
       text += decoder.decode(bytes.subarray(at, at + length));
       at += length;
     } catch {
-      text += String.fromCharCode(0xdc00 + first); // no UTF-8: the byte is kept as a surrogate that text never holds
+      text += String.fromCharCode(0xdc00 + first); // Valid text never contains a lone surrogate.
       at += 1;
     }
   }

@@ -4,7 +4,10 @@ import { ExitCode } from "../exit-codes.js";
 import type { Command } from "./command.js";
 import type { ParsedArguments } from "./parse-flags.js";
 
-/** The usage of a command whose first argument is a path. Other arguments are keys, which can have any bytes. */
+/**
+ * Matches the usage line of a command whose first argument is a path. Other arguments are keys, which can have any
+ * bytes.
+ */
 const takesPath = /^<(filename|url|data)/;
 
 /** @throws CommandFailure if the command has been given a path that is not UTF-8. */

@@ -5,7 +5,7 @@ import type { World } from "../world.js";
 import type { FlagTable, FlagValues } from "./flag-table.js";
 import type { GlobalValues } from "./global-flags.js";
 
-/** Headings of the help, in its order. */
+/** The headings under which the help lists commands, in display order. */
 export const groups = [
   "Key-value commands",
   "Cluster maintenance commands",
@@ -14,31 +14,31 @@ export const groups = [
   "Utility commands",
 ] as const;
 
-/** What a command sees of its call. */
+/** The arguments, flags and I/O of one invocation of a command. */
 export interface CommandContext<F extends FlagTable> {
   /** Arguments without flags. */
   readonly args: readonly string[];
-  /** How many of `args` stand in front of `--`; `undefined` without it. */
+  /** The number of `args` before `--`, or `undefined` if there is no `--`. */
   readonly argsBeforeDash: number | undefined;
   readonly flags: FlagValues<F>;
-  /** The global flags. Before `connect` they are as on the command line, afterwards also as the environment says. */
+  /** The global flags. `connect` adds the values from environment variables. */
   readonly globals: GlobalValues;
   /** Whether a flag, the command's own or a global one, was given on the command line. */
   isGiven(flag: string): boolean;
   readonly world: World;
-  /** --command-timeout in milliseconds, as `globals` has it now: read it before `connect` to leave the environment out. */
+  /** The current --command-timeout in milliseconds. Read it before `connect` to ignore ETCDCTL_COMMAND_TIMEOUT. */
   readonly timeoutMs: number;
   /**
-   * Reads the environment, checks --write-out and the options of connections, and makes the client. Call it after the arguments
-   * have been checked. Nothing is connected before the first request. The frame closes it.
+   * Applies the environment variables, validates --write-out and the connection flags, and creates the client. Call it
+   * after validating the arguments. The session connects on its first request, and is closed when the command ends.
    * @throws CommandFailure
    */
   connect(): Promise<Session>;
-  /** A further connection, with some global flags changed; it does not read the environment again. */
+  /** Opens another session with some global flags overridden. It does not read the environment again. */
   connectTo(changes: Partial<GlobalValues>): Promise<Session>;
-  /** Prints in the form of --write-out. @throws CommandFailure for a form that is not there. */
+  /** Prints in the format that --write-out selects. @throws CommandFailure if `forms` lacks that format. */
   print(forms: Forms): void;
-  /** Prints whatever --write-out says. */
+  /** Prints text regardless of --write-out. */
   printText(write: (page: Page) => void): void;
   /** A line on standard error. */
   warn(line: string): void;
@@ -47,7 +47,7 @@ export interface CommandContext<F extends FlagTable> {
 /** One command, or a group of them. */
 export type Command = CommandSpec<FlagTable>;
 
-/** How a command is written down. */
+/** The definition of a command, in the style of Go's cobra. */
 export interface CommandSpec<F extends FlagTable> {
   readonly name: string;
   /** Arguments, as in the usage line: "[options] <key> <value>". */
@@ -59,19 +59,21 @@ export interface CommandSpec<F extends FlagTable> {
   /** Heading in the help of the program. Only at the top level. */
   readonly group?: (typeof groups)[number];
   readonly flags?: F;
-  /** Flags that every command of a program has; only on the program itself. Default: those for speaking to members. */
+  /** The flags that all commands share. Set only on the root command. Default: the flags for connecting to members. */
   readonly globals?: FlagTable;
-  /** Commands below this one. A command without `run` is a group and prints its help. */
+  /** The subcommands. A command without `run` is a group and prints its help. */
   readonly commands?: readonly Command[];
-  /** Variables of the environment that this command reads itself. */
+  /** The environment variables that this command reads itself. */
   readonly variables?: readonly string[];
-  /** The memory that it needs in the container of a member, beyond what has been loaded. Default: that of the program, or 0. */
+  /**
+   * The free memory that the command requires when it shares a member's container. Default: the root command's, or 0.
+   */
   readonly memoryBytes?: number;
-  /** The answer is printed in the form of --write-out; a number is the exit code. @throws CommandFailure, ClientError */
+  /** Returns a result to print in the --write-out format, or an exit code. @throws CommandFailure, ClientError */
   run?(context: CommandContext<F>): Promise<Forms | number | undefined>;
 }
 
-/** Keeps the types of the flags for `run`. */
+/** Infers the types of the flags, so that `context.flags` is typed in `run`. */
 export function defineCommand<const F extends FlagTable>(command: CommandSpec<F>): Command {
   return command;
 }

@@ -17,9 +17,9 @@ function variableOf(flag: string): string {
 }
 
 /**
- * Sets flags from their variables. A variable that is not known, or set but empty, is mentioned on standard error; a value that
- * does not parse is ignored, as etcdctl does.
- * @param own further variables that the command reads itself.
+ * Sets flags from their environment variables. As in etcdctl, an unknown or empty variable is logged as a warning, and
+ * a value that does not parse is ignored.
+ * @param own the variables that the command reads itself, which cause no warning.
  * @throws CommandFailure when a flag and its variable are both set.
  */
 export function applyEnvironment(
@@ -57,7 +57,7 @@ function conflict(variable: string, world: World): CommandFailure {
   return new CommandFailure(ExitCode.Error, message, { shown: "silent" });
 }
 
-/** What --debug prints: each global option as its variable. */
+/** The output of --debug: each global flag in the form of its environment variable. */
 export function debugLines(table: FlagTable, values: ReadonlyMap<string, FlagValue>): string {
   return Object.entries(table)
     .filter(([name, spec]) => spec.isOwn !== true || values.get(name) !== defaultOf(spec))

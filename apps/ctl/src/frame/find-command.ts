@@ -5,7 +5,7 @@ import type { FlagTable } from "./flag-table.js";
 import { quoteText } from "./go-values.js";
 import { longName } from "./parse-flags.js";
 
-/** A command, those above it, and what was written besides their names. */
+/** A resolved command, its path from the root command, and the remaining arguments. */
 export type FoundCommand = {
   readonly path: readonly Command[];
   readonly command: Command;
@@ -13,9 +13,9 @@ export type FoundCommand = {
 };
 
 /**
- * Finds the command that the arguments name, in full or by a prefix that only it has. Flags may stand in front of the names; one
- * that is not known swallows the next word, since it may be its value.
- * @throws CommandFailure with near names.
+ * Finds the command that the arguments name, in full or by a unique prefix. Flags may precede the names. An unknown
+ * flag consumes the next word, which may be its value.
+ * @throws CommandFailure for an unknown command, with suggestions of similar names.
  */
 export function findCommand(root: Command, argv: readonly string[], globals: FlagTable): FoundCommand {
   const path = [root];
@@ -39,7 +39,7 @@ export function findCommand(root: Command, argv: readonly string[], globals: Fla
   }
 }
 
-/** @returns the place of the first word that can name a command. */
+/** @returns the index of the first word that can name a command. */
 export function firstWord(argv: readonly string[], table: FlagTable): number | undefined {
   for (let at = 0; at < argv.length; at += 1) {
     const one = argv[at] ?? "";
@@ -47,7 +47,7 @@ export function firstWord(argv: readonly string[], table: FlagTable): number | u
     if (!one.startsWith("-")) {
       if (one !== "") return at;
     } else if (!one.includes("=") && takesNextWord(one, table)) {
-      // As a flag's value, and as the last word, it names no command.
+      // The next word is the flag's value, and no word follows it.
       if (argv.length - at <= 2) return undefined;
       at += 1;
     }
@@ -62,7 +62,7 @@ function takesNextWord(flag: string, table: FlagTable): boolean {
   return name === undefined || table[name]?.kind !== "bool";
 }
 
-/** The command below this one that has the name, or is the only one that begins with it. */
+/** Returns the subcommand whose name is `word`, or else the only one whose name begins with it. */
 export function childNamed(command: Command, word: string): Command | undefined {
   const children = command.commands ?? [];
   const exact = children.find((one) => one.name === word);
@@ -72,9 +72,9 @@ export function childNamed(command: Command, word: string): Command | undefined 
 }
 
 /**
- * A group answers an unknown word with its help and exit code 0, as etcd's programs do. That must not
- * hide a command that was meant to do something: one that is misspelled, or that has arguments.
- * etcdutl is recorded to print its help for unknown commands with arguments, too.
+ * Whether an unknown subcommand is an error. As in etcd's tools, a group normally prints its help and exits with 0.
+ * That must not hide a command that was meant to do something: one that is misspelled, or that has arguments.
+ * `quorateutl` (the program with its own `globals`) prints the help even with arguments, as etcdutl does.
  */
 function isMistake(path: readonly Command[], word: string, hasArguments: boolean): boolean {
   if (word === "help") return false;
@@ -90,7 +90,7 @@ function unknownCommand(path: readonly Command[], word: string): CommandFailure 
   const name = path.map((one) => one.name).join(" ");
   const hint = near.length === 0 ? "" : `\n\nDid you mean this?\n${near.map((name) => `\t${name}\n`).join("")}`;
   const unknown = `unknown command ${quoteText(word)} for ${quoteText(name)}`;
-  // etcdutl says it once more at the end.
+  // etcdutl repeats the error at the end.
   const again = path[0]?.globals === undefined ? "" : `\nError: ${unknown}`;
   return new CommandFailure(ExitCode.Error, `${unknown}${hint}\nRun '${name} --help' for usage.${again}`);
 }
@@ -102,7 +102,7 @@ function isNear(word: string, name: string): boolean {
   return name.startsWith(word) || (name.length > nearAtMost && distance(word, name) <= nearAtMost);
 }
 
-/** Levenshtein's: how many letters to insert, remove or replace. */
+/** The Levenshtein distance: the number of characters to insert, remove or replace. */
 function distance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_one, index) => index);
   for (let at = 0; at < from.length; at += 1) {

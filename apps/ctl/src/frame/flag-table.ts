@@ -1,4 +1,4 @@
-/** One flag: what it holds, its default, and its line in the help. */
+/** The type, default value and help text of a flag. */
 export type FlagSpec = (
   | { readonly kind: "bool"; readonly default?: boolean }
   | { readonly kind: "string"; readonly default?: string }
@@ -8,12 +8,12 @@ export type FlagSpec = (
   | { readonly kind: "uint"; readonly default?: bigint }
   /** Held in milliseconds; written as Go does: 5s, 1m30s. */
   | { readonly kind: "duration"; readonly default?: number }
-  /** A comma list of addresses; given again, it is added to. */
+  /** A comma-separated list of addresses. Repeating the flag appends to the list. */
   | { readonly kind: "strings"; readonly default?: readonly string[] }
 ) & {
   readonly help: string;
   readonly short?: string;
-  /** etcdctl does not have it: --debug, whose output is etcdctl's, shows it only when it is used. */
+  /** Marks a flag that etcdctl lacks. To match etcdctl's output, --debug omits it while it has its default value. */
   readonly isOwn?: boolean;
 };
 
@@ -32,7 +32,7 @@ type ValueOf<S extends FlagSpec> = {
 /** The values of the flags of a table. */
 export type FlagValues<T extends FlagTable> = { readonly [Name in keyof T]: ValueOf<T[Name]> };
 
-/** What a flag can hold. */
+/** The value of a flag of any kind. */
 export type FlagValue = ValueOf<FlagSpec>;
 
 const zero = { bool: false, string: "", int: 0n, uint: 0n, duration: 0, strings: [] } as const;

@@ -1,7 +1,7 @@
 import { type GoParsed, parseGoBool, parseGoDuration, parseGoInteger, quoteGoBytes } from "@quorate/common";
 import { argumentBytes } from "./argument-bytes.js";
 
-/** A text that is no value of its kind. The message is Go's. */
+/** A flag or argument that cannot be parsed. The message is the one that Go would give. */
 export class ValueError extends Error {
   override readonly name = "ValueError";
 }
@@ -13,7 +13,7 @@ export function parseBool(text: string): boolean {
 
 /**
  * Reads a signed number of 64 bits.
- * @param base "any": decimal, or as its prefix says, with underscores between digits.
+ * @param base with "any", a prefix such as 0x selects the base, and underscores may separate digits.
  * @throws ValueError
  */
 export function parseInt64(text: string, base: 10 | 16 | "any"): bigint {
@@ -30,7 +30,7 @@ export function parseDuration(text: string): number {
   return valueOrThrow(parseGoDuration(text));
 }
 
-/** An argument, or another text that may hold stray bytes as `argumentText` keeps them, in Go's double quotes. */
+/** Quotes text like Go's `%q`, including the invalid bytes that `argumentText` has preserved. */
 export function quoteText(text: string): string {
   return quoteGoBytes(argumentBytes(text));
 }

@@ -7,7 +7,7 @@ import { quoteText } from "./go-values.js";
 /** The flag that every command has beside the global ones. */
 export const helpFlag = { kind: "bool", short: "h", help: "show this help" } as const satisfies FlagSpec;
 
-/** How a heading is written, where it can be more than text. */
+/** Styles a heading, for example in bold on a terminal. */
 type Heading = (text: string) => string;
 const plain: Heading = (text) => text;
 
@@ -18,7 +18,7 @@ export function helpText(path: readonly Command[], heading = plain): string {
   return `${(command.long ?? command.short).trim()}\n\n${usageText(path, heading)}`;
 }
 
-/** How a command is written, its flags, and the commands below it. */
+/** The usage line, subcommands and flags of a command. */
 export function usageText(path: readonly Command[], heading = plain): string {
   const command = path.at(-1);
   const root = path[0];
@@ -51,7 +51,7 @@ function list(commands: readonly Command[]): string {
   return sorted.map((one) => `  ${one.name.padEnd(width)} ${one.short}\n`).join("");
 }
 
-/** One line for each flag: names, what it holds, what it does, its default. */
+/** Formats one line for each flag, with its names, type, help text and default. */
 export function flagLines(table: FlagTable): string {
   const rows = Object.keys(table)
     .sort()

@@ -6,14 +6,14 @@ import { withoutSecretValue } from "./secrets.js";
 import { defaultOf, type FlagSpec, type FlagTable, type FlagValue } from "./flag-table.js";
 import { parseBool, parseDuration, parseInt64, parseUint64, quoteText, ValueError } from "./go-values.js";
 
-/** What the arguments of a command say. */
+/** The flags and positional arguments of a command line. */
 export type ParsedArguments = {
   /** By name; flags that were not given have their default. */
   readonly values: Map<string, FlagValue>;
   /** Names of the flags that were given. */
   readonly given: ReadonlySet<string>;
   readonly args: readonly string[];
-  /** How many of `args` stand in front of `--`; `undefined` without it. */
+  /** The number of `args` before `--`, or `undefined` if there is no `--`. */
   readonly argsBeforeDash: number | undefined;
 };
 
@@ -63,8 +63,8 @@ function readGiven(name: string, spec: FlagSpec, text: string, before: FlagValue
 }
 
 /**
- * The value that a text means for a flag.
- * @param before what the flag was given already: a list is added to.
+ * Parses the value of a flag.
+ * @param before the value from an earlier occurrence of the flag. A list flag appends to it.
  * @throws ValueError
  */
 export function readFlag(spec: FlagSpec, text: string, before: FlagValue | undefined): FlagValue {

@@ -29,8 +29,8 @@ export async function runCommandLine(root: Command, argv: readonly string[], wor
 }
 
 /**
- * What is said of an error that no command has foreseen: its message, and where it was thrown for those who look for that.
- * @param argv of the program, which may ask for it by --debug.
+ * Formats an error that no command handles.
+ * @param argv the program's arguments. With --debug, the stack trace is included.
  */
 export function unexpectedText(error: unknown, argv: readonly string[]): string {
   if (!(error instanceof Error)) return `Error: ${String(error)}\n`;
@@ -72,7 +72,7 @@ function report(
     const text = failure instanceof CommandFailure ? failureText(failure, found) : unexpectedText(failure, argv);
     world.stderr.write(text.replace(/^Error:/, (word) => styled(word, "alarm", world.stderr, world)));
   } catch {
-    // Nobody can be told any more; the exit code still says it.
+    // Standard error cannot be written. The exit code still reports the failure.
   }
   return failure instanceof CommandFailure ? failure.exitCode : ExitCode.Error;
 }
@@ -110,7 +110,7 @@ class Call implements CommandContext<FlagTable> {
   }
 
   get globals(): GlobalValues {
-    // The table that the values were read by is the one that the type is made from.
+    // The cast is safe because `GlobalValues` is derived from the table that the values were parsed with.
     return this.flags as GlobalValues;
   }
 
@@ -130,7 +130,7 @@ class Call implements CommandContext<FlagTable> {
   }
 
   async connectTo(changes: Partial<GlobalValues>): Promise<Session> {
-    // Loaded here: commands that ask nobody start without HTTP/2.
+    // Imported lazily, so that commands without requests do not load the HTTP/2 client.
     const { openSession } = await import("../connection/connect.js");
     const isGiven = (flag: string) => this.isGiven(flag) || Object.hasOwn(changes, flag);
     const session = await openSession({ ...this.globals, ...changes }, isGiven, this.world);
@@ -154,7 +154,7 @@ class Call implements CommandContext<FlagTable> {
     this.world.stderr.write(`${line}\n`);
   }
 
-  /** What --trace asks for. A command that has failed is worth it most of all. */
+  /** Prints the traces for --trace. It also runs after a failure, when they are most useful. */
   async showTraces(): Promise<void> {
     const traced = this.#sessions.filter(({ traces }) => traces.length > 0);
     if (traced.length === 0) return;

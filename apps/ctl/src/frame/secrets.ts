@@ -1,8 +1,8 @@
-/** In the place of what must not be read by those who see the output, or a log of it. */
+/** Replaces a secret in output that may be shown or logged. */
 const masked = "***";
 const secretNames = /PASS|TOKEN|SECRET|USER/;
 
-/** A value for people to see: passwords and tokens are left out, the name in front of a password is not. */
+/** Masks the value of a variable that holds a password or a token. Of "user:password", the user stays visible. */
 export function withoutSecret(variable: string, value: string): string {
   if (!secretNames.test(variable) || value === "") return value;
   if (!variable.endsWith("USER")) return masked;
@@ -10,7 +10,7 @@ export function withoutSecret(variable: string, value: string): string {
   return colon < 0 ? value : `${value.slice(0, colon)}:${masked}`;
 }
 
-/** The same for a word of the form NAME=VALUE. */
+/** Like `withoutSecret`, for an argument of the form NAME=VALUE. */
 export function withoutSecretValue(word: string): string {
   return word.replace(
     /^([^=]*)=(.*)$/s,

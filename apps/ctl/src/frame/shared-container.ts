@@ -1,4 +1,5 @@
-// A command that is run with `kubectl exec` shares the memory limit of a member, which the kernel would kill first.
+// A command that is run with `kubectl exec` shares the memory limit of a member. If the limit were exceeded, Linux
+// would kill the member first. These checks make the command fail instead. In other settings they have no effect.
 import { collectGarbage } from "@quorate/common";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
@@ -7,7 +8,7 @@ import type { OutputStream, World } from "../world.js";
 const mebibyte = 1024 * 1024;
 const advice = "Run the command in another container, or raise the memory limit.";
 
-/** @throws CommandFailure unless the container has so much memory left. */
+/** @throws CommandFailure if the container has less than `bytes` of memory left. */
 export function requireMemory(world: World, bytes: number): void {
   const missingBytes = bytes - spareBytes(world);
   if (missingBytes <= 0) return;
@@ -21,7 +22,10 @@ export function spareBytes(world: World): number {
   return world.spareBytes?.() ?? Number.POSITIVE_INFINITY;
 }
 
-/** The largest response that fits. It is in memory once; the rest is for the member that sends it, and for printing it. */
+/**
+ * The largest response that fits into the container. It is held once, and a reserve is left for the member that sends
+ * it and for printing.
+ */
 export function responseBytesMax(world: World): number {
   const spare = spareBytes(world);
   return Math.max(Math.floor(Math.max(spare - 24 * mebibyte, spare / 4)), 2 * mebibyte);
@@ -33,8 +37,8 @@ export function responseRefusal(reason: string): string {
 }
 
 /**
- * Makes a function that is told of the bytes that pass through this process. After each mebibyte it frees their buffers, which V8
- * would let accumulate, and checks the container again. It returns false when no memory is left.
+ * Returns a function that counts the bytes passing through this process, and returns false when no memory is left.
+ * After each mebibyte it collects their buffers, which V8 would let accumulate, and checks the container's memory.
  */
 export function memoryCheck(world: World): (bytes: number) => boolean {
   let uncheckedBytes = 0;

@@ -2,8 +2,8 @@ import type { LogFields, Logger } from "@quorate/common";
 import type { World } from "../world.js";
 
 /**
- * Log lines for people, on standard error: time, level, message, and the rest as JSON, with tabs
- * between.
+ * Returns a logger that writes human-readable lines to standard error: time, level, message and JSON fields, separated
+ * by tabs.
  */
 export function consoleLog(world: World): Logger & { panic: Logger["error"] } {
   const write =
@@ -20,7 +20,7 @@ export function consoleLog(world: World): Logger & { panic: Logger["error"] } {
   };
 }
 
-/** The same clock, as the packages for files want it. */
+/** Adapts `world.clock` to the clock interface of the storage packages. */
 export function clockOf(world: World) {
   return {
     monotonicMs: () => world.clock.nowMs(),

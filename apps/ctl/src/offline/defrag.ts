@@ -68,7 +68,9 @@ async function shrinkOwn(path: string, world: World, log: Logger): Promise<void>
   if (failure !== undefined) throw failure;
 }
 
-/** Writes the file again, without what is free, and puts it in its place when it is whole. */
+/**
+ * Defragments an etcd (bbolt) database: writes a compact copy, and renames it over the original once it is complete.
+ */
 async function shrinkEtcds(path: string, world: World, log: Logger): Promise<void> {
   const part = `${path}.tmp.defrag`;
   const size = (): Size => ({ totalBytes: statSync(path).size, inUseBytes: statSync(path).size });

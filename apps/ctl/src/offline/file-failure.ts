@@ -2,7 +2,7 @@ import { DatadirError, type DatadirFault } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 
-/** Runs work on files and tells its failure in one line. @throws CommandFailure */
+/** Runs `work`, and converts any error into a `CommandFailure` with a one-line message. */
 export async function withFileFailures<T>(work: () => Promise<T> | T): Promise<T> {
   try {
     return await work();
@@ -12,7 +12,7 @@ export async function withFileFailures<T>(work: () => Promise<T> | T): Promise<T
   }
 }
 
-/** What an error of the packages for files means. */
+/** The message for an error of the storage packages. */
 export function failureText(error: unknown): string {
   if (error instanceof DatadirError) return faultText(error.fault);
   if (error instanceof Error && "syscall" in error && error.syscall === "uv_cwd") {
@@ -21,7 +21,7 @@ export function failureText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** What etcd's tools say where they have words for it. */
+/** Uses the message of etcd's tools where they have one for the same error. */
 function faultText(fault: DatadirFault): string {
   switch (fault.code) {
     case "datadir/missing":

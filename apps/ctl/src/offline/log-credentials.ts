@@ -2,13 +2,13 @@ import type { InternalRaftRequest } from "@quorate/proto";
 
 type Request = Partial<InternalRaftRequest>;
 
-/** What takes the place of each kind of credential. */
+/** The functions that produce a replacement for each kind of credential. */
 type Replacements = Readonly<{ secret(): string; hash(hash: string): string }>;
 
 /**
- * Replaces the credentials in a logged request. A login has the secret part of its token, and the entry's index is the
- * rest. A new password is logged as a hash, and by etcd 3.4 as it is.
- * @returns the same object if the request is of a kind that has none.
+ * Replaces the credentials in a request from the Raft log. An Authenticate request holds the secret part of a token,
+ * whose other part is the entry's index. A new password is logged as a hash, but by etcd 3.4 in plain text.
+ * @returns the same object if this kind of request has no credentials.
  */
 export function replaceCredentials(request: Request, { secret, hash }: Replacements): Request {
   const { authenticate: login, authUserAdd: add, authUserChangePassword: change } = request;

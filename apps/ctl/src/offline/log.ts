@@ -12,9 +12,9 @@ import { replaceCredentials } from "./log-credentials.js";
 import { offlineValues, requireFlags, waitMs } from "./offline-flags.js";
 import { whenFree } from "./wait-for-file.js";
 
-/** Lines that are put together for one write. */
+/** The number of lines that are printed in one batch. */
 const linesAtOnce = 1000;
-/** In text, what a request says is cut after so many characters. */
+/** In the text format, a request is truncated to this many characters. */
 const textMax = 200;
 
 export const log = defineCommand({
@@ -84,7 +84,10 @@ function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Ent
   return { ...place, kind, content };
 }
 
-/** A constant would be a known token or password in an etcd that replays the files. */
+/**
+ * Replaces tokens and passwords with random text. A constant would be a known credential in an etcd that replays the
+ * files.
+ */
 function withRandomSecrets(entry: Entry, decode: Decode): Entry {
   const { Type = RaftpbEntryType.EntryNormal, Data } = entry;
   if (Type !== RaftpbEntryType.EntryNormal || Data === undefined || readFormerRequest(Data) !== undefined) return entry;
@@ -102,7 +105,7 @@ function decodeRequest(data: Uint8Array, decode: Decode): InternalRaftRequest {
   try {
     return decode(data);
   } catch (error) {
-    // Up to 0.3.0, a token with a negative revision left the last number of the header incomplete.
+    // For a token with a negative revision, Quorate up to 0.3.0 left the header's last varint (tag 0x18) incomplete.
     if (data.at(-2) !== 0x18) throw error;
     return decode(data.with(-1, 0));
   }

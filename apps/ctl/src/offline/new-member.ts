@@ -19,7 +19,7 @@ import type { FlagValues } from "../frame/flag-table.js";
 
 export type MemberFlags = FlagValues<typeof restoreSpec.flags>;
 
-/** Revisions stay below 2^53. Half of that is left for those of the snapshot and the future. */
+/** Revisions must stay below 2^53. Half of that range is reserved for the snapshot's revision and for future writes. */
 const bumpMax = 2 ** 52;
 
 /** @throws CommandFailure */
@@ -45,7 +45,7 @@ export const recordOf = ({ id, name, peerUrls }: Identity["members"][number]): M
   isLearner: false,
 });
 
-/** Derives who the new member is, as its first start would. @throws CommandFailure */
+/** Derives the member and cluster IDs from the flags, as a bootstrap would. @throws CommandFailure */
 export async function identify(
   flags: Readonly<Record<"name" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls", string>>,
   log: Logger,

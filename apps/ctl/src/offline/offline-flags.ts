@@ -2,7 +2,7 @@ import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { FlagTable, FlagValues } from "../frame/flag-table.js";
 
-/** Flags that every command for files has. */
+/** The global flags of `quorateutl`. */
 export const offlineFlags = {
   timeout: { kind: "duration", default: 10_000, help: "time to wait for the lock on a database file (0: no timeout)" },
   "write-out": {
@@ -13,19 +13,19 @@ export const offlineFlags = {
   },
 } as const satisfies FlagTable;
 
-/** The values of these flags: the frame keeps them with those of the other program. */
+/** Returns the values of `offlineFlags`. The cast is needed because `context.globals` is typed for `quoratectl`. */
 export function offlineValues(context: { globals: object }): FlagValues<typeof offlineFlags> {
   return context.globals as FlagValues<typeof offlineFlags>;
 }
 
-/** How long to wait for a file, in milliseconds; undefined: for ever. */
+/** The time to wait for a file lock, in milliseconds, or undefined for no limit. */
 export function waitMs(context: { globals: object }): number | undefined {
   const { timeout } = offlineValues(context);
   return timeout === 0 ? undefined : timeout;
 }
 
 /**
- * @throws CommandFailure with the usage when a flag is missing that a command cannot do without.
+ * @throws CommandFailure with the usage if a required flag is missing.
  */
 export function requireFlags(context: { isGiven(flag: string): boolean }, ...names: readonly string[]): void {
   const missing = names.filter((name) => !context.isGiven(name)).map((name) => `"${name}"`);

@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { memberPaths } from "@quorate/datadir";
 import { readDatabase } from "./readable-file.js";
 
-/** What the data directory of a member holds. */
+/** The format of a data directory, and the paths of its database and WAL. */
 export type FoundMember = Readonly<{ kind: "quorate" | "etcd"; database: string; log: string }>;
 
-/** Looks whose data directory it is. @throws DatadirError when there is no database in it. */
+/** Detects whether Quorate or etcd wrote a data directory. @throws DatadirError if it has no database. */
 export function findMember(dataDir: string, walDir: string): FoundMember {
   const { database, log } = memberPaths(dataDir, walDir === "" ? undefined : walDir);
   return { kind: readDatabase(database, ({ kind }) => kind), database, log };

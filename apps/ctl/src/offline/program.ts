@@ -13,7 +13,7 @@ import { snapshot } from "./snapshot.js";
 import { verify } from "./verify.js";
 import { version } from "./version.js";
 
-/** The program for files: what a member has left on disk, and snapshots. It speaks to no member. */
+/** Builds the command tree of `quorateutl`, which works on data directories and snapshots and contacts no member. */
 export function offlineProgram(programName: string): Command {
   const root: Command = {
     name: programName,
@@ -39,8 +39,8 @@ export function offlineProgram(programName: string): Command {
 }
 
 /**
- * Whoever sources the output without having named a shell gets a comment, which every shell skips;
- * the error stands beside it.
+ * The `completion` command. If no shell is named, it prints a shell comment in addition to the error, so that sourcing
+ * the output is harmless.
  */
 function completion(programName: string, root: () => Command): Command {
   const command = completionCommand(programName, root);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type DatabaseFile, openDatabaseFile, readablePath } from "@quorate/datadir";
 
 /**
- * Reads a database or a snapshot, also one in a read-only place.
+ * Reads a database or a snapshot, even from a read-only directory.
  * @param read also gets the path at which the file was opened.
  */
 export function readDatabase<T>(path: string, read: (database: DatabaseFile, at: string) => T): T {

@@ -25,7 +25,7 @@ stay the same. The original is only read, and nothing is overwritten.`,
     const etcdMinor = parseEtcdVersion(flags["etcd-version"]);
     if (flags.output === "") throw badArguments("--output needs a file name");
     await withFileFailures(() => {
-      // The copy gets a new digest, which must not cover up damage.
+      // Check the source first, because the copy gets a new digest that would hide corruption.
       checkIntegrity(path, path);
       const work = { build: async () => path, confirm: async () => {}, etcdMinor };
       return writeSnapshotFile(flags.output, work, { world, clock: clockOf(world) });

@@ -54,7 +54,7 @@ function read(path: string) {
   });
 }
 
-/** Says what etcd's tool says of files that cannot be databases. @throws CommandFailure */
+/** Rejects files that cannot be databases, with etcdutl's messages. @throws CommandFailure */
 function checkFile(path: string): void {
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined) throw new CommandFailure(ExitCode.Error, `stat ${path}: no such file or directory`);
@@ -62,7 +62,7 @@ function checkFile(path: string): void {
   if (!stat.isFile() || stat.size < smallestDatabase) throw new CommandFailure(ExitCode.Error, "invalid database");
 }
 
-/** Both kinds have several pages of at least this many bytes. */
+/** Both SQLite and bbolt files have several pages of at least this many bytes. */
 const smallestDatabase = 512;
 
 const restore = defineCommand({

@@ -15,17 +15,17 @@ const timedOut = Symbol("the time to wait is over");
 /** How a command waits for files that a member may have open. */
 export type Waiting = Readonly<{
   world: World;
-  /** Undefined: as long as it takes. */
+  /** If undefined, the command waits without a limit. */
   timeoutMs: number | undefined;
-  /** For a command that etcdutl has too: it gives up with etcdutl's panic, with or without its log lines. */
+  /** Imitates the panic of the same etcdutl command on a timeout: "logged" with its log lines, "bare" without them. */
   etcdPanic?: "logged" | "bare";
   /** The work replaces the file, so programs that only read it are kept out too. */
   isExclusive?: boolean;
 }>;
 
 /**
- * Runs work on a database when no member has it open, and keeps members out meanwhile.
- * @throws CommandFailure when the time is over, with exit code 2.
+ * Waits until no member has the database open, and runs `work` while holding the locks that keep members out.
+ * @throws CommandFailure with exit code 2 after the timeout.
  */
 export async function whenFree<T>(database: string, waiting: Waiting, work: () => Promise<T> | T): Promise<T> {
   const { world, timeoutMs, isExclusive } = waiting;
@@ -54,8 +54,8 @@ export async function whenFree<T>(database: string, waiting: Waiting, work: () =
 }
 
 /**
- * Members of ours lock the directory above their database. A file that lies anywhere else is
- * nobody's.
+ * Takes the lock that a Quorate member holds on the directory above `snap/db`. A file at any other path belongs to no
+ * member, and needs no such lock.
  */
 async function lockOwn(database: string, world: World, signal: AbortSignal | undefined): Promise<DirectoryLock> {
   const path = resolve(database);

@@ -4,10 +4,13 @@ import { type JsonValue, printJson } from "./json.js";
 import type { Page } from "./page.js";
 import { drawTable, type Table } from "./table.js";
 
-/** What printers take into account beside the answer. */
+/** Options for the printers. `isHex` is the --hex flag. */
 export type PrintOptions = { readonly isHex: boolean };
 
-/** An answer in the forms a command has. A form that is missing is refused; the request has been carried out by then. */
+/**
+ * A command's result, as one printer for each output format that it supports. Selecting a missing format is an error,
+ * which is raised only after the request has been executed.
+ */
 export type Forms = {
   readonly simple: (page: Page, options: PrintOptions) => void;
   readonly fields?: (page: Page, options: PrintOptions) => void;
@@ -17,18 +20,18 @@ export type Forms = {
   readonly table?: (options: PrintOptions) => Table;
 };
 
-/** Names of the forms, as --write-out takes them. */
+/** The name of an output format, as given to --write-out. */
 export type FormName = keyof Forms;
 
 const names: ReadonlySet<string> = new Set(["simple", "fields", "json", "protobuf", "table"] satisfies FormName[]);
 
-/** @throws CommandFailure for a name that is no form. */
+/** @throws CommandFailure if `name` is not an output format. */
 export function formNamed(name: string): FormName {
   if (!names.has(name)) throw new CommandFailure(ExitCode.BadFeature, "unsupported output format");
   return name as FormName;
 }
 
-/** Prints an answer in a form. @throws CommandFailure for a form that the answer does not have. */
+/** Prints a result in one output format. @throws CommandFailure if the result does not support it. */
 export function printForm(page: Page, forms: Forms, name: FormName, options: PrintOptions): void {
   switch (name) {
     case "simple":

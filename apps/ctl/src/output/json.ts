@@ -1,7 +1,7 @@
 import { type FieldDescriptor, messages } from "@quorate/proto";
 import { Page } from "./page.js";
 
-/** What JSON can say. `bigint` is written as a number, exactly. */
+/** A value that can be printed as JSON. A `bigint` is written as an exact number. */
 export type JsonValue =
   | string
   | number
@@ -12,7 +12,7 @@ export type JsonValue =
   | Iterable<JsonValue>
   | { readonly [name: string]: JsonValue };
 
-/** JSON as Go writes it: no blanks, 64-bit numbers as numbers, bytes in base64, and what could be HTML escaped. */
+/** Prints JSON as Go does: no whitespace, 64-bit integers as numbers, bytes in base64, and HTML characters escaped. */
 export function printJson(page: Page, value: JsonValue): void {
   if (typeof value === "bigint") page.text(value.toString());
   else if (typeof value === "string") page.text(jsonString(value));

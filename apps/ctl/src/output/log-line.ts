@@ -1,6 +1,6 @@
 import type { World } from "../world.js";
 
-/** What a line of the log says beside its time. */
+/** A log entry without its timestamp. */
 export type LogEntry = {
   readonly level: "info" | "warn" | "fatal";
   readonly logger?: string;
@@ -8,7 +8,7 @@ export type LogEntry = {
   readonly fields: Readonly<Record<string, string | number>>;
 };
 
-/** A line of JSON on standard error, as etcd's programs write them: for machines, and for a closer look. */
+/** Formats an entry as one line of JSON, like the zap logger of etcd's tools. */
 export function logLine(world: World, entry: LogEntry): string {
   const { level, logger, message, fields } = entry;
   const ts = world.now().toISOString().replace("Z", "+0000");

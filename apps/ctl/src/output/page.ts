@@ -1,11 +1,14 @@
 import { quoteGoBytes } from "@quorate/common";
 
-/** Output leaves in writes of about this size. */
+/** The buffer is flushed when it reaches this size. */
 const writeBytes = 64 * 1024;
 /** A long value is converted to text in slices of this size, which base64 needs to be a multiple of three. */
 const sliceBytes = 12 * 1024;
 
-/** What one printing writes. Short output leaves in one write, and long output is never in memory as a whole. */
+/**
+ * A buffered writer for command output. Short output takes one write, and long output is never held completely in
+ * memory.
+ */
 export class Page {
   readonly #write: ((bytes: Uint8Array) => void) | undefined;
   #parts: (string | Uint8Array)[] = [];
@@ -16,7 +19,7 @@ export class Page {
     this.#write = write;
   }
 
-  /** Without a line end. */
+  /** Appends text without a line break. */
   text(text: string): this {
     const last = this.#parts.at(-1);
     if (typeof last === "string") this.#parts[this.#parts.length - 1] = last + text;
@@ -56,7 +59,7 @@ export class Page {
     this.text(`"${name}" : "`);
     for (let at = 0; at < bytes.length; ) {
       let end = at + sliceBytes;
-      // A character of UTF-8, which has up to three continuation bytes, stays in one slice.
+      // Do not split a UTF-8 character, which has up to three continuation bytes.
       for (let left = 3; left > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80; left--) end++;
       this.text(quoteGoBytes(bytes.subarray(at, end)).slice(1, -1));
       at = end;
@@ -64,7 +67,7 @@ export class Page {
     return this.line('"');
   }
 
-  /** What has not been written yet. */
+  /** Returns the buffered output that has not been flushed. */
   toBytes(): Uint8Array {
     return Buffer.concat(this.#parts.map((part) => (typeof part === "string" ? Buffer.from(part) : part)));
   }

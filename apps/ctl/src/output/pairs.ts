@@ -2,7 +2,7 @@ import type { KeyValue, ResponseHeader } from "@quorate/proto";
 import type { PrintOptions } from "./forms.js";
 import type { Page } from "./page.js";
 
-/** A key's line and its value's line. */
+/** Prints a key and its value on one line each. */
 export function printPair(page: Page, pair: KeyValue, options: PrintOptions): void {
   printBytes(page, pair.key, options);
   printBytes(page, pair.value, options);
@@ -14,7 +14,7 @@ export function printBytes(page: Page, bytes: Uint8Array, options: PrintOptions)
   else page.bytes(bytes).line();
 }
 
-/** The lines of the fields form about a pair. @param prefix "Prev" for the one before a change. */
+/** Prints a key-value pair for `-w fields`. @param prefix "Prev" for the pair before a change. */
 export function printPairFields(page: Page, pair: KeyValue, prefix: "" | "Prev", options: PrintOptions): void {
   page
     .quotedField(`${prefix}Key`, pair.key)
@@ -25,7 +25,7 @@ export function printPairFields(page: Page, pair: KeyValue, prefix: "" | "Prev",
     .field(`${prefix}Lease`, options.isHex ? hexId(pair.lease) : pair.lease);
 }
 
-/** The lines of the fields form about a header. One that is missing prints as empty. */
+/** Prints a response header for `-w fields`. A missing header is printed as zeros. */
 export function printHeaderFields(page: Page, header: ResponseHeader | undefined, options: PrintOptions): void {
   const { clusterId, memberId, revision, raftTerm } = header ?? {
     clusterId: 0n,
@@ -40,7 +40,7 @@ export function printHeaderFields(page: Page, header: ResponseHeader | undefined
   page.field("RaftTerm", raftTerm);
 }
 
-/** Sixteen hexadecimal digits: leases. */
+/** Formats an ID as sixteen hexadecimal digits, as etcdctl does for leases. */
 export function hexId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16).padStart(16, "0");
 }

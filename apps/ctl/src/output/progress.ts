@@ -1,11 +1,11 @@
 import type { World } from "../world.js";
 import { isLively } from "./terminal-text.js";
 
-/** Oftener than that nobody can read it, and writing it would take time from the work itself. */
+/** More frequent updates would be unreadable, and would slow down the work. */
 const showEveryMs = 200;
 const clearLine = "\r\x1b[K";
 
-/** One line on a terminal that says how far long work is, written over and over. In a pipe there is none. */
+/** A progress line on standard error that is updated in place. It is shown only on a terminal. */
 export class Progress {
   readonly #world: World;
   readonly #isShown: boolean;
@@ -17,7 +17,7 @@ export class Progress {
     this.#isShown = isLively(world.stderr, world);
   }
 
-  /** @param text is asked for only when it is shown. */
+  /** @param text is called only if the line is actually updated. */
   show(text: () => string): void {
     const nowMs = this.#world.clock.nowMs();
     if (!this.#isShown || nowMs - this.#lastMs < showEveryMs) return;
@@ -25,14 +25,14 @@ export class Progress {
     this.#world.stderr.write(`${clearLine}${text()}`);
   }
 
-  /** Shows the text again and again until `end`, for work that says nothing itself. */
+  /** Refreshes the line on a timer until `end`, for work that does not report its own progress. */
   watch(text: () => string): void {
     if (!this.#isShown) return;
     this.show(text);
     this.#timer = this.#world.clock.after(showEveryMs, () => this.watch(text));
   }
 
-  /** Takes the line away: what is written next begins at its left. */
+  /** Clears the line, so that the next output begins in the first column. */
   end(): void {
     this.#timer?.cancel();
     if (!this.#isShown || this.#lastMs === Number.NEGATIVE_INFINITY) return;

@@ -4,13 +4,13 @@ import { harmless } from "./terminal-text.js";
 
 const answerMs = 2_000;
 
-/** A line for each member that has not told what it knows. */
+/** Formats one line for each member that did not respond to a cluster-wide query. */
 export async function silentLines(session: Session, silent: readonly bigint[]): Promise<string> {
   const names = silent.length === 0 ? new Map<bigint, string>() : await readNames(session);
   return silent.map((id) => `No response from member ${harmless(names.get(id) || id.toString(16))}.\n`).join("");
 }
 
-/** Asks one member alone: with those that are silent the majority may be gone. Without an answer their ids have to do. */
+/** Reads the member names serializably, because the quorum may be lost. Returns no names if the request fails. */
 async function readNames({ client }: Session): Promise<ReadonlyMap<bigint, string>> {
   try {
     const { members } = await client.call(rpcs.memberList, { linearizable: false }, { timeoutMs: answerMs });

@@ -1,19 +1,19 @@
 import type { OutputStream, World } from "../world.js";
 
-/** Names that others have chosen, without what a terminal would obey. */
+/** Replaces the control characters in untrusted text, so that it cannot send escape sequences to the terminal. */
 export function harmless(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is looked for
   return text.replace(/[\u0000-\u001f\u007f-\u009f]/g, "\ufffd");
 }
 
-/** Whether a stream is shown on a terminal that can do more than write line after line. */
+/** Whether a stream is a terminal that supports ANSI escape sequences. */
 export function isLively(stream: OutputStream, { env }: Pick<World, "env">): boolean {
   return stream.isTerminal === true && !["", "dumb"].includes(env.TERM ?? "");
 }
 
 const styles = { bold: "1", alarm: "1;31" } as const;
 
-/** A text in a style where that can be seen and is wanted: never in a pipe or a file, and never under NO_COLOR. */
+/** Adds ANSI styling to text, unless the stream is not such a terminal or NO_COLOR is set. */
 export function styled(
   text: string,
   style: keyof typeof styles,

@@ -4,13 +4,13 @@ import type { Session } from "../connection/session.js";
 import { silentLines } from "./silent-members.js";
 import { harmless } from "./terminal-text.js";
 
-/** Cells in which the whole time of a request is shown. */
+/** The width, in terminal columns, that represents the whole duration of a request. */
 const barCells = 48;
-/** Requests of one command that are drawn; the first ones. */
+/** Only this many of a command's requests are drawn. */
 const shownMax = 20;
 const answerMs = 10_000;
 
-/** The requests that a session has made, each with its spans as bars under each other. */
+/** Fetches the traces of a session's requests, and draws each as a waterfall chart of its spans. */
 export async function waterfallsOf(session: Session): Promise<string> {
   const parts: string[] = [];
   for (const id of session.traces.slice(0, shownMax)) {
@@ -27,7 +27,7 @@ export async function waterfallsOf(session: Session): Promise<string> {
   return parts.join("") + (left > 0 ? `${left} more requests are not shown.\n` : "");
 }
 
-/** One request: a line that says what stands out, then a line for each span. */
+/** Draws one trace: a summary line, then one line for each span. */
 export function drawWaterfall({ trace, spans }: TraceResponse): string {
   const totalUs = Number(trace?.durationUs ?? 0n);
   const depths = new Map<string, number>();
@@ -47,7 +47,7 @@ export function drawWaterfall({ trace, spans }: TraceResponse): string {
   return `${summary}\n${lines.join("\n")}\n`;
 }
 
-/** What lies before or after the request itself is cut off: followers may go on when it is answered. */
+/** Draws a span, clipped to the request's duration, because followers may still be working after the response. */
 function barOf({ offsetUs, durationUs }: TraceSpan, totalUs: number): string {
   const cellOf = (us: number): number => (totalUs === 0 ? 0 : (us / totalUs) * barCells);
   const start = Math.min(barCells - 1, Math.max(0, Math.floor(cellOf(Number(offsetUs)))));
@@ -56,7 +56,7 @@ function barOf({ offsetUs, durationUs }: TraceSpan, totalUs: number): string {
   return (" ".repeat(start) + bar).padEnd(barCells);
 }
 
-/** Microseconds for people. */
+/** Formats microseconds as milliseconds or seconds. */
 export function shownTime(us: number): string {
   const [value, unit] = us >= 1_000_000 ? [us / 1_000_000, "s"] : [us / 1000, "ms"];
   return `${value >= 100 ? Math.round(value) : Number(value.toPrecision(3))} ${unit}`;

@@ -23,7 +23,7 @@ export async function startProgram(
   });
   const ended = new Promise<ChildEnd>((resolve) => {
     child.on("error", (error) => {
-      // A signal that may not be sent is reported here too, and the program goes on.
+      // Node also emits "error" when a signal cannot be sent. The child is still running in that case.
       if (child.pid !== undefined) return;
       const code = "code" in error ? error.code : undefined;
       const isMissing = code === "ENOENT";
@@ -37,7 +37,7 @@ export async function startProgram(
   return { child, ended };
 }
 
-/** As Go says it: a name is looked for in $PATH, a path is not. */
+/** Go's message for a missing executable, which differs for a path and for a name that is looked up in $PATH. */
 function missing(program: string): string {
   if (program.includes("/")) return `fork/exec ${program}: no such file or directory`;
   return `exec: "${program}": executable file not found in $PATH`;

@@ -5,7 +5,10 @@ import { memberTarget } from "../connection/member-target.js";
 import { timerDelayMs } from "../timer-delay.js";
 import type { World } from "../world.js";
 
-/** Only the form of the response matters, so the server is not verified. */
+/**
+ * Sends raw bytes and returns the first chunk of the response. Only its protocol matters, so the server's certificate
+ * is not verified.
+ */
 export const exchangeBytes: NonNullable<World["exchangeBytes"]> = async (
   url,
   settings,

@@ -9,7 +9,7 @@ import { timerDelayMs } from "../timer-delay.js";
 
 /**
  * The certificates that the server at an `https` URL presents. Nothing is verified, and nothing is sent after the handshake.
- * In TLS 1.3 the client's handshake ends before the server judges the client, so this also works at a peer port.
+ * In TLS 1.3 the client's handshake ends before the server verifies the client, so this also works on a peer port.
  */
 export async function fetchCertificates(
   url: string,

@@ -7,7 +7,7 @@ import type { HttpPage } from "../world.js";
 
 const bodyBytesMax = 64 * 1024 * 1024;
 
-/** A page of a member, such as /metrics; `undefined` when it cannot be had in time. */
+/** Sends an HTTP GET to a member, for a path such as /metrics. Returns `undefined` on any failure or timeout. */
 export async function fetchPage(
   endpoint: string,
   tls: TlsSettings | undefined,

@@ -1,10 +1,12 @@
 import { closeSync, openSync, readSync } from "node:fs";
 
-/** Certificates, keys and authorities are far smaller: whatever is longer is another file, or a device without an end. */
+/**
+ * Certificates, keys and CA bundles are far smaller. A larger input is the wrong file, or a device such as /dev/zero.
+ */
 const bytesMax = 16 * 1024 * 1024;
 const pieceBytes = 65_536;
 
-/** Reads a small file, or what a pipe holds. @throws Error as node:fs does, and for one that is too large. */
+/** Reads a small file or a pipe to its end. @throws Error as node:fs does, and if the input exceeds `bytesMax`. */
 export function readSmallFile(path: string): Uint8Array {
   const file = openSync(path, "r");
   try {

@@ -1,12 +1,15 @@
+// `lock` must hold its lock until the command and all processes that it started have ended. Together these are a job.
+// On Linux this process becomes a subreaper, so that even daemons remain its descendants. Elsewhere it follows the
+// command's process group.
 import { readdirSync } from "node:fs";
 import { readText } from "@quorate/common/internal";
 import type { JobSignal } from "../world.js";
 
 /** The processes of a job: its command, and everything that the command has started. */
 export interface JobProcesses {
-  /** Whether the command must be started in a session of its own. */
+  /** Whether the command must be started in a new session (`setsid`). */
   readonly isDetached: boolean;
-  /** Whether any of them exists. It also reaps those that have ended. */
+  /** Whether any process of the job still exists. It also reaps those that have ended. */
   remain(command: Command): boolean;
   signalAll(command: Command, signal: JobSignal): void;
   isInForeground(command: Command): boolean;
@@ -17,15 +20,15 @@ export type Command = Readonly<{ pid: number; hasEnded: boolean }>;
 
 type Listed = Readonly<{ pid: number; parent: number; isZombie: boolean; isInForeground: boolean }>;
 
-/** Bounds the search for new processes, which those of another user can keep starting. */
+/** Bounds the search for new processes. Those of another user cannot be stopped, and may keep forking. */
 const freezeRoundsMax = 20;
 
 /**
- * A job as all descendants of this process, which is a subreaper. No process can leave it, and it keeps the terminal
- * and the process group of this process. Call it before the command starts.
+ * Tracks a job as all descendants of this process, which must be a subreaper. No process can escape, and the job keeps
+ * the terminal and the process group of this process. Call it before the command starts.
  */
 export function descendants(reap: (pid: number) => void): JobProcesses {
-  // A shell can leave children to the program that it executes, such as the `tee` of `> >(tee log)`.
+  // Children from before the shell's `exec`, such as the `tee` of `> >(tee log)`, are not part of the job.
   const inherited = new Set(listProcesses().flatMap(({ pid, parent }) => (parent === process.pid ? [pid] : [])));
   /** Parents come before their children. */
   const list = (): Listed[] => {
@@ -37,7 +40,8 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
   return {
     isDetached: false,
     remain(command) {
-      // A listing can miss a new process, but not the child of this process above it, which stays until it is reaped.
+      // A scan of /proc can miss a new process, but not its ancestor among our children, which stays until it is
+      // reaped.
       const found = list();
       const adopted = found.filter(
         ({ pid, parent }) => parent === process.pid && (command.hasEnded || pid !== command.pid),
@@ -47,7 +51,7 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
       return (ended.length === 0 ? found : list()).length > 0;
     },
     signalAll(_command, signal) {
-      // A stopped process cannot start another that would miss the signal.
+      // Stop all processes first, so that none can fork a child that would miss the signal.
       const frozen = new Set<number>();
       for (let round = 0; round < freezeRoundsMax; round++) {
         const running = list().filter(({ pid }) => !frozen.has(pid));
@@ -58,14 +62,16 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
         }
       }
       for (const pid of frozen) send(pid, signal);
-      // Children first, so that no parent finds them stopped.
+      // Resume children first, so that no parent sees them stopped.
       for (const pid of [...frozen].reverse()) send(pid, "SIGCONT");
     },
     isInForeground: ({ pid }) => describe(`${pid}`)?.isInForeground === true,
   };
 }
 
-/** A job as a process group, where there is no subreaper. It has no terminal, and a process can leave it. */
+/**
+ * Tracks a job as a process group, on systems without subreapers. The job has no terminal, and a process can escape.
+ */
 export const processGroup: JobProcesses = {
   isDetached: true,
   remain: ({ pid }) => send(-pid, 0),

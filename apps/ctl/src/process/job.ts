@@ -3,10 +3,16 @@ import { startProgram } from "./child.js";
 import { descendants, type JobProcesses, processGroup } from "./job-processes.js";
 import { becomeSubreaper } from "./subreaper.js";
 
-/** How often the processes that outlive the command are checked, because those of a process group end without a signal. */
+/**
+ * The interval for polling processes that outlive the command. Members of a process group end without a SIGCHLD to this
+ * process.
+ */
 const pollMs = 1000;
 
-/** Starts a command as a job. A process runs one job at a time, and no other child beside it. */
+/**
+ * Starts a command as a job, which includes every process that it starts. This process may run only one job at a time,
+ * and no other child.
+ */
 export async function startJob(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
@@ -22,7 +28,7 @@ export async function startJob(
   const check = (): void => {
     if (!processes.remain(command) && command.hasEnded) emptied.resolve();
   };
-  // If this process fails, nothing renews the lock or stops the job any more.
+  // Kill the job if this process exits first, because nothing would renew the lock or stop the job afterwards.
   const kill = (): void => processes.signalAll(command, "SIGKILL");
   process.on("SIGCHLD", check).on("exit", kill);
   return {

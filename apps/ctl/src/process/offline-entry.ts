@@ -2,9 +2,9 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 
 /**
- * Continues this process as `quorateutl`, which ends it. That program has a bundle of its own, so
- * that other commands start without SQLite.
- * @returns undefined where there is none: in the single-file `quoratectl`, which runs in Bun.
+ * Hands this process over to `quorateutl`, which exits when it is done. `quorateutl` is a separate bundle, so that
+ * other commands start without SQLite.
+ * @returns undefined if that bundle is missing, as in the single-file `quoratectl`, which runs in Bun.
  */
 export function continueOffline(programName: string, argv: readonly string[]): Promise<never> | undefined {
   if (process.versions.bun !== undefined) return undefined;

@@ -2,9 +2,9 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from "n
 import { dirname } from "node:path";
 import type { OutputFile } from "../world.js";
 
-/** Makes a file that only its owner may read, in place of the one that is there. @throws Error as node:fs does. */
+/** Creates a file that only its owner can read, replacing any existing one. @throws Error as node:fs does. */
 export function createFile(path: string): OutputFile {
-  // A file that was left there would keep its mode, and a link would lead elsewhere.
+  // Remove it first, because an existing file would keep its mode, and a symbolic link would be followed.
   rmSync(path, { force: true });
   const file = openSync(path, "wx", 0o600);
   return {

@@ -19,28 +19,30 @@ import { standardInput } from "./standard-input.js";
 import { standardOutput } from "./standard-output.js";
 import { ask } from "./terminal.js";
 
-/** The name this program was called by, which the launcher passes on, and its arguments. */
+/** Returns the name under which the program was invoked, which the launcher script passes first, and the arguments. */
 export function commandLine(usualName: string): { programName: string; argv: string[] } {
   const [, , programName = usualName, ...argv] = process.argv;
   return { programName, argv: argv.some((word) => word.includes("\ufffd")) ? rawArguments(argv) : argv };
 }
 
-/** Node has replaced what is not UTF-8. The system still has the bytes, behind options of Node's own. */
+/**
+ * Recovers arguments in which Node has replaced invalid UTF-8. /proc has the original bytes, after Node's own options.
+ */
 function rawArguments(argv: string[]): string[] {
   try {
     const words = argumentText(readFileSync("/proc/self/cmdline")).split("\0").slice(0, -1);
     return words.slice(-argv.length);
   } catch {
-    return argv; // another system than Linux: the replacement characters stay
+    return argv; // Not Linux, so the replacement characters stay.
   }
 }
 
-/** Whether the launcher has found that hang-ups are ignored, as under `nohup`. Node has taken that back. */
+/** Whether the launcher script found SIGHUP ignored, as under `nohup`. Node resets that disposition at startup. */
 export function outlivesTerminal(): boolean {
   return process.env.QUORATE_OUTLIVES_TERMINAL === "true";
 }
 
-/** The world as this process has it. */
+/** Implements `World`, the I/O interface of commands, with the operating system. */
 export function realWorld(programName: string): World {
   const stdin = standardInput();
   return {

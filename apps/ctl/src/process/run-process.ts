@@ -6,20 +6,19 @@ import { commandLine, outlivesTerminal, realWorld } from "./real-world.js";
 import { spareBytesBesideMember } from "./spare-memory.js";
 
 /**
- * Runs a program with the arguments of this process, which it ends.
- * @param program makes its commands; it may leave out those that these arguments do not name.
- * @param usualName for a launcher that does not say by which name it was called.
+ * Runs a program with the arguments of this process, and then exits the process.
+ * @param program builds the command tree. It may omit commands that the arguments do not name.
+ * @param usualName the program name to use if the launcher passes none.
  */
 export function runProcess(program: (name: string, argv: readonly string[]) => Command, usualName: string): void {
   const { programName, argv } = commandLine(usualName);
   const world = { ...realWorld(programName), spareBytes: spareBytesBesideMember };
-  // What goes wrong outside of the command, in a socket's callback for instance, is told as the
-  // rest is: in a sentence.
+  // An error outside the command, for example in a socket callback, gets the same one-line message as any other.
   const end = (error: unknown): void => {
     try {
       world.stderr.write(unexpectedText(error, argv));
     } catch {
-      // Nobody can be told any more; the exit code still says it.
+      // Standard error cannot be written. The exit code still reports the failure.
     }
     process.exit(ExitCode.Error);
   };

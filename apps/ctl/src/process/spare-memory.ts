@@ -1,6 +1,6 @@
 import { containerMemory, readText } from "@quorate/common/internal";
 
-/** For the code that is running, and for what this process and the member allocate between two checks. */
+/** A reserve for the running code, and for the allocations of this process and the member between two checks. */
 const reservedBytes = 4 * 1024 * 1024;
 /** The usual size of the page tables and stacks of a member and a command, for a cgroup that does not report it. */
 const overheadBytesMin = 4 * 1024 * 1024;
@@ -12,7 +12,10 @@ export function isMemberName(name: string): boolean {
   return /^(quorate|etcd)($|[-_]v?\d|[-_]linux)/.test(name.trim());
 }
 
-/** The memory that this process can still take without getting a member in its container killed; infinite if there is none. */
+/**
+ * The memory that this process can still allocate without getting a member in its container OOM-killed. It is infinite
+ * without such a member or without a memory limit.
+ */
 export function spareBytesBesideMember(): number {
   container ??= containerMemory();
   const unusedBytes = container.roomBytes(0);

@@ -4,10 +4,10 @@ import { isatty } from "node:tty";
 import { argumentText } from "../frame/argument-bytes.js";
 import type { InputStream } from "../world.js";
 
-/** How often an input in non-blocking mode is tried while it has nothing. */
+/** The polling interval for a non-blocking input that has no data. */
 const pollMs = 10;
 
-/** Standard input. Nothing is read before it is asked for. */
+/** Standard input, which is read only on demand. */
 export function standardInput(): InputStream {
   return {
     get isTerminal() {
@@ -42,8 +42,8 @@ function textOf(parts: readonly Buffer[]): string {
 }
 
 /**
- * Standard input a byte at a time. What follows a password belongs to the next reader, which may be
- * this command or the next one of a script.
+ * Reads standard input one byte at a time, so that nothing after a password is consumed. The remaining input belongs to
+ * this command or to the next one in a script.
  */
 export async function* singleBytes(): AsyncGenerator<Buffer, void> {
   for (;;) {
@@ -61,7 +61,7 @@ export async function* singleBytes(): AsyncGenerator<Buffer, void> {
   }
 }
 
-/** A directory has nothing to read: Node ends there, as Go's programs do, and Bun throws. */
+/** Treats a directory on standard input as empty, as Node and Go do. Bun would throw. */
 async function* pieces(): AsyncGenerator<Buffer, void> {
   try {
     for await (const chunk of process.stdin) yield chunk as Buffer;

@@ -6,7 +6,7 @@ import { ClosedPipe, type OutputStream } from "../world.js";
 
 const waitMs = 5;
 
-/** Standard output or standard error. A reader who is slow makes this program wait, as it does any other. */
+/** Standard output or standard error. Writes are synchronous, so a slow reader blocks this program. */
 export function standardOutput(descriptor: 1 | 2): OutputStream {
   return {
     get isTerminal() {
@@ -35,7 +35,7 @@ function writeSome(descriptor: number, bytes: Uint8Array): number {
       const why = error instanceof Error ? error.message : String(error);
       throw new CommandFailure(ExitCode.Error, `cannot write the output: ${why}`, { cause: error });
     }
-    // A pipe that another process has made non-blocking, and that is full.
+    // The pipe is full, and another process has made it non-blocking. Sleep, and let the caller retry.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, waitMs);
     return 0;
   }

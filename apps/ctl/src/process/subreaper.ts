@@ -6,8 +6,8 @@ const PR_SET_CHILD_SUBREAPER = 36;
 const WNOHANG = 1;
 
 /**
- * Makes this process the parent of each of its descendants whose own parent ends, in place of init.
- * @returns a function that reaps such a child after its end; undefined if this system cannot adopt and list them.
+ * Makes this process a Linux subreaper, which adopts its orphaned descendants in place of init.
+ * @returns a function that reaps an ended child, or undefined if this system cannot adopt and list orphans.
  */
 export function becomeSubreaper(): ((pid: number) => void) | undefined {
   try {

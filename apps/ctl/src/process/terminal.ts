@@ -5,8 +5,7 @@ import type { InputStream } from "../world.js";
 import { singleBytes } from "./standard-input.js";
 
 /**
- * Asks a question on standard output. A secret is read without echo; without a terminal, the next line of standard input is the
- * answer.
+ * Prints a prompt on standard output and reads one line of standard input. On a terminal, a secret is not echoed.
  */
 export async function ask(
   question: string,
@@ -17,7 +16,7 @@ export async function ask(
   if (isHidden) return readHidden(question, process.stdin as ReadStream);
   process.stdout.write(question);
   const answer = await readLine(stdin);
-  if (options.isSecret) process.stdout.write("\n"); // as after an answer that nobody saw
+  if (options.isSecret) process.stdout.write("\n"); // The same output as after hidden input on a terminal.
   return answer;
 }
 
@@ -28,7 +27,7 @@ const eraseLetter = new Set(["\u007f", "\b"]);
 const eraseLine = "\u0015";
 
 async function readHidden(question: string, terminal: ReadStream): Promise<string> {
-  // The echo is off before the question is there: an answer may come at once.
+  // Turn off the echo before printing the prompt, because input may follow immediately.
   terminal.setRawMode(true);
   process.stdout.write(question);
   const answer = await readTyped().finally(() => terminal.setRawMode(false));
@@ -40,7 +39,9 @@ async function readHidden(question: string, terminal: ReadStream): Promise<strin
   return answer;
 }
 
-/** A line of a terminal in raw mode. Bytes that are not UTF-8 are kept as in arguments. @returns undefined for the interrupt key. */
+/**
+ * Reads a line from a terminal in raw mode. Invalid UTF-8 is preserved as in arguments. @returns undefined for Ctrl-C.
+ */
 async function readTyped(): Promise<string | undefined> {
   let typed: Uint8Array = Buffer.alloc(0);
   for await (const byte of singleBytes()) {

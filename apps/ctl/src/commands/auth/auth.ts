@@ -25,7 +25,7 @@ const enable = defineCommand({
   },
 });
 
-/** @returns false when the user root lacks its role. @throws ClientError */
+/** Tries to enable authentication. @returns false if the root user lacks the root role. @throws ClientError */
 async function isEnabled(session: Session, left: () => { timeoutMs: number }): Promise<boolean> {
   try {
     await session.call(rpcs.authEnable, {}, left());

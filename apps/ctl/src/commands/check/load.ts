@@ -10,15 +10,15 @@ import type { FlagTable } from "../../frame/flag-table.js";
 import type { World } from "../../world.js";
 import type { WireRange } from "../key-range.js";
 
-/** Sizes of the work that can be asked for. */
+/** The workload sizes that --load accepts. */
 export type LoadName = "s" | "m" | "l" | "xl";
 
-/** Time for one write. Slower ones count as failed, so that a check ends when its cluster does. */
+/** The timeout of one write. It ensures that a check ends even if the cluster has stopped. */
 export const writeMs = 60_000;
-/** Time for each step of tidying up: the largest check leaves three million keys behind. */
+/** The timeout of each cleanup step. The largest check leaves three million keys to delete. */
 const cleanUpMs = 600_000;
 
-/** The flags of all checks. @param prefix where one writes its keys unless told otherwise. */
+/** The flags of all checks. @param prefix the default of --prefix. */
 export function checkFlags(prefix: string) {
   return {
     load: { kind: "string", default: "s", help: "workload size: s(small), m(medium), l(large), xl(xLarge)" },
@@ -46,19 +46,22 @@ export function readLoad(name: string): LoadName {
   throw new CommandFailure(ExitCode.BadFeature, `unknown load option ${name}`);
 }
 
-/** All keys that begin with a text. */
+/** The range of all keys with a prefix. */
 export function keysUnder(prefix: string): WireRange {
   const key = argumentBytes(prefix);
   return key.length === 0 ? { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) } : { key, rangeEnd: prefixEnd(key) };
 }
 
-/** Nothing of anybody else's may be under the prefix: all of it is deleted in the end. @throws CommandFailure, exit code 3 */
+/**
+ * Requires the prefix to be empty, because the check ends by deleting all keys under it. @throws CommandFailure, exit
+ * code 3
+ */
 export async function demandNoKeys(session: Session, prefix: string, hint: string): Promise<void> {
   const { kvs } = await session.call(rpcs.range, { ...keysUnder(prefix), limit: 1n });
   if (kvs.length > 0) throw new CommandFailure(ExitCode.InvalidInput, hint);
 }
 
-/** What became of the requests of a check. */
+/** The latency statistics and error counts of a check's requests. */
 export class Outcomes {
   readonly #errors = new Map<string, number>();
   #count = 0;
@@ -99,14 +102,14 @@ export class Outcomes {
     return Math.sqrt(Math.max(0, this.#squaresSeconds / this.#count - mean * mean));
   }
 
-  /** Lines about what failed; none if nothing did. */
+  /** The report lines for the failed requests, if any. */
   failureLines(): string[] {
     if (this.#errors.size === 0) return [];
     return ["FAIL: too many errors", ...[...this.#errors].map(([text, count]) => `FAIL: ERROR(${text}) -> ${count}`)];
   }
 }
 
-/** Deletes what a check has written, and gives the space back as far as the flags ask for it. */
+/** Deletes the keys of a check, then compacts and defragments if the flags request it. */
 export async function cleanUp(
   session: Session,
   keys: WireRange,

@@ -20,7 +20,7 @@ const plans: Readonly<Record<LoadName, Plan>> = {
 const keyBytes = 256;
 const value = new Uint8Array(1_024);
 const tickMs = 10;
-/** Of what was asked for: with less, the throughput is too low. */
+/** The fraction of the target rate that the throughput must exceed. */
 const enoughShare = 0.9;
 const slowestMaxSeconds = 0.5;
 const deviationMaxSeconds = 0.1;
@@ -53,7 +53,7 @@ export const checkPerf = defineCommand({
   },
 });
 
-/** As many writes as are due by now, as long as there are clients that wait for none. */
+/** Sends writes at the planned rate, with at most `plan.clients` of them in flight. */
 async function writeSteadily(
   session: Session,
   { plan, prefix }: { plan: Plan; prefix: string },
@@ -87,7 +87,7 @@ function randomKey(prefix: string): Uint8Array {
   return Buffer.concat([argumentBytes(prefix), crypto.getRandomValues(new Uint8Array(keyBytes))]);
 }
 
-/** What the figures say. */
+/** Compares the measurements with the thresholds, and returns the PASS and FAIL lines. */
 export function verdict(outcomes: Outcomes, plan: Plan, seconds: number): { lines: string[]; isGood: boolean } {
   const perSecond = outcomes.count / seconds;
   const { slowestSeconds, deviationSeconds } = outcomes;

@@ -48,14 +48,14 @@ async function observe(
     for await (const leader of session.client.election(name).observe({ signal: interrupted })) {
       const { value, createRevision, modRevision, version, lease } = leader;
       const key = Buffer.concat([name, Buffer.from(`/${leader.key}`)]);
-      // Whoever answers first names the cluster; the revision is that of what is shown.
+      // Observed leaders carry no response header, so fetch one once and print it with each leader's revision.
       header ??= (await session.call(rpcs.range, { key })).header;
       const kvs = [{ key, value, createRevision, modRevision, version, lease }];
       const shown = header === undefined ? undefined : { ...header, revision: modRevision };
       context.print(getForms(RangeResponse.create({ header: shown, kvs }), { valuesOnly: false }));
     }
   } catch (error) {
-    if (!interrupted.aborted) throw session.explained(error); // else this is how observing is to end
+    if (!interrupted.aborted) throw session.explained(error); // An interrupt is the normal way to stop observing.
   }
   if (!interrupted.aborted) throw new CommandFailure(ExitCode.Error, "elect: observer lost");
 }

@@ -4,8 +4,8 @@ import { ExitCode } from "../../exit-codes.js";
 import type { World } from "../../world.js";
 
 /**
- * What runs until a signal ends it in good order: the first SIGINT or SIGTERM aborts, and does not end the program. The second one
- * does, for those who do not want to wait for a member that is gone.
+ * Runs `run` with a signal that the first SIGINT or SIGTERM aborts, so that it can shut down gracefully. A second
+ * signal ends the program, in case the shutdown is waiting for a member that is down.
  */
 export async function untilInterrupted<T>(world: World, run: (interrupted: AbortSignal) => Promise<T>): Promise<T> {
   const interrupted = new AbortController();
@@ -20,14 +20,16 @@ export async function untilInterrupted<T>(world: World, run: (interrupted: Abort
   }
 }
 
-/** Resolves when either is aborted. */
+/** Resolves when any of the signals is aborted. */
 export function whenAborted(...signals: readonly AbortSignal[]): Promise<void> {
   const either = AbortSignal.any([...signals]);
   if (either.aborted) return Promise.resolve();
   return new Promise((resolve) => either.addEventListener("abort", () => resolve(), { once: true }));
 }
 
-/** What a wait that was interrupted ends with; other failures stay what they are. */
+/**
+ * After an interrupt, converts a client error into etcdctl's "context canceled". Other errors are returned unchanged.
+ */
 export function interruption(error: unknown, interrupted: AbortSignal): unknown {
   if (!interrupted.aborted || !(error instanceof ClientError)) return error;
   return new CommandFailure(ExitCode.Error, "context canceled", { cause: error });

@@ -13,7 +13,7 @@ import { interruption, untilInterrupted, whenAborted } from "./held.js";
 import { runLockedProgram } from "./locked-program.js";
 
 const ttlDefaultSeconds = 60;
-/** What a shell makes of a program that was ended by a signal is 128 and more; Go, and so etcdctl, says -1. */
+/** The exit code if a signal ended the command. etcdctl passes on Go's -1, whereas a shell would use 128 + signal. */
 const signalledCode = 255;
 
 const lockFlags = {
@@ -83,7 +83,7 @@ async function runHolding(
   const failure = failureOfProgram(end);
   let isLost = lost.aborted;
   try {
-    // The news of a loss in the last moment may still be on its way.
+    // Check the key again, because the notification of a very recent loss may not have arrived yet.
     isLost ||= (await session.call(rpcs.range, { key: held.key })).kvs[0]?.createRevision !== held.revision;
     await held.release();
   } catch (error) {

@@ -8,14 +8,14 @@ const endingSignals: readonly EndingSignal[] = ["SIGINT", "SIGTERM", "SIGHUP", "
 
 type Options = Readonly<{
   env: Readonly<Record<string, string>>;
-  /** Stops the command and everything that it has started. */
+  /** Aborted when the lock is lost, which stops the command and all processes that it has started. */
   lost: AbortSignal;
   warn(text: string): void;
 }>;
 
 /**
- * Runs a command that must not outlive a lock, and that the lock must not end before.
- * @returns how the command has ended, once everything that it has started has ended too.
+ * Runs a command under a lock, and stops it if the lock is lost. The caller releases the lock after this returns.
+ * @returns the command's exit status, once all processes that it has started have ended too.
  */
 export async function runLockedProgram(
   argv: readonly string[],
@@ -25,11 +25,11 @@ export async function runLockedProgram(
   const starting = world.startJob(argv, env);
   let hasCommandEnded = false;
   let isInterrupted = false;
-  // A command may stop its own processes in good order, so they get a signal from here only after its end.
+  // The command may shut down its own children gracefully, so they are signalled only after it has ended.
   const passOn = (job: Job, signal: EndingSignal): void => {
     isInterrupted = true;
     if (hasCommandEnded) return job.signalAll("SIGTERM");
-    // A terminal sends the signals of its keys to the command as well, and a second one often means "abort".
+    // The terminal has already sent Ctrl-C or Ctrl-\ to the command, and many programs abort on a second signal.
     const isFromKey = (signal === "SIGINT" || signal === "SIGQUIT") && job.isInForeground();
     if (!isFromKey) job.signalCommand(signal);
   };

@@ -6,14 +6,14 @@ import { ExitCode } from "../../exit-codes.js";
 import type { CommandContext } from "../../frame/command.js";
 import type { FlagTable } from "../../frame/flag-table.js";
 
-/** The flag of commands that ask endpoints one by one. */
+/** The flag of commands that query each endpoint separately. */
 export const clusterFlags = {
   cluster: { kind: "bool", help: "use all endpoints from the cluster member list" },
 } as const satisfies FlagTable;
 
 /**
- * A session over the endpoints that a command is about: those of --endpoints, or all that the members have published.
- * @throws CommandFailure, exit code 1, when the list of members cannot be had
+ * Opens a session to --endpoints or, with --cluster, to the client URLs of all members.
+ * @throws CommandFailure, exit code 1, if the member list cannot be fetched.
  */
 export async function connectToChosen(context: CommandContext<typeof clusterFlags>): Promise<Session> {
   const session = await context.connect();

@@ -10,7 +10,7 @@ import type { Forms } from "../../output/forms.js";
 import type { Clock } from "@quorate/client";
 import { clusterFlags, connectToChosen } from "./chosen-endpoints.js";
 
-/** How one endpoint did. */
+/** The result of one endpoint's health check. */
 type Health = {
   readonly endpoint: string;
   readonly isHealthy: boolean;
@@ -56,7 +56,7 @@ async function probe(
     await session.call(rpcs.range, { key: probedKey }, { endpoint, timeoutMs });
   } catch (caught) {
     if (!(caught instanceof ClientError) || isLoginFailure(caught)) throw caught;
-    // A member that refuses the user has found out so with a quorum.
+    // "Permission denied" counts as healthy, because the member needed a quorum to get that far.
     if (caught.code !== "etcd/permission-denied") error = errorText(caught);
   }
   const tookMs = clock.nowMs() - startMs;
@@ -72,7 +72,7 @@ async function alarmsOf(session: Session, endpoint: string, timeoutMs: number): 
     return `Active Alarm(s): ${alarms.map(({ alarm }) => alarmWords.get(alarm) ?? "UNKNOWN ").join("")}`;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return "Unable to fetch the alarm list"; // what failed is in the log
+    return "Unable to fetch the alarm list"; // `session.call` has logged the cause.
   }
 }
 

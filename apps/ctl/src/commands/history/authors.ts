@@ -3,10 +3,13 @@ import type { ChangeNote } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
 import { readable } from "../../output/readable.js";
 
-/** So many revisions are answered at once. */
+/** The maximum number of revisions in one request. */
 const askedMax = 10_000;
 
-/** When revisions were made, and by whom: what the members remember. Of other servers, and without the right to ask, nothing. */
+/**
+ * Fetches the time and user that the members recorded for each revision. Returns nothing if the server is not Quorate
+ * or denies permission.
+ */
 export async function readAuthors(
   session: Session,
   revisions: readonly bigint[],
@@ -27,12 +30,12 @@ export async function readAuthors(
   return known;
 }
 
-/** 2026-12-18T10:00:05Z */
+/** Formats the time of a revision, such as "2026-12-18T10:00:05Z". */
 export function timeText({ timeUs }: ChangeNote): string {
   return new Date(Number(timeUs / 1000n)).toISOString().replace(/\.\d+/, "");
 }
 
-/** ann@10.0.0.7 grpc-go/1.80.0, as much of it as is known. */
+/** Formats the known parts of a revision's author, such as "ann@10.0.0.7 grpc-go/1.80.0". */
 export function authorText({ user, address, program }: ChangeNote): string {
   const place = user !== "" && address !== "" ? `${user}@${address}` : user + address;
   return readable(Buffer.from([place, program].filter((part) => part !== "").join(" ")));

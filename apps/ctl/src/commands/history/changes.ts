@@ -1,3 +1,5 @@
+// Reads the history of keys with etcd's standard API. Changes come from a watch that starts at a past revision, and
+// progress notifications show when it has caught up. Differences come from range reads at two revisions.
 import { ClientError, rpcs, type WatchEvent } from "@quorate/client";
 import type { KeyValue, RangeResponse } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
@@ -7,23 +9,25 @@ import { isTooLarge } from "./request-size.js";
 import type { Subject } from "./subject.js";
 
 const pageKeys = 1_000n;
-/** Events that wait to be read, at most; the rest waits in the member's history. */
+/** The maximum number of buffered events. Further events stay in the member's history until they are read. */
 const waitingEventsMax = 1_000;
-/** Members answer only watches that have caught up, and say nothing to the others: so the question is repeated. */
+/**
+ * The interval between progress requests. They are repeated because members ignore them until the watch has caught up.
+ */
 const askEveryMs = 100;
-/** With members that say too early that a watch has caught up, it has when nothing has come for so long. */
+/** If a member reports progress too early, progress is requested only after this long without events. */
 const quietMs = 1_000;
 
-/** Revisions from the first to the last one, both included. */
+/** An inclusive range of revisions. */
 export type Revisions = { readonly first: bigint; readonly last: bigint };
 
 /** One change of one key. */
 export type Change = WatchEvent<Uint8Array, Uint8Array>;
 
 /**
- * All changes of some revisions, the oldest first.
- * @param revisions the last one must be there already.
- * @throws ClientError "etcd/compacted", with `compactRevision`, when the first one is no longer there.
+ * Yields all changes in a range of revisions, oldest first.
+ * @param revisions the last revision must already exist.
+ * @throws ClientError "etcd/compacted", with `compactRevision`, if the first revision has been compacted.
  */
 export async function* readChanges(
   session: Session,
@@ -63,14 +67,14 @@ export async function* readChanges(
   }
 }
 
-/** Members before 3.4.25 and 3.5.8 say that a watch has caught up while its events are still on their way. */
+/** etcd before 3.4.25 and 3.5.8 can send a progress notification before the events that it covers. */
 async function saysItTooEarly(session: Session): Promise<boolean> {
   const { version } = await session.call(rpcs.status, {});
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   return major === 3 && (minor < 4 || (minor === 4 && patch < 25) || (minor === 5 && patch < 8));
 }
 
-/** A key that was not written at the same revision last, seen from two revisions. */
+/** A key whose `modRevision` differs between two revisions. A side is undefined if the key did not exist there. */
 export type Difference = {
   readonly key: Uint8Array;
   readonly from: KeyValue | undefined;
@@ -80,7 +84,7 @@ export type Difference = {
 /** The revisions that are compared. */
 export type Sides = { readonly from: bigint; readonly to: bigint };
 
-/** What differs between two revisions, with values and leases, in the order of the keys. @throws ClientError */
+/** Yields the keys that differ between two revisions, in key order, with values and leases. @throws ClientError */
 export async function* readDifferences(
   session: Session,
   subject: Subject,
@@ -111,7 +115,7 @@ async function* withValues(
   }
 }
 
-/** The same without values, and with some servers without leases. */
+/** Like `readDifferences`, but without values. Some servers also omit the leases. */
 async function* readDifferentKeys(
   session: Session,
   subject: Subject,

@@ -11,22 +11,22 @@ import {
 } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
 
-/** What is to become of one key, if nobody else has touched it. */
+/** A write to one key that takes effect only if the key has not been modified since it was read. */
 export type Step = {
   readonly key: Uint8Array;
-  /** Its last change so far; 0n: it is not there. */
+  /** The expected `modRevision` of the key, or 0n if it must not exist. */
   readonly modRevision: bigint;
-  /** Its lease so far; 0n: it has none. */
+  /** The key's current lease, or 0n if it has none. */
   readonly lease: bigint;
-  /** undefined: the key is deleted. */
+  /** The pair to write, or undefined to delete the key. */
   readonly put: KeyValue | undefined;
   /** A Kubernetes watch resumes after the revision of its last event, and would miss other changes of that revision. */
   readonly needsOwnRevision: boolean;
 };
 
 /**
- * Carries out steps in one transaction, each behind a comparison of its own.
- * @returns for each step whether it was done; the others have met a key that was changed.
+ * Executes the writes in one transaction, each in a nested transaction with its own comparison.
+ * @returns for each write whether it was applied. It is false if the key was modified concurrently.
  * @throws ClientError
  */
 export async function carryOut(session: Session, steps: readonly Step[], timeoutMs: number): Promise<boolean[]> {

@@ -4,7 +4,7 @@ import type { Session } from "../../connection/session.js";
 /** With more leases than this, one list of all leases replaces a request for each. */
 const singleRequestsMax = 8;
 
-/** Which leases are alive. */
+/** A cache of which leases are still alive. */
 export class LiveLeases {
   readonly #session: Session;
   readonly #timeoutMs: number;
@@ -16,7 +16,7 @@ export class LiveLeases {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Of a lease that was looked up. */
+  /** The lease must have been passed to `lookUp` or `refresh` before. */
   isAlive(lease: bigint): boolean {
     return this.#known.get(lease) ?? (typeof this.#listed === "object" && this.#listed.has(lease));
   }
@@ -28,7 +28,7 @@ export class LiveLeases {
     if (typeof this.#listed !== "object") await this.refresh([...unknown]);
   }
 
-  /** Asks for each lease, all at once, whatever is known of it. @throws ClientError */
+  /** Queries the leases concurrently, even if they are cached. @throws ClientError */
   async refresh(leases: readonly bigint[]): Promise<void> {
     const asked = [...new Set(leases)].filter((lease) => lease !== 0n);
     await Promise.all(

@@ -20,7 +20,7 @@ import { compactedFailure, newestRevision } from "./revisions.js";
 import { readSubject, type Subject } from "./subject.js";
 
 const limitMax = 100_000n;
-/** So much of each value is kept until the end is known. */
+/** The number of bytes of each value that are kept for printing. */
 const keptBytes = 1_024;
 const shownCharacters = 60;
 
@@ -52,7 +52,7 @@ The whole value at a revision: get <key> --rev=<revision>`,
     if (isReversed(moments, wanted)) {
       throw badArguments(`bad --rev ${context.flags.rev}: it ends before it begins`);
     }
-    // Nothing may have happened since a time; a revision that is yet to come is a mistake.
+    // There may be no revision after a given time, but an explicit future revision is an error.
     const asked = moments.first?.kind === "time" ? undefined : wanted.first;
     const newest = await newestRevision(session, subject, { revision: asked, timeoutMs });
     const last = wanted.last === undefined || wanted.last > newest ? newest : wanted.last;
@@ -69,7 +69,7 @@ The whole value at a revision: get <key> --rev=<revision>`,
   },
 });
 
-/** What is kept of a change until it is printed. */
+/** The part of a change that is kept for printing. `start` is the beginning of the value. */
 type Row = {
   readonly revision: bigint;
   readonly what: "created" | "changed" | "deleted";
@@ -78,7 +78,7 @@ type Row = {
   readonly start: Uint8Array;
 };
 
-/** The newest so many of the changes that come by, the oldest first. */
+/** A bounded buffer that keeps the newest `max` changes. They are added oldest first. */
 class Newest {
   readonly #max: number;
   #rows: Row[] = [];
@@ -93,11 +93,11 @@ class Newest {
 
   add(row: Row): void {
     this.#rows.push(row);
-    // Seldom, so that a long history does not move all rows for each new one.
+    // Trim only at twice the limit, so that the cost of copying is amortized.
     if (this.#rows.length >= 2 * this.#max) this.#rows = this.#rows.slice(-this.#max);
   }
 
-  /** @param rows the newest first; no more than there is room for. */
+  /** @param rows newest first. They must not exceed the remaining capacity. */
   addOlder(rows: readonly Row[]): void {
     this.#rows = [...rows.toReversed(), ...this.#rows];
   }
@@ -120,7 +120,10 @@ function readMoments(text: string, world: World): Wanted {
   return { first, last };
 }
 
-/** The revisions between two moments. What was the newest at a time was made before it, so it does not belong to what came after. */
+/**
+ * Converts the bounds to revisions. The revision that was current at a start time was written before it, so it is
+ * excluded.
+ */
 async function resolve(session: Session, { first, last }: Wanted, context: CommandContext<typeof flags>) {
   const from = first && (await revisionOf(session, first, context));
   const to = last && (await revisionOf(session, last, context));
@@ -128,7 +131,7 @@ async function resolve(session: Session, { first, last }: Wanted, context: Comma
   return { first: from !== undefined && isSpan ? from + 1n : from, last: to };
 }
 
-/** Between two times nothing may have happened: then there are no revisions, and that is no mistake. */
+/** Whether the range ends before it begins. A period without any revision is empty, but valid. */
 function isReversed(
   moments: Wanted,
   { first, last }: { first: bigint | undefined; last: bigint | undefined },
@@ -138,7 +141,9 @@ function isReversed(
   return first > (moments.first?.kind === "time" ? last + 1n : last);
 }
 
-/** Reads the history. @returns the revision up to which it was compacted; 0n if it is whole or begins where it was asked to. */
+/**
+ * Reads the changes into `history`. @returns the compaction revision if a compaction cut the history short, or else 0n.
+ */
 async function gather(
   history: Newest,
   options: {
@@ -178,11 +183,11 @@ function rowOfPut(
 ): Row {
   const { value, version, modRevision } = put;
   const what = version === 1n ? "created" : "changed";
-  // A copy: a part of the answer would keep all of it in memory.
+  // Copy the bytes, because a view would keep the whole response in memory.
   return { revision: modRevision, what, key, size: value.length, start: Uint8Array.from(value.subarray(0, keptBytes)) };
 }
 
-/** The last change of each key that was there when the history was compacted, the newest first. */
+/** Reads the last change of each key that existed at the compaction revision, newest first. */
 async function lastChanges(
   session: Session,
   subject: Subject,
@@ -209,7 +214,7 @@ function formsOf(rows: readonly Row[], { compacted, authors }: Findings): Forms 
     return [`${revision}`, ...by, what, readable(key), what === "deleted" ? "" : `${size} B`, value];
   });
   const header = ["revision", "time", "by", "what", "key", "size", "value"];
-  // Without anything known about times and authors, their columns are left out.
+  // Omit the time and author columns if no revision has that metadata.
   const columns = header
     .map((_name, column) => column)
     .filter((column) => authors.size > 0 || (column !== 1 && column !== 2));

@@ -7,19 +7,23 @@ import { parseInt64, ValueError } from "../../frame/go-values.js";
 import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
 
-/** A point of the history as people write it: a revision, or a time, for which the newest revision then stands. */
+/**
+ * A point in the history as the user gives it: a revision, or a time, which means the revision that was current then.
+ */
 export type Moment =
   | { readonly kind: "revision"; readonly revision: bigint }
   | { readonly kind: "time"; readonly text: string; readonly atMs: number };
 
-/** A time is refused when the clocks differ by more than this, and by more than this share of its age. */
+/**
+ * A time is rejected if the clock skew to the member exceeds both `skewMinMs` and the fraction `skewShare` of its age.
+ */
 const skewMinMs = 2_000;
 const skewShare = 0.01;
 
 const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /**
- * Reads 5, "2h ago" or 2026-12-18T10:00, which is local time unless it says otherwise.
+ * Parses 5, "2h ago" or 2026-12-18T10:00. A time without a zone is local time.
  * @param flag the flag that holds the text, for the error.
  * @throws CommandFailure, exit code 128
  */
@@ -29,7 +33,7 @@ export function parseMoment(flag: string, text: string, world: Pick<World, "now"
     return { kind: "time", text, atMs: world.now().getTime() - Number(amount) * (unitMs[unit] ?? 0) };
   }
   if (/^\d{4}-\d\d-\d\d(T\d|$)/.test(text)) {
-    // A date alone would be read as the beginning of that day in Greenwich.
+    // `Date.parse` would treat a date without a time as UTC.
     const atMs = Date.parse(text.includes("T") ? text : `${text}T00:00`);
     if (!Number.isNaN(atMs) && isCalendarDay(text.slice(0, 10))) return { kind: "time", text, atMs };
   }
@@ -48,8 +52,8 @@ function isCalendarDay(day: string): boolean {
 }
 
 /**
- * The revision of a moment. Times are known to Quorate only.
- * @throws CommandFailure when it is not known for certain; ClientError
+ * Resolves a point in the history to a revision. Only Quorate members can resolve a time.
+ * @throws CommandFailure if the revision cannot be determined reliably, or ClientError.
  */
 export async function revisionOf(
   session: Session,

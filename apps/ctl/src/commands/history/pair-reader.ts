@@ -35,7 +35,7 @@ export class PairReader {
     return undefined;
   }
 
-  /** @returns the pairs of the first lookups; of all, unless that exceeds a limit. */
+  /** @returns the pairs of all lookups, or of only the first ones if all would exceed a size limit. */
   async #readSome(lookups: readonly Lookup[]): Promise<KeyValue[]> {
     const success = lookups.map(
       (lookup): RequestOp => ({ request: { kind: "requestRange", value: RangeRequest.create(lookup) } }),

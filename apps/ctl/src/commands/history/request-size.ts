@@ -1,6 +1,6 @@
 import { ClientError } from "@quorate/client";
 
-/** Whether a request or its response exceeded a limit on size or operations: fewer keys may pass. */
+/** Whether a request or its response exceeded a limit on size or operations, so that a smaller batch may succeed. */
 export function isTooLarge(error: unknown): boolean {
   if (!(error instanceof ClientError)) return false;
   if (error.code === "etcd/resource-exhausted") return /larger than max/.test(error.message);

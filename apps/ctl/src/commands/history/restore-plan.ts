@@ -4,7 +4,7 @@ import type { Difference } from "./changes.js";
 import type { Step } from "./guarded-steps.js";
 import { isKubernetesObject } from "./kubernetes-object.js";
 
-/** The write that undoes a difference; undefined when the key was only written again as it was. */
+/** Returns the write that undoes a difference, or undefined if the value and the lease are unchanged. */
 export function stepFor(
   { key, from, to }: Difference,
   options: { readonly ignoresKubernetes: boolean },
@@ -19,9 +19,9 @@ function isSame(one: KeyValue, other: KeyValue): boolean {
 }
 
 /**
- * Why a step must not be carried out, if so. The existence of a key with a lease says that a client
- * holds a lock, leads or is registered. Deleting the key gives the lock to a second client, and
- * creating it again blocks all others in the name of a client that has released it.
+ * Returns the reason to skip a write, if there is one. A key with a lease means that a client holds a lock, is a leader
+ * or is registered. Deleting the key would give the lock to a second client, and recreating it would block all others
+ * on behalf of a client that has released it.
  */
 export function objectionTo(
   { lease, put }: Step,

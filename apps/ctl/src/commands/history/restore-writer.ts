@@ -6,7 +6,7 @@ import { isTooLarge } from "./request-size.js";
 import { leaseEnded, objectionTo } from "./restore-plan.js";
 import type { RestoreReport } from "./restore-report.js";
 
-/** Members take requests of 1.5 MiB by default. One value alone may need all of it. */
+/** The target size of a transaction. Members accept 1.5 MiB by default, which a single value may need in full. */
 const transactionBytes = 1024 * 1024;
 
 export type WriterOptions = {
@@ -18,13 +18,13 @@ export type WriterOptions = {
 
 type WriterParts = { readonly session: Session; readonly leases: LiveLeases; readonly report: RestoreReport };
 
-/** Gathers the steps of a restore into transactions, and reports what became of each. */
+/** Batches the writes of a restore into transactions, and reports the outcome for each key. */
 export class RestoreWriter {
   readonly #options: WriterOptions;
   readonly #parts: WriterParts;
-  /** Lowered when a member refuses a transaction for its size. */
+  /** Lowered when a member rejects a transaction for having too many operations. */
   #stepsMax: number;
-  /** Steps whose leases are looked up together. */
+  /** Writes whose leases have not been checked yet. They are looked up in one batch. */
   #unchecked: Step[] = [];
   #uncheckedBytes = 0;
   #steps: Step[] = [];
@@ -33,7 +33,7 @@ export class RestoreWriter {
   constructor(options: WriterOptions, parts: WriterParts) {
     this.#options = options;
     this.#parts = parts;
-    // Each key is a transaction inside of one, and members count both.
+    // Each write is a nested transaction, whose own operation counts against --max-txn-ops too.
     this.#stepsMax = options.operationsMax - 1;
   }
 
@@ -95,7 +95,10 @@ export class RestoreWriter {
     }
   }
 
-  /** Goes on after a transaction that was refused as a whole because of its size or of one lease. */
+  /**
+   * Retries after a transaction was rejected, by splitting it if it was too large, or without the keys whose lease has
+   * expired.
+   */
   async #recover(steps: readonly Step[], error: unknown): Promise<void> {
     const { leases, report } = this.#parts;
     if (isTooLarge(error)) return this.#split(steps, error as ClientError);

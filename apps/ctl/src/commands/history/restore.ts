@@ -85,7 +85,10 @@ appears: stop them before you restore objects that depend on each other.`,
   },
 });
 
-/** Names the cause, the state that the keys are in, and the ways out of it. */
+/**
+ * Builds the error for a restore that stopped early: its cause, whether keys were changed, and how to continue or undo
+ * it.
+ */
 function stoppedFailure(
   cause: ClientError | CommandFailure,
   { to, now, mayHaveWritten }: { readonly to: bigint; readonly now: bigint; readonly mayHaveWritten: boolean },

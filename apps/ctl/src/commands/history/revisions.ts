@@ -5,9 +5,9 @@ import { ExitCode } from "../../exit-codes.js";
 import type { Subject } from "./subject.js";
 
 /**
- * Makes sure that a revision can be read, and finds out which is the newest one.
- * @param revision undefined: the newest one.
- * @throws CommandFailure that names the oldest or the newest revision, when this one is older or newer; ClientError
+ * Returns the current revision, after checking that `revision` can be read.
+ * @param revision if undefined, nothing is checked.
+ * @throws CommandFailure if `revision` is compacted or in the future, or ClientError.
  */
 export async function newestRevision(
   session: Session,
@@ -32,20 +32,23 @@ export async function newestRevision(
   return newest;
 }
 
-/** What is said about a revision that can no longer be read. @param oldest undefined: nobody has said which one is. */
+/** The error for a compacted revision. @param oldest the oldest available revision, if it is known. */
 export function compactedFailure(revision: bigint, oldest: bigint | undefined): CommandFailure {
   const left = oldest === undefined ? "" : `: the oldest one that is left is ${oldest}`;
   return new CommandFailure(ExitCode.Error, `revision ${revision} has been compacted away${left}`);
 }
 
-/** Only a watch that begins too early is told where the history begins. To be called when something has been compacted. */
+/**
+ * Finds the compaction revision by watching from revision 1, because only a watch error reports it. Call it only if the
+ * history has been compacted.
+ */
 async function oldestRevision(session: Session, { target }: Subject): Promise<bigint | undefined> {
   const options = { startRevision: 1n, timeoutMs: session.patienceMs };
   try {
     for await (const _batch of session.client.bytes.watch(target, options).batches()) break;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return error.compactRevision; // any other error is one of this question alone, which is not worth failing for
+    return error.compactRevision; // Other errors are ignored, because the result only improves an error message.
   }
   return undefined;
 }

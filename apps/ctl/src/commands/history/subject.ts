@@ -3,10 +3,10 @@ import { argumentBytes } from "../../frame/argument-bytes.js";
 import { readRange, type WireRange } from "../key-range.js";
 import { badArguments } from "../message-forms.js";
 
-/** The keys whose past is asked for. */
+/** The key or prefix whose history a command reads. */
 export type Subject = {
   readonly range: WireRange;
-  /** The same for watches. */
+  /** The same keys, in the form that the client's `watch` takes. */
   readonly target: Uint8Array | Span<Uint8Array>;
 };
 

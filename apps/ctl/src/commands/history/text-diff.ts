@@ -3,12 +3,12 @@ import { isUtf8 } from "node:buffer";
 import { structuredPatch } from "diff";
 import { readable } from "../../output/readable.js";
 
-/** Texts that have more than this in which they differ are shown as if they were no text: the search takes the square of it. */
+/** Texts with more edits than this are treated as binary, because the cost of the diff is quadratic in the edits. */
 const editsMax = 5_000;
 
 /**
- * What differs between two values, as lines of a unified diff. What is no text stands there with its size and hash.
- * @param from undefined: the key was not there.
+ * Returns the lines of a unified diff of two values. Binary values are shown by size and hash.
+ * @param from undefined if the key did not exist.
  */
 export function diffValues(from: Uint8Array | undefined, to: Uint8Array | undefined): readonly string[] {
   const hunks = isText(from) && isText(to) ? diffTexts(textOf(from), textOf(to)) : undefined;
@@ -21,12 +21,12 @@ export function diffValues(from: Uint8Array | undefined, to: Uint8Array | undefi
 }
 
 function diffTexts(from: string, to: string): string[] | undefined {
-  // Values seldom end with a line end. That is worth a line only where one does and the other does not.
+  // Values seldom end with a line break, so show "No newline at end of file" only if the two sides differ in that.
   const isBare = !from.endsWith("\n") && !to.endsWith("\n");
   const [left, right] = isBare ? [ended(from), ended(to)] : [from, to];
   const patch = structuredPatch("", "", left, right, undefined, undefined, { context: 3, maxEditLength: editsMax });
   return patch?.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
-    // As diff and patch have it, a side without lines stands before the first one.
+    // As in diff and patch, an empty side starts at line 0.
     `@@ -${oldLines === 0 ? 0 : oldStart},${oldLines} +${newLines === 0 ? 0 : newStart},${newLines} @@`,
     ...lines.map((line) => readable(Buffer.from(line), { hasTabs: true })),
   ]);

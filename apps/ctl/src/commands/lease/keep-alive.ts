@@ -13,8 +13,8 @@ import { badArguments, fieldsBelowHeader } from "../message-forms.js";
 import { leaseField, leaseForms } from "./lease-forms.js";
 
 /**
- * The stream of renewals, used for one question and its answer. To renew twice does no harm, hence "read": it is repeated until
- * somebody answers.
+ * The LeaseKeepAlive stream, used for a single request and response. A renewal is idempotent, so it is declared as a
+ * read, which the client retries until a member responds.
  */
 const renewOnce: Rpc<LeaseKeepAliveRequest, LeaseKeepAliveResponse> = {
   path: "/etcdserverpb.Lease/LeaseKeepAlive",
@@ -22,7 +22,7 @@ const renewOnce: Rpc<LeaseKeepAliveRequest, LeaseKeepAliveResponse> = {
   answer: LeaseKeepAliveResponse,
   effect: "read",
 };
-/** Renewals per lifetime of a lease. */
+/** The number of renewals in each TTL period. */
 const renewalsPerTtl = 3;
 const attemptMinMs = 1_000;
 const retryAfterMs = 50;
@@ -47,13 +47,13 @@ export const leaseKeepAlive = defineCommand({
     if (context.globals["write-out"] === "simple") {
       context.printText((page) => page.line(`lease ${hexId(id)} expired or revoked.`));
     }
-    // For a lease that was never there, etcdctl's exit code 0 is kept.
+    // If the lease never existed, exit with 0 as etcdctl does.
     if (hasRenewed) throw new CommandFailure(ExitCode.Error, `lease ${hexId(id)} is lost`);
     return undefined;
   },
 });
 
-/** @param timeoutMs undefined for the first renewal: nobody knows yet how long the lease lives. */
+/** @param timeoutMs undefined for the first renewal, when the TTL is not known yet. */
 function renew(session: Session, ID: bigint, timeoutMs: number | undefined): Promise<LeaseKeepAliveResponse> {
   return session.client.call(renewOnce, { ID }, { timeoutMs }).catch((error: unknown) => {
     throw timeoutMs === undefined ? session.explained(error) : error;
@@ -69,13 +69,13 @@ async function renewAndFind(session: Session, id: bigint): Promise<LeaseKeepAliv
   throw new CommandFailure(ExitCode.BadConnection, "etcdserver: requested lease not found");
 }
 
-/** Each renewal that is confirmed, until the lease is gone, or has to be since nobody confirmed one in its time. */
+/** Yields each confirmed renewal. Ends when the lease is gone, or when its TTL has passed without a confirmation. */
 async function* renewals(session: Session, id: bigint, world: World): AsyncGenerator<LeaseKeepAliveResponse, void> {
   const { clock } = world;
   let alive: { readonly untilMs: number; readonly ttlMs: number } | undefined;
   for (;;) {
     const sentMs = clock.nowMs();
-    // Each attempt leaves time for another one: the next endpoint may answer where this one is silent.
+    // Leave time for a further attempt, because another endpoint may respond if this one does not.
     const timeoutMs = alive && Math.max(attemptMinMs, Math.min(alive.untilMs - sentMs, alive.ttlMs / renewalsPerTtl));
     let answer: LeaseKeepAliveResponse;
     try {
@@ -85,7 +85,7 @@ async function* renewals(session: Session, id: bigint, world: World): AsyncGener
       if ((error.code !== "client/deadline" && error.code !== "etcd/deadline-exceeded") || alive === undefined) {
         throw new CommandFailure(ExitCode.BadConnection, errorText(error), { cause: error });
       }
-      // Nobody answered while the lease certainly lived: by now it may be gone, and that is all that is known.
+      // No renewal was confirmed within the TTL, so the lease may have expired.
       if (clock.nowMs() >= alive.untilMs) return;
       await new Promise<void>((resolve) => clock.after(retryAfterMs, resolve));
       continue;

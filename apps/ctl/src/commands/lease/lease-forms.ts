@@ -7,7 +7,10 @@ import type { Forms, PrintOptions } from "../../output/forms.js";
 import { type JsonValue, messageJson } from "../../output/json.js";
 import { hexId } from "../../output/pairs.js";
 
-/** The json and protobuf forms that leases have: header and answer in one object, and the header alone. */
+/**
+ * The JSON and protobuf output of lease commands. JSON merges the header and the result, and protobuf has only the
+ * header.
+ */
 export function leaseForms(
   header: ResponseHeader | undefined,
   own: Readonly<Record<string, JsonValue>>,
@@ -18,18 +21,18 @@ export function leaseForms(
   };
 }
 
-/** An id as the fields form shows it. */
+/** Formats a lease ID for `-w fields`. */
 export function leaseField(id: bigint, { isHex }: PrintOptions): string {
   return isHex ? hexId(id) : id.toString();
 }
 
-/** How commands about leases end that put the failure into a sentence of their own: `failed to grant lease (…)`. */
+/** Prefixes a client error with the operation that failed, as in `failed to grant lease (…)`. */
 export function leaseFailure(error: unknown, what: string): unknown {
   if (!(error instanceof ClientError) || isLoginFailure(error)) return error;
   return new CommandFailure(ExitCode.Error, `${what} (${errorText(error)})`, { cause: error });
 }
 
-/** How questions about leases end when they fail: as if there were no connection. */
+/** Gives a failed lease query the exit code of a connection failure. */
 export function leaseQuestionFailure(error: unknown): unknown {
   if (!(error instanceof ClientError)) return error;
   return new CommandFailure(ExitCode.BadConnection, errorText(error), { cause: error });

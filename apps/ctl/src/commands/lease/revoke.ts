@@ -24,7 +24,7 @@ export const leaseRevoke = defineCommand({
     });
     return {
       ...doneForms(LeaseRevokeResponse, answer, `lease ${hexId(ID)} revoked`),
-      // etcdctl does not know how to encode this one answer.
+      // etcdctl cannot encode this response, and fails with the same message.
       protobuf() {
         throw new CommandFailure(ExitCode.BadFeature, "marshal unsupported for type clientv3.LeaseRevokeResponse");
       },

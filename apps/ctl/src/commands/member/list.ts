@@ -15,7 +15,7 @@ The items in it are ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.`,
     const { timeoutMs } = context;
     const { consistency } = context.flags;
     if (consistency !== "l" && consistency !== "s") {
-      // etcdctl names the default, whatever was given.
+      // etcdctl's message shows the default instead of the given value.
       throw new CommandFailure(ExitCode.BadFeature, 'unknown consistency flag "l"');
     }
     const session = await context.connect();

@@ -1,6 +1,8 @@
 import type { ResponseHeader } from "@quorate/proto";
 
-/** "Member <id> removed from cluster <id>", ids in hexadecimal and at least sixteen wide. */
+/**
+ * Formats a line such as "Member <id> removed from cluster <id>", with hexadecimal IDs padded to sixteen characters.
+ */
 export function memberSentence(id: bigint, happened: string, header: ResponseHeader | undefined): string {
   return `Member ${wide(id)} ${happened} cluster ${wide(header?.clusterId ?? 0n)}`;
 }

@@ -3,8 +3,8 @@ import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 
 /**
- * Checks the URLs of a member before anybody is asked, as etcd's client does.
- * @param list with the blanks, quotes and empty places that variables and environment files leave.
+ * Validates a member's peer URLs before a request is sent, as etcd's client does.
+ * @param list comma-separated. Spaces, quotes and empty items, which environment files often leave, are tolerated.
  * @returns the URLs, at least one.
  * @throws CommandFailure, exit code 1
  */

@@ -4,7 +4,7 @@ import { defineCommand } from "../../frame/command.js";
 import { badArguments, messageForms, parseMemberId } from "../message-forms.js";
 import { memberSentence } from "./member-sentence.js";
 
-/** The only argument of commands about one member. @throws CommandFailure, exit code 128 */
+/** Parses the member ID, which must be the only argument. @throws CommandFailure, exit code 128 */
 export function readMemberId(args: readonly string[]): bigint {
   const [text = ""] = args;
   if (args.length !== 1) throw badArguments("member ID is not provided");

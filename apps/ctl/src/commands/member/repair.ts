@@ -14,7 +14,7 @@ import { repairingEndpoints } from "../repairing-endpoints.js";
 import { readMemberId } from "./remove.js";
 
 const pollMs = 200;
-/** The command gives up when it has heard nothing of the repair for so long. */
+/** The command fails if it gets no status of the repair for this long. */
 const silenceMs = 60_000;
 
 export const memberRepair = defineCommand({
@@ -38,7 +38,8 @@ and disarms its CORRUPT alarm. The member keeps its ID and its WAL, and is unava
       throw new CommandFailure(ExitCode.Error, "no other member has provided a copy; see the member's log");
     const { alarms } = await session.call(rpcs.alarmList, { action: AlarmAction.GET });
     for (const { memberID, alarm } of alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT)) {
-      // Without a majority the alarm names no member. Two members are equal now; more may still differ.
+      // If no majority agreed on a hash, the alarm has member ID 0. The repair makes two members equal, but more may
+      // still differ.
       if (memberID === memberId || (memberID === 0n && after.members.length === 2)) {
         await session.call(rpcs.alarm, { action: AlarmAction.DEACTIVATE, memberID, alarm }, { retryWrites: "always" });
       } else if (memberID === 0n) {

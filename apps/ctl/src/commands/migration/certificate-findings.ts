@@ -7,7 +7,7 @@ const ports = [
   { urls: "clientURLs", own: "--cert-file", authorities: "--trusted-ca-file" },
 ] as const;
 
-/** Looks at the certificates that the members present for what Quorate refuses. A cluster without TLS has no finding. */
+/** Checks the members' certificates for properties that Quorate rejects. A cluster without TLS has no findings. */
 export async function certificateFindings(survey: Survey): Promise<Finding[]> {
   const places = [...survey.reached, ...survey.unreached].flatMap((one) =>
     ports.flatMap(({ urls, own, authorities }) =>

@@ -61,7 +61,7 @@ Without that comparison, the command does not call the migration safe.`,
   },
 });
 
-/** @returns the conclusion of a check that has found no obstacle, unless it has compared all members' data. */
+/** @returns the caveat to print if no obstacle was found, or undefined if the data of all members was compared. */
 function findUnverified({ reached }: Survey, { compare }: Readonly<{ compare: boolean }>): string | undefined {
   const found = "No obstacle was found, but";
   if (!compare) return `${found} the members' data has not been compared. Add --compare before the first swap.`;

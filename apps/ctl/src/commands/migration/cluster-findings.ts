@@ -12,7 +12,10 @@ type Verdict = readonly [result: Finding["result"], message: string];
 /** How clients authenticate. The token type is known only from a token. */
 export type Authentication = Readonly<{ isEnabled: boolean; tokenType: "simple" | "jwt" | "unknown" }>;
 
-/** What follows from the members' state. Apart from a login and the lists of users and roles, none of the requests enters the log. */
+/**
+ * Checks the members' state. Only the login and the user and role lists go through the Raft log. A "swap" in the
+ * messages is the replacement of one etcd member by a Quorate member.
+ */
 export async function clusterFindings(
   survey: Survey,
   authentication: Authentication,
@@ -31,7 +34,10 @@ export async function clusterFindings(
   ];
 }
 
-/** Tries a login. AuthStatus would enter the log, where it is fatal to members before 3.4.31. */
+/**
+ * Detects authentication by trying a login. AuthStatus would go through the Raft log, where it crashes etcd before
+ * 3.4.31.
+ */
 export async function findAuthentication({ session, timeoutMs }: Survey): Promise<Authentication> {
   const { credentials } = session;
   const login = credentials !== undefined && "user" in credentials ? credentials : { user: "", password: "" };
@@ -91,7 +97,10 @@ function tokens({ isEnabled, tokenType }: Authentication): Verdict {
   return ["note", `Enabled. The token type shows only with --user. With JWT, ${advice}`];
 }
 
-/** HashKV does not cover users and roles. Asks twice, since a change may be under way. */
+/**
+ * Compares the auth revisions, because HashKV does not cover users and roles. A mismatch is checked twice, since a
+ * change may be in progress.
+ */
 async function authRevisions(survey: Survey): Promise<Verdict[]> {
   const read = async (one: Reached): Promise<string[][]> => {
     const revision = /^etcd_debugging_auth_revision (\S+)$/m.exec((await survey.page(one, "/metrics")) ?? "")?.[1];

@@ -6,10 +6,10 @@ import { nameOf, orFailure, type Reached, type Survey } from "./survey.js";
 
 /** Hashing a large database takes minutes. */
 const hashMs = 300_000;
-/** About what a cloud volume delivers when the database is not in the page cache. */
+/** The approximate throughput of a cloud volume, for a database that is not in the page cache. */
 const scannedBytesPerSecond = 100_000_000;
 
-/** The client repeats a read after some failures, but never a write. */
+/** HashKV declared as a write, so that the client does not retry it as it would a read. */
 const hashKvOnce = { ...rpcs.hashKv, effect: "write" } as const;
 
 export const compareFlag = {
@@ -25,7 +25,7 @@ export type Hashes =
   | Readonly<{ revision: bigint; hashes: ReadonlyMap<Reached, number> }>
   | Readonly<{ reason: string }>;
 
-/** What a comparison of all data costs the cluster's clients, as sentences. */
+/** Describes to the user how a comparison of all data affects the cluster's clients. */
 export function costOfComparison({ reached, unreached }: Survey): string {
   const etcd = reached.filter(({ runs }) => runs === "etcd");
   const bytes = Math.max(0, ...(etcd.length > 0 ? etcd : reached).map(({ status }) => Number(status.dbSizeInUse)));

@@ -13,6 +13,6 @@ export type Finding = Readonly<{
     | "behaviour";
   result: "ok" | "note" | "warning" | "unsafe";
   message: string;
-  /** The etcd release that ends the finding. */
+  /** The etcd release to which an upgrade resolves the finding. */
   upgrade?: string;
 }>;

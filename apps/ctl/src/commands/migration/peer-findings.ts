@@ -1,7 +1,7 @@
 import type { Finding } from "./finding.js";
 import { nameOf, type Reached, type Survey } from "./survey.js";
 
-/** Go's server has a response of its own to this request, which no proxy forwards. */
+/** Go's HTTP server gives a distinctive error for a request without a Host header. No proxy forwards such a request. */
 const withoutHost = "GET /version HTTP/1.1\r\n\r\n";
 const http2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 const settingsFrame = "\x04";
@@ -48,7 +48,7 @@ async function generatedCertificateFinding(survey: Survey, one: Reached): Promis
   const [url] = peerURLs;
   if (one.runs !== "etcd" || url === undefined || !peerURLs.every((each) => /^(?:https|unixs):/i.test(each)))
     return undefined;
-  // The check of the certificates reports a failure.
+  // `certificateFindings` reports a failed handshake.
   const [certificate] = await survey.certificatesAt(url).catch(() => []);
   if (certificate?.subject !== "O=etcd" || certificate.issuer !== "O=etcd") return undefined;
   const line = /^"cmdline": (.*)$/m.exec((await survey.page(one, "/debug/vars")) ?? "")?.[1] ?? "";

@@ -2,7 +2,10 @@ import { conversionGrowthMax, formatGoBytes, quotaForConverted } from "@quorate/
 import type { Finding } from "./finding.js";
 import { nameOf, type Reached, type Survey } from "./survey.js";
 
-/** Whether the data fits into the etcd members' quota once it is converted, however much it grows. */
+/**
+ * Checks that the data fits into the etcd members' quota after conversion to Quorate's format, at the worst-case
+ * growth.
+ */
 export async function quotaFinding(survey: Survey): Promise<Finding> {
   const finding = (result: Finding["result"], message: string): Finding => ({ check: "quota", result, message });
   let verdict = finding("ok", "The converted data fits.");

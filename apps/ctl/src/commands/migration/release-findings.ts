@@ -13,7 +13,7 @@ const needingAuthentication: readonly EtcdDifference[] = [
   etcdDifference.tokenIndex,
 ];
 
-/** What follows from the releases that the etcd members run. */
+/** Checks the members' etcd releases for known bugs, and for requests that they apply differently from Quorate. */
 export function releaseFindings(releases: readonly string[], clusterVersion: string, hasAuth: boolean): Finding[] {
   const sorted = [...new Set(releases)].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
   const newest = sorted.at(-1);

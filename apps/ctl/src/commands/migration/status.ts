@@ -24,7 +24,10 @@ import {
   surveyCluster,
 } from "./survey.js";
 
-/** The member limits the time of each scan itself. Those of a large database take many minutes. */
+/**
+ * The default timeout of a comparison. Scanning a large database takes many minutes, and the member limits each scan
+ * itself.
+ */
 const comparisonMs = 3_600_000;
 
 const phases: Record<number, string> = { [Phase.MIGRATING]: "migrating", [Phase.FINISHED]: "finished" };
@@ -116,7 +119,7 @@ function comparisonTimeoutOf(context: CommandContext<FlagTable>): number {
   return isGiven ? context.timeoutMs : comparisonMs;
 }
 
-/** The sentence about the data that has not been compared. Members of 0.5.0 do not state a time. */
+/** Describes which data has not been compared, and since when. Quorate 0.5.0 reports no time. */
 function uncheckedText({ members, hashRevision, uncheckedSince }: MigrationStatusResponse): string {
   const since = uncheckedSince === 0n ? "" : ` since ${timeText(uncheckedSince)}`;
   const names = members.filter(({ hash }) => hash === Hash.UNCHECKED).map(({ ID, name }) => name || ID.toString(16));
@@ -130,7 +133,7 @@ function timeText(seconds: bigint): string {
   return new Date(Number(seconds) * 1000).toISOString().replace(".000", "");
 }
 
-/** @param hint how to get a comparison; undefined if one was requested. */
+/** @param hint tells the user how to request a comparison. Undefined if one was requested. */
 function formsOf(status: MigrationStatusResponse, phase: string, hint: string | undefined): Forms {
   const members = status.members.map(({ ID, name, kind, version, isLeader, isLearner, hash }) => ({
     id: ID.toString(16),

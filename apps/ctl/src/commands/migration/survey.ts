@@ -13,19 +13,19 @@ import type { HttpPage } from "../../world.js";
 /** A member that responded. */
 export type Reached = Readonly<{ member: Member; endpoint: string; runs: "etcd" | "quorate"; status: StatusResponse }>;
 
-/** The members of a cluster, each asked directly. */
+/** The result of contacting each member of a cluster directly, with helpers for further requests. */
 export type Survey = Readonly<{
   session: Session;
   timeoutMs: number;
   reached: readonly Reached[];
   unreached: readonly Readonly<{ member: Member; reason: string }>[];
-  /** An HTTP page of a member; undefined unless it is served. */
+  /** The body of an HTTP GET to a member, or undefined if the request fails. */
   page(member: Reached, path: string): Promise<string | undefined>;
-  /** The same with its headers, within a time limit. */
+  /** Like `page`, but with the response headers and an optional timeout. */
   fetch(member: Reached, path: string, timeoutMs?: number): Promise<HttpPage | undefined>;
   /** The certificates that are presented at a URL. @throws Error if the handshake fails. */
   certificatesAt(url: string): Promise<readonly X509Certificate[]>;
-  /** The first bytes with which a URL responds to these; empty without a response. */
+  /** Sends raw bytes to a URL. Returns the first bytes of the response, or "" if there is none. */
   exchange(url: string, protocol: "h2" | "http/1.1", text: string): Promise<string>;
 }>;
 
@@ -70,12 +70,12 @@ export async function surveyCluster(context: CommandContext<FlagTable>, session:
   return { session, timeoutMs, reached, unreached, page, fetch, certificatesAt, exchange };
 }
 
-/** Whether this is how etcd responds to a request of Quorate's own. */
+/** Whether a Quorate-only request failed as Unimplemented, which identifies an etcd member. */
 export function isEtcdResponse(outcome: unknown): boolean {
   return outcome instanceof ClientError && outcome.status === StatusCode.Unimplemented;
 }
 
-/** A failed request as a value. Missing or wrong credentials still end the command. */
+/** Returns the error of a failed request instead of throwing it. Missing or wrong credentials still end the command. */
 export async function orFailure<T>(request: Promise<T>): Promise<T | ClientError> {
   try {
     return await request;
@@ -91,7 +91,7 @@ export function nameOf({ member }: { readonly member: Member }): string {
   return member.name === "" ? member.ID.toString(16) : member.name;
 }
 
-/** The cluster version by the first member that tells it; empty if none does. */
+/** The cluster version from the first member that reports one, or "" if none does. */
 export async function clusterVersionOf(survey: Survey): Promise<string> {
   for (const member of survey.reached) {
     const version = /"etcdcluster":"(\d[^"]*)"/.exec((await survey.page(member, "/version")) ?? "")?.[1];

@@ -3,7 +3,7 @@ import type { Reached, Survey } from "./survey.js";
 
 /** etcd keeps this many events of the v2 store for watches. */
 const historyEvents = 1000;
-/** An event of the history is sent at once. A watch that stays silent has reached its end. */
+/** A watch returns a past event immediately, so this timeout indicates the end of the event history. */
 const eventMs = 2000;
 const fallback = "Quorate refuses to take over a store that has any.";
 

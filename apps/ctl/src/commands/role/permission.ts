@@ -54,7 +54,7 @@ export const roleRevokePermission = defineCommand({
   },
 });
 
-/** "Permission of key k", "Permission of range [k, e)": the key as it was written. */
+/** Formats "Permission of key k" or "Permission of range [k, e)", with the key as the user typed it. */
 function revoked(key: string, rangeEnd: Uint8Array): Uint8Array {
   const page = new Page();
   if (rangeEnd.length === 0) return page.text("Permission of key ").bytes(argumentBytes(key)).toBytes();
@@ -69,7 +69,7 @@ function readType(text: string): number {
   return type;
 }
 
-/** Keys of a permission. An empty one is the first key of all; with a flag it means every key. */
+/** The key range of a permission. An empty key means the smallest key, or all keys with --prefix or --from-key. */
 function readPermissionRange(keys: readonly string[], flags: FlagValues<typeof rangeFlags>): WireRange {
   const [first = "", end] = keys;
   const { prefix, "from-key": fromKey } = flags;

@@ -4,14 +4,14 @@ import type { Forms } from "../../output/forms.js";
 import type { Page } from "../../output/page.js";
 import { fieldsBelowHeader, messageForms } from "../message-forms.js";
 
-/** What the role root may do without being granted it. Members before 3.5 do not say so themselves. */
+/** The implicit permission of the root role. etcd before 3.5 does not include it in its response. */
 const everything: Permission = {
   permType: Permission_Type.READWRITE,
   key: new Uint8Array(),
   rangeEnd: Uint8Array.of(0),
 };
 
-/** The forms of a role and its permissions. */
+/** The output formats of a role and its permissions. */
 export function roleForms(role: string, answer: AuthRoleGetResponse): Forms {
   const shown = role === "root" && answer.perm.length === 0 ? [everything] : answer.perm;
   const granting = (type: number) =>
@@ -25,7 +25,7 @@ export function roleForms(role: string, answer: AuthRoleGetResponse): Forms {
     },
     fields: fieldsBelowHeader(answer.header, (page) => {
       for (const { permType, key, rangeEnd } of answer.perm) {
-        // Two blanks: so etcdctl prints this one.
+        // etcdctl prints two spaces after this colon.
         page
           .line(`"PermType" :  ${typeName(permType)}`)
           .quotedField("Key", key)
@@ -45,7 +45,7 @@ function printPermission(page: Page, { key, rangeEnd }: Permission): void {
   page.line();
 }
 
-/** Whether a range has no end: one zero byte says so. */
+/** Whether a range is unbounded, which etcd encodes as a range end of one zero byte. */
 export function isOpen(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }

@@ -3,8 +3,8 @@ import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
 
 /**
- * The password that a user is to have: asked twice on the terminal, or a line of standard input.
- * @throws CommandFailure, exit code 128, as `checkedPassword` or when the answers differ.
+ * Reads a user's new password, by prompting twice or from one line of standard input.
+ * @throws CommandFailure, exit code 128, if `checkedPassword` rejects it or the two inputs differ.
  */
 export async function readPassword(
   user: string,
@@ -21,7 +21,7 @@ export async function readPassword(
 /** @throws CommandFailure, exit code 128, for a new password that is missing or cannot be stored as it was given. */
 export function checkedPassword(password: string): string {
   if (password.trim() === "") throw badArguments("empty password");
-  // Where the bytes of an argument cannot be read, Node has replaced those that are not UTF-8. NUL suggests UTF-16.
+  // U+FFFD means that Node has replaced invalid UTF-8 whose original bytes were unavailable. NUL suggests UTF-16.
   if (!password.isWellFormed() || /[\ufffd\0]/.test(password)) throw badArguments("the password is not UTF-8 text");
   return password;
 }

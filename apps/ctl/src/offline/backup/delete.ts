@@ -3,6 +3,7 @@ import { badArguments } from "../../commands/message-forms.js";
 import { defineCommand } from "../../frame/command.js";
 import { archiveFlags, withArchive } from "./open-archive.js";
 
+/** A timeline is one continuous history of a cluster in a backup archive. A restore, for example, starts a new one. */
 export const deleteCommand = defineCommand({
   name: "delete",
   usage: "<url>",

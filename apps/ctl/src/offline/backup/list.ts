@@ -1,3 +1,5 @@
+// A backup archive holds timelines, each of which is one continuous history of a cluster. A timeline consists of bases
+// (full copies of the database) and segments of the Raft log. A range is a span that can be restored without a gap.
 import {
   allRanges,
   defaultTimeline,

@@ -53,7 +53,7 @@ export async function withArchive<T>(
   const { signal } = interrupt;
   const release = world.onInterrupt(() => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted")));
   const confirm = async (): Promise<void> => {
-    // Signals are delivered between two turns of the event loop.
+    // Signal handlers run between event loop iterations, so let a whole iteration pass.
     await setImmediate();
     await setImmediate();
     signal.throwIfAborted();
@@ -82,7 +82,7 @@ export async function withArchive<T>(
   }
 }
 
-/** The server's state machine is loaded only by the commands that replay. */
+/** Loads the server's state machine lazily, because only the commands that replay the log need it. */
 export const loadReplica = async () => (await import("@quorate/state-machine/replay")).openReplica;
 
 export const timeText = ({ timeMs }: Pick<Mark, "timeMs">): string => new Date(timeMs).toISOString();

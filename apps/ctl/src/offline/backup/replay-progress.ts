@@ -22,7 +22,7 @@ export class StepProgress {
     this.#terminal = new Progress(world);
   }
 
-  /** @param share of the whole work, from 0 to 1. It adds a bar. */
+  /** @param share the completed fraction of the work, from 0 to 1. If it is given, a progress bar is shown. */
   readonly replayed = (progress: ReplayProgress, share?: number): void => {
     const text =
       progress.kind === "base"

@@ -1,3 +1,5 @@
+// Point-in-time restore from a backup archive. A timeline is one continuous history of a cluster. The restore takes one
+// of its bases (a full copy of the database) and replays the archived Raft log up to the requested point.
 import {
   describeMark,
   type Mark,
@@ -97,7 +99,7 @@ async function restorePlan(
       },
     );
     reached = point.reached;
-    // This admits the new cluster to the same archive, whatever its ID.
+    // Recording the source cluster lets the new cluster write to the same archive, even with another cluster ID.
     if (isMember)
       changeBuckets(point.path, [
         { bucket: "cluster", key: restoredFromKey, value: Buffer.from(plan.timeline.cluster) },
@@ -149,7 +151,7 @@ function report(
   const { timeline, target } = plan;
   const point = [
     `--timeline=${timelineNameOf(plan)}`,
-    // A revision may lie inside an entry, and only an index tells apart states of one revision.
+    // One entry can create several revisions, and several entries can share one, so neither flag can replace the other.
     target.kind === "revision" ? `--to-revision=${target.value}` : `--to-index=${reached.index}`,
     ...(made.memberFlags ?? []),
   ].join(" ");

@@ -17,7 +17,7 @@ export const revisionFlags = {
 
 type Context = Pick<CommandContext<typeof revisionFlags>, "flags" | "isGiven"> & Readonly<{ flags: MemberFlags }>;
 
-/** How a restored member's revision is chosen. `flags` give the other members the same one. */
+/** Chooses the revision of a restored member. `flags` are the arguments that give other members the same revision. */
 export type RevisionRule = Readonly<{ bumpFrom(revision: number): number; flags: readonly string[] }>;
 
 /** @throws CommandFailure, also from `bumpFrom`. */

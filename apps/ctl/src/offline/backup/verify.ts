@@ -1,3 +1,5 @@
+// A backup archive holds timelines, each of which is one continuous history of a cluster. A timeline consists of bases
+// (full copies of the database) and segments of the Raft log.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,9 +1,9 @@
 import { writeSync } from "node:fs";
 import type { Duplex } from "node:stream";
 
-// Reads and writes that go past Node's streams, which take longer for a short message than the
-// system does. Both look for parts of a socket that Node does not promise, and use the stream where
-// those are missing (docs/decisions/0002-own-http2-engine.md).
+// Socket reads and writes that bypass Node's streams, because for a short message the stream costs more than the system
+// call. Both rely on undocumented internals of `net.Socket`, and fall back to the stream if those are missing
+// (docs/decisions/0002-own-http2-engine.md).
 
 type Handle = { readonly fd?: number; useUserBuffer?: (buffer: Uint8Array) => void };
 type NodeSocket = Duplex & { readonly _handle?: Handle | null; readonly encrypted?: boolean };
@@ -11,15 +11,15 @@ type NodeSocket = Duplex & { readonly _handle?: Handle | null; readonly encrypte
 const readBytes = 65_536;
 
 /**
- * All sockets of a thread read into the same memory. TLS has its own, since it may hand over what
- * it has decrypted while a plain read is still being parsed.
+ * Read buffers that all sockets of a thread share. TLS sockets have a separate one, because they may deliver decrypted
+ * data while a plaintext read is still being parsed.
  */
 const landings: { plain?: Buffer; secure?: Buffer } = {};
 
 /**
- * Hands over all that a socket reads from now on, beginning with what its stream holds already.
+ * Passes all further input of a socket to `receive`, beginning with the data that its stream has buffered.
  * This is Node's option `onread`, which cannot be given for a socket that a server has accepted.
- * @param receive must not keep a chunk of 64 KiB: its memory is used again.
+ * @param receive must not retain a chunk of exactly 64 KiB, which is the shared read buffer. Shorter ones are copies.
  */
 export function readBare(socket: NodeSocket, receive: (chunk: Buffer) => void): void {
   socket.on("data", receive);
@@ -44,7 +44,7 @@ export function readBare(socket: NodeSocket, receive: (chunk: Buffer) => void): 
   handle.useUserBuffer(landing);
 }
 
-/** Gives bytes to the system at once, where a socket is plain and nothing waits in its stream. */
+/** Writes directly to the file descriptor, if the socket is not TLS and its stream has no buffered output. */
 export class BareWriter {
   readonly #socket: NodeSocket;
   readonly #descriptor: number;
@@ -57,14 +57,14 @@ export class BareWriter {
     this.#descriptor = isPlain ? (handle.fd ?? -1) : -1;
   }
 
-  /** @returns how many of the first `length` bytes the system has taken. The rest is for the stream. */
+  /** @returns how many of the first `length` bytes were written. The caller must write the rest to the stream. */
   write(bytes: Uint8Array, length: number): number {
-    // A socket stops being writable before its descriptor is closed, and may name another file.
+    // Node clears `writable` before it closes the descriptor, whose number may then be reused for another file.
     if (this.#descriptor < 0 || !this.#socket.writable || this.#socket.writableLength > 0) return 0;
     try {
       return writeSync(this.#descriptor, bytes, 0, length);
     } catch {
-      return 0; // The socket is full or broken: the stream finds that too, and waits or reports it.
+      return 0; // The socket is full or broken. The write to the stream will then wait or report the error.
     }
   }
 }

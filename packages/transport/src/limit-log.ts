@@ -15,7 +15,10 @@ export type LimitName = keyof Limits | "webSocketBytesMax" | "memory";
 /** The other end of a connection. */
 export type RemoteEnd = Readonly<{ remoteAddress?: string | undefined; remotePort?: number | undefined }>;
 
-/** Counts what a listener ends because of a limit, and warns of it at most every ten seconds per limit. */
+/**
+ * Counts the connections and streams that a listener closes because of a limit, and logs a warning at most every ten
+ * seconds per limit.
+ */
 export class LimitLog {
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
   readonly #logs = new Map<string, RefusalLog>();

@@ -1,68 +1,95 @@
 import { checkNumber, checkType } from "@quorate/common";
 
-/** Every bound of a listener. Bytes, counts and milliseconds as the names say. */
+/** The limits of a listener. A name ending in `Bytes` or `Ms` gives the unit. The others are counts. */
 export interface Limits {
-  /** Open streams of one HTTP/2 connection, work of cancelled calls that has not ended included. Beyond: REFUSED_STREAM. */
+  /**
+   * The open streams of one HTTP/2 connection, including cancelled calls whose handlers still run. Further streams get
+   * REFUSED_STREAM.
+   */
   readonly maxConcurrentStreams: number;
-  /** One gRPC message, after inflation. Beyond: RESOURCE_EXHAUSTED. */
+  /** The size of one gRPC message after decompression. A larger one fails with RESOURCE_EXHAUSTED. */
   readonly maxReceiveBytes: number;
-  /** Decoded header list of a request, also header bytes of an HTTP/1.1 request. Beyond: the stream is reset; 431. */
+  /** The decoded size of a request's headers. Above it, an HTTP/2 stream is reset and an HTTP/1.1 request gets 431. */
   readonly maxHeaderListBytes: number;
-  /** Encoded header block over all its frames. Beyond: GOAWAY ENHANCE_YOUR_CALM. */
+  /** The encoded size of a header block across its frames. Exceeding it causes GOAWAY ENHANCE_YOUR_CALM. */
   readonly maxHeaderBlockBytes: number;
-  /** CONTINUATION frames of one header block. Beyond: GOAWAY ENHANCE_YOUR_CALM. */
+  /** The CONTINUATION frames of one header block. Exceeding it causes GOAWAY ENHANCE_YOUR_CALM. */
   readonly maxContinuations: number;
-  /** What our SETTINGS_HEADER_TABLE_SIZE says. */
+  /** The server's SETTINGS_HEADER_TABLE_SIZE. */
   readonly headerTableBytes: number;
   /** Receive window of a new stream. A gRPC message that does not fit into its stream's window waits for admission. */
   readonly initialWindowBytes: number;
-  /** Receive window of a stream that has used half of its initial one; also the request bytes a handler that does not read makes us hold. */
+  /**
+   * The receive window of a stream that has used half of its initial one. It also bounds the bytes buffered for a
+   * handler that does not read.
+   */
   readonly streamWindowBytes: number;
-  /** Large requests that may be arriving or being handled at once. Beyond: the next ones get no window, and new streams a smaller one. */
+  /**
+   * The total size of large requests that are arriving or being handled. Above it, further ones get no window, and new
+   * streams get a smaller one.
+   */
   readonly admittedBytes: number;
-  /** How long a client may send nothing of an admitted message while others wait for memory. Beyond: RESOURCE_EXHAUSTED. */
+  /**
+   * How long a client may stall within an admitted message while others wait for memory. The call then fails with
+   * RESOURCE_EXHAUSTED.
+   */
   readonly stalledRequestMs: number;
   /** Receive window of a connection. */
   readonly connectionWindowBytes: number;
-  /** Request bytes held for unfinished or unread messages, per connection and in all. Flow control keeps clients below them. Beyond: RESOURCE_EXHAUSTED for the stream. */
+  /**
+   * The request bytes buffered for incomplete or unread messages, per connection and in total. Flow control normally
+   * keeps clients below them. A stream that exceeds one fails with RESOURCE_EXHAUSTED.
+   */
   readonly heldBytesPerConnection: number;
   readonly heldBytesTotal: number;
-  /** `send` says "full" above this many unsent bytes of a stream. */
+  /** `send` returns false when a stream has more unsent bytes than this. */
   readonly streamHighWaterBytes: number;
-  /** Unsent reply bytes, per connection (beyond: the stream is reset) and in all (beyond: the longest stalled connection is dropped). Memory that streams share counts once. */
+  /**
+   * Unsent response bytes. Exceeding the limit per connection resets the stream. Exceeding the total drops the
+   * connection that has been stalled longest. Memory that streams share counts once.
+   */
   readonly queuedBytesPerConnection: number;
   readonly queuedBytesTotal: number;
-  /** Bytes handed to the socket and not yet taken by the system, above which no more DATA is framed. */
+  /** No more DATA frames are produced while a socket's write backlog is above this. */
   readonly socketHighWaterBytes: number;
-  /** The same, control replies included, above which nothing more is read from the peer. */
+  /** A socket is not read while its write backlog, including control frames, is above this. */
   readonly socketStopReadingBytes: number;
-  /** Resets (by either side) that may come at once, and how many are forgiven a second. A call that ends well forgives one. Cancelling an established call does not count. */
+  /**
+   * The burst and rate of the leaky bucket for stream resets by either side. A completed call refunds one reset.
+   * Cancelling an established call does not count.
+   */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
-  /** PING, SETTINGS, PRIORITY, empty DATA, unknown frames: how many may come at once, and are forgiven a second. DATA with content forgives one. Reactions to our output do not count. */
+  /**
+   * The burst and rate of the leaky bucket for PING, SETTINGS, PRIORITY, empty DATA and unknown frames. A non-empty
+   * DATA frame refunds one. Reactions to the server's output do not count.
+   */
   readonly idleFrameBurst: number;
   readonly idleFramesPerSecond: number;
-  /** How long the work of a cancelled call counts as open when its handler never ends it. */
+  /** How long a cancelled call counts against `maxConcurrentStreams` if its handler never ends it. */
   readonly cancelledWorkMs: number;
-  /** TLS handshake and the bytes that say which protocol it is; also the HTTP/2 preface and first SETTINGS. */
+  /** The timeout for the TLS handshake, for protocol detection, and for the HTTP/2 preface with the first SETTINGS. */
   readonly handshakeMs: number;
-  /** An HTTP/2 header block, an HTTP/1.1 request head. */
+  /** The timeout for receiving a request's headers. */
   readonly headersMs: number;
-  /** An HTTP/1.1 connection without a request; 0: no limit. */
+  /** The idle timeout of an HTTP/1.1 connection. 0 disables it. */
   readonly idleMs: number;
   /** Silence after which the server sends a PING; 0: never. */
   readonly keepAliveIntervalMs: number;
-  /** How long it waits for the answer, then it closes. */
+  /** How long the server waits for the PING's acknowledgement before it closes the connection. */
   readonly keepAliveTimeoutMs: number;
-  /** Pings of a client closer together than this are too many: after the third one GOAWAY `too_many_pings`. */
+  /** The minimum interval between a client's pings. The third violation causes GOAWAY `too_many_pings`. */
   readonly keepAliveMinPingMs: number;
   /** Whether a client may ping (at that rate) while it has no stream. */
   readonly keepAliveWithoutStreams: boolean;
-  /** Connections of one listener, unless it shares a `ConnectionRoom`. Beyond: the longest idle one is closed. If none is idle, the new one is refused with the limit (UNAVAILABLE, 503), and closed. */
+  /**
+   * The connections of a listener that does not share a `ConnectionRoom`. At the limit, the longest idle connection is
+   * closed. If none is idle, the new one gets UNAVAILABLE or 503 and is closed.
+   */
   readonly maxConnections: number;
 }
 
-/** What a listener uses where nothing else is said. The keep-alive values are etcd's, the handshake time is grpc-go's. */
+/** The default limits. The keep-alive values are etcd's, and the handshake timeout is grpc-go's. */
 export const defaultLimits: Limits = {
   maxConcurrentStreams: 100_000,
   maxReceiveBytes: 4 * 1024 * 1024,

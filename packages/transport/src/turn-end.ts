@@ -1,7 +1,7 @@
-/** Something that gathers output. */
+/** An object that buffers output. */
 type Gatherer = { flush(): void };
 
-/** Has those who have gathered output send it: once at the end of this turn of the event loop, or as soon as somebody says so. */
+/** Flushes buffered output once at the end of the event loop iteration, or earlier if `flush` is called. */
 export class TurnEnd {
   private gatherers: Gatherer[] = [];
   private planned: NodeJS.Immediate | undefined;
@@ -14,7 +14,7 @@ export class TurnEnd {
   readonly flush = (): void => {
     const { gatherers } = this;
     if (gatherers.length === 0) return;
-    clearImmediate(this.planned); // else the event loop would go round once more for nothing
+    clearImmediate(this.planned); // Avoids a needless event loop iteration.
     this.gatherers = [];
     for (const gatherer of gatherers) gatherer.flush();
   };

@@ -1,10 +1,12 @@
 import { assert, type Clock, type Timer } from "@quorate/common";
 
-/** Something that ends at a moment. Wheels keep it in a list through its own fields, so that adding one allocates nothing. */
+/**
+ * A timer in a wheel. The wheel's list is intrusive: its links are fields of the entry, so adding allocates nothing.
+ */
 export interface WheelEntry {
   /** Monotonic milliseconds. Not changed while in a wheel. */
   expiresMs: number;
-  /** Fields of the wheel. Undefined outside of one. */
+  /** The list links, which only the wheel may change. Outside a wheel they are undefined and `wheelSlot` is -1. */
   wheelNext: WheelEntry | undefined;
   wheelPrevious: WheelEntry | undefined;
   wheelSlot: number;
@@ -13,8 +15,8 @@ export interface WheelEntry {
 }
 
 /**
- * A hashed timing wheel (Varghese and Lauck, 1987): adding and removing cost the same however many entries there are, and there is one
- * timer for all of them. Entries beyond one turn stay in their slot until their turn comes.
+ * A hashed timing wheel (Varghese and Lauck, 1987). Adding and removing take constant time, and one timer serves all
+ * entries. An entry that is more than one revolution away stays in its slot until it is due.
  */
 export class Wheel {
   private readonly clock: Clock;
@@ -94,7 +96,7 @@ export class Wheel {
       }
     }
     this.tick = now;
-    due.reverse().sort((a, b) => a.expiresMs - b.expiresMs); // those of one moment in the order in which they came
+    due.reverse().sort((a, b) => a.expiresMs - b.expiresMs); // Ties keep their insertion order.
     for (const entry of due) this.remove(entry);
     for (const entry of due) entry.onExpire();
     if (this.size === 0) return;

@@ -1,15 +1,15 @@
 import type { HeaderField } from "../hpack/header-field.js";
 import { Code, type Status } from "../grpc/status.js";
 
-/** The value of a field. */
+/** The value of the first header with this name. */
 function textOf(fields: readonly HeaderField[], name: string): string | undefined {
   return fields.find((field) => field.name === name)?.value;
 }
 
 /**
- * How an answer has ended.
- * @param last the headers that ended it; none when its last bytes did.
- * @param first the headers in front of it, when there were others.
+ * The gRPC status of a response that has ended.
+ * @param last the header block that ended the stream. Empty if a DATA frame ended it.
+ * @param first the initial headers. Empty for a trailers-only response.
  */
 export function statusOf(last: readonly HeaderField[], first: readonly HeaderField[]): Status {
   const fields = textOf(last, "grpc-status") === undefined ? first : last;
@@ -21,7 +21,7 @@ export function statusOf(last: readonly HeaderField[], first: readonly HeaderFie
   return refusalIn(first.length === 0 ? last : first) ?? missing;
 }
 
-/** Why an answer that begins like this is none of gRPC. */
+/** Returns an error status if the initial headers show that the response is not gRPC. */
 export function refusalIn(first: readonly HeaderField[]): Status | undefined {
   if (textOf(first, "grpc-status") !== undefined) return undefined;
   const http = textOf(first, ":status") ?? "none";
@@ -34,7 +34,7 @@ export function refusalIn(first: readonly HeaderField[]): Status | undefined {
   return { code: Code.Unknown, message: `unexpected content-type "${type}": is a member listening there?` };
 }
 
-/** What it means when something on the way answers in the server's place: gRPC's table; all others are unknown errors. */
+/** gRPC's mapping of HTTP statuses, for responses from an intermediary such as a proxy. All others map to UNKNOWN. */
 const codeOfHttp: Readonly<Record<string, number>> = {
   400: Code.Internal,
   401: Code.Unauthenticated,
@@ -46,7 +46,7 @@ const codeOfHttp: Readonly<Record<string, number>> = {
   504: Code.Unavailable,
 };
 
-/** Undoes percent-encoding. What is none stays as it is. */
+/** Decodes percent-encoding. Invalid escapes are left unchanged. */
 function decodeText(text: string): string {
   if (!text.includes("%")) return text;
   const bytes = text.replace(/%([0-9a-f]{2})/gi, (_, digits: string) =>

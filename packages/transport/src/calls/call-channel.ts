@@ -7,30 +7,30 @@ import { describeLoss, type LostConnection } from "./lost-connection.js";
 import { RequestHeads } from "./request-head.js";
 import { type CallStream, type CallStreamEvents, RunningStream } from "./running-stream.js";
 
-/** A server, and how calls to it are made. */
+/** The address of a server and the settings for calls to it. */
 export type CallChannelOptions = Readonly<{
   scheme: "http" | "https";
-  /** Host and port, as the server is told. */
+  /** Host and port, sent as `:authority`. */
   authority: string;
-  /** What the server is told of this program. */
+  /** Sent as `user-agent`. */
   userAgent?: string;
-  /** Opens a socket, TLS included. Resolves when it can be written to; rejects with the reason. The signal says that nobody waits any more. */
+  /** Opens a socket, including the TLS handshake, and resolves when it is writable. `signal` aborts the attempt. */
   connect: (signal: AbortSignal) => Promise<Duplex>;
   /** A call that waits for a connection fails after this time. */
   connectTimeoutMs: number;
   answerBytesMax: number;
-  /** What a server may send of one answer before somebody has read it; 64 MiB if nothing else is said. */
+  /** The initial flow-control window of each stream, in bytes. The default is 64 MiB. */
   answerWindow?: number;
   pings?: CallPings | undefined;
-  /** Puts into words why there is no connection. Failures of calls carry them. */
+  /** Formats the reason for a lost connection. The text becomes part of the failed calls' status message. */
   describe?: (lost: LostConnection) => string;
 }>;
 
-/** Makes calls to one server, at a fraction of the cost of a general client. */
+/** A minimal gRPC client for one server. It sends and receives bytes, and costs much less than a general client. */
 export interface CallChannel {
-  /** A call with one request and one answer. Failures are outcomes; it rejects only for an argument of the wrong type. */
+  /** Makes a unary call. A failure resolves as an outcome. The promise rejects only for a wrongly typed argument. */
   call(request: CallRequest): Promise<CallOutcome>;
-  /** A call in which both sides send as many messages as they like. What is written before there is a connection waits. */
+  /** Opens a bidirectional stream. Messages that are written before there is a connection are queued. */
   stream(request: StreamRequest, events: CallStreamEvents): CallStream;
   close(): void;
 }
@@ -90,7 +90,8 @@ class Channel implements CallChannel {
       }
       const connection = this.#open();
       if (connection !== undefined) return connection.call({ ...request, timeoutMs: leftMs });
-      // Calls that have waited longer may have taken all the room. When there are none, another connection would not help.
+      // Earlier calls may have used up the new connection's stream limit, in which case we connect again. If it has no
+      // calls, another connection would not help.
       if (fresh.isIdle) return unsent(Code.Unavailable, fresh.refusal);
     }
   }
@@ -116,7 +117,7 @@ class Channel implements CallChannel {
       if (stream.isOver) return;
       const connection = this.#open();
       if (connection !== undefined) return connection.open(stream, request);
-      if (!fresh.isIdle) return await this.#begin(stream, request); // others have taken all the room
+      if (!fresh.isIdle) return await this.#begin(stream, request); // Other calls have used up its stream limit.
       throw withCode("transport/refused", new Error(fresh.refusal));
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
@@ -129,7 +130,7 @@ class Channel implements CallChannel {
     return undefined;
   }
 
-  /** One attempt for all who wait. */
+  /** Concurrent callers share one connection attempt. */
   #connect(): Promise<CallConnection> {
     this.#connecting ??= this.#attempt().finally(() => {
       this.#connecting = undefined;

@@ -25,16 +25,16 @@ import type { RequestHeads } from "./request-head.js";
 import { RunningCall } from "./running-call.js";
 import type { RunningStream } from "./running-stream.js";
 
-/** How much a server may send of one answer before we say that there is room for more. */
+/** The default flow-control window of a stream: the bytes that a server may send before it needs a WINDOW_UPDATE. */
 export const answerWindowDefault: number = 64 * 1024 * 1024;
 const headerTableBytes = 4_096;
 const headerListBytesMax = 1024 * 1024;
-/** What is said in one turn is joined up to this size. More goes to the system in pieces, uncopied. */
+/** Output up to this size is copied into one buffer for the write. Larger output is written without copying. */
 const joinedBytesMax = 32 * 1024;
 const nothing = Buffer.alloc(0);
 const settled = Promise.resolve(undefined);
 
-/** Signs of life asked for while calls run, or always. */
+/** Keep-alive pings. They are sent only while calls are open, unless `withoutCalls` is set. */
 export type CallPings = Readonly<{ everyMs: number; timeoutMs: number; withoutCalls?: boolean }>;
 
 /** What a connection needs beside its socket. */
@@ -45,15 +45,15 @@ export type CallConnectionOptions = Readonly<{
   pings: CallPings | undefined;
   describe: (lost: LostConnection) => string;
   clock: Clock;
-  /** The server has said that it serves. Some take connections long before. */
+  /** Called on the server's first SETTINGS frame. Some servers accept TCP connections long before they serve. */
   onReady: () => void;
-  /** Runs once, when no more calls can begin here. */
+  /** Called once, when the connection permanently stops accepting new calls. */
   onFull: (reason: string) => void;
 }>;
 
 /**
- * The client's side of HTTP/2, as far as gRPC needs it: many calls at once on one socket. All that single calls say in one turn of the
- * event loop leaves in one write; what a stream sends leaves at once.
+ * The client side of one HTTP/2 connection, with only the features that gRPC needs. The frames of all unary calls
+ * in one event loop iteration are sent in one write. Messages of streaming calls are sent immediately.
  * @see RFC 9113; gRPC over HTTP2.
  */
 export class CallConnection {
@@ -64,21 +64,21 @@ export class CallConnection {
   readonly #decoder = new HpackDecoder({ tableBytesMax: headerTableBytes, listBytesMax: headerListBytesMax });
   readonly #cutter = new FrameCutter((type, flags, id, payload) => this.#receive(type, flags, id, payload));
   #output: Buffer[] = [];
-  /** Who waits for the system to take what is in the output. */
+  /** Callbacks that run once `#output` has been written to the socket. */
   #waiting: (() => void)[] = [];
   #nextId = 1;
   #isReady = false;
-  /** Why no more calls can begin here, when that is so for good. */
+  /** Set once the connection permanently stops accepting new calls, to the reason. */
   #fullness: string | undefined;
   #isGone = false;
   #isFlushPlanned = false;
-  /** A stream sends: it sees to it that all leaves. */
+  /** True while a streaming call sends. It flushes afterwards, so no flush needs to be scheduled. */
   #isPushing = false;
   #sendWindow = defaultWindow;
   #streamWindow = defaultWindow;
   #frameBytes = defaultFrameBytes;
   #callsMax = Number.POSITIVE_INFINITY;
-  /** The server wants a smaller table than we might use. It hears that we use none. */
+  /** The server has asked for a smaller HPACK table, so the next header block must begin with a size update (to 0). */
   #owesTableSize = false;
   #unopened = 0;
   #block: { id: number; flags: number; parts: Buffer[]; length: number } | undefined;
@@ -106,7 +106,7 @@ export class CallConnection {
     return this.#isReady && this.#fullness === undefined && this.#calls.size < this.#callsMax;
   }
 
-  /** Why a connection without calls has no room for any. */
+  /** The error message for an idle connection that accepts no calls. */
   get refusal(): string {
     return this.#fullness ?? "the server takes no calls";
   }
@@ -136,7 +136,7 @@ export class CallConnection {
     });
   }
 
-  /** Begins a stream, and sends what it has so far. */
+  /** Opens an HTTP/2 stream for a streaming call, and sends the messages that it has queued. */
   open(stream: RunningStream, request: StreamRequest): void {
     const id = this.#begin(stream, request);
     const line = {
@@ -160,7 +160,7 @@ export class CallConnection {
     const id = this.#nextId;
     this.#nextId += 2;
     this.#calls.set(id, call);
-    // Only now: a connection that is full and has no calls ends.
+    // The call must be registered first, because `#fill` closes a connection that has no calls.
     if (this.#nextId > streamIdMax) this.#fill("the connection has no numbers left");
     this.#writeHead(id, this.#options.heads.encode(path, metadata, timeoutMs));
     return id;
@@ -217,7 +217,7 @@ export class CallConnection {
     }
   }
 
-  /** Sends as much of what a call has to say as the windows allow. */
+  /** Sends as much of a call's queued data as the flow-control windows allow. */
   #pump(id: number, call: OpenCall): void {
     const { unsent } = call;
     while (unsent.isWaiting) {
@@ -265,7 +265,8 @@ export class CallConnection {
     for (const piece of pieces) length += piece.length;
     if (length <= joinedBytesMax) {
       const bytes = joined(pieces, length);
-      // Only for streams: a failed bare write takes the first error away, which single calls report.
+      // Only streaming calls write directly: a failed direct write swallows the socket's first error, which unary calls
+      // report.
       const taken = waiting.length > 0 ? this.#bare.write(bytes, length) : 0;
       if (taken === length) void settled.then(written);
       else socket.write(taken === 0 ? bytes : bytes.subarray(taken), written);
@@ -288,7 +289,7 @@ export class CallConnection {
     }
   }
 
-  /** @throws ConnectionError, HpackError for what no server may say. */
+  /** @throws ConnectionError, HpackError if the server violates the protocol. */
   #receive(type: number, flags: number, id: number, payload: Buffer): void {
     checkFrame(type, flags, id, payload.length, this.#block?.id);
     switch (type) {
@@ -321,14 +322,14 @@ export class CallConnection {
       this.#unopened = 0;
     }
     const call = this.#calls.get(id);
-    if (call === undefined) return; // it was cancelled while this was on its way
+    if (call === undefined) return; // The call was cancelled while this frame was in flight.
     if (!call.receive(unpadded(flags, payload, 0))) return this.#reset(id, ErrorCode.CANCEL);
     call.unopened += payload.length;
     this.#widen(id, call);
     if ((flags & Flag.END_STREAM) !== 0) call.finish([]);
   }
 
-  /** Lets the server send more of an answer, once it is worth saying so. */
+  /** Sends a WINDOW_UPDATE once more than half of the stream's window is used, unless the call is paused. */
   #widen(id: number, call: OpenCall): void {
     if (call.isPaused || call.unopened <= this.#options.answerWindow / 2) return;
     this.#write(windowUpdate(id, call.unopened));
@@ -348,11 +349,11 @@ export class CallConnection {
   #endBlock({ id, flags: first, parts }: { id: number; flags: number; parts: readonly Buffer[] }): void {
     this.#block = undefined;
     const bytes = parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
-    // Read in any case: the table has to stay the same on both sides.
+    // Decode the block even if the call is gone, to keep the HPACK table in sync with the server's.
     const { fields } = this.#decoder.decode(bytes, 0, bytes.length);
     const call = this.#calls.get(id);
     if ((first & Flag.END_STREAM) === 0) return call?.begin(fields);
-    if (call?.unsent.hasEnded === false) this.#reset(id, ErrorCode.NO_ERROR); // nobody wants the rest
+    if (call?.unsent.hasEnded === false) this.#reset(id, ErrorCode.NO_ERROR); // Abandon the rest of the request.
     call?.finish(fields);
   }
 
@@ -394,10 +395,10 @@ export class CallConnection {
     this.#pump(id, call);
   }
 
-  /** The server takes no new calls, and has not looked at those behind the last one that it names. */
+  /** The server accepts no new calls, and has not processed streams above the last stream ID in the frame. */
   #onGoaway(payload: Buffer): void {
     const last = payload.readUInt32BE(0) & 0x7fffffff;
-    // A graceful end has a text too, which nobody needs.
+    // The debug data of a graceful shutdown is of no interest.
     const reason = payload.readUInt32BE(4) === ErrorCode.NO_ERROR ? "" : payload.toString("latin1", 8);
     const message = reason === "" ? "the server ends the connection" : `the server ends the connection: ${reason}`;
     this.#fill(message);
@@ -406,7 +407,7 @@ export class CallConnection {
     }
   }
 
-  /** Asks for a sign of life when nothing has come for a while. */
+  /** Sends a PING after `everyMs` without input, and fails the connection if no input follows within `timeoutMs`. */
   #watch(): void {
     const { pings, clock } = this.#options;
     if (pings === undefined) return;
@@ -423,7 +424,7 @@ export class CallConnection {
   }
 }
 
-/** gRPC's table of what resets mean; the others are internal errors. */
+/** gRPC's mapping of RST_STREAM error codes to statuses. All others map to INTERNAL. */
 const statusOfReset: Readonly<Record<number, number>> = {
   [ErrorCode.REFUSED_STREAM]: Code.Unavailable,
   [ErrorCode.CANCEL]: Code.Canceled,
@@ -431,7 +432,7 @@ const statusOfReset: Readonly<Record<number, number>> = {
   [ErrorCode.INADEQUATE_SECURITY]: Code.PermissionDenied,
 };
 
-/** `Buffer.concat` calls into Node for each piece, which takes longer than to copy a short one. */
+/** Replaces `Buffer.concat`, whose native call for each chunk costs more than copying a short chunk. */
 function joined(pieces: readonly Buffer[], length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length);
   let at = 0;
@@ -461,7 +462,7 @@ function windowUpdate(id: number, increment: number): Buffer {
   return frame(FrameType.WINDOW_UPDATE, 0, id, payload);
 }
 
-/** What a frame carries, without padding and what stands in front. */
+/** A frame's payload without its padding and without the `before` bytes of fields that precede the content. */
 function unpadded(flags: number, payload: Buffer, before: number): Buffer {
   const isPadded = (flags & Flag.PADDED) !== 0;
   if (!isPadded && before === 0) return payload;

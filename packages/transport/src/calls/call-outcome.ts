@@ -1,32 +1,32 @@
-/** A call with one request message and one answer, as bytes. */
+/** The request of a unary call, with its message already encoded. */
 export type CallRequest = Readonly<{
   /** `/package.Service/Method`. */
   path: string;
   /** Names in lower case; values in ASCII. */
   metadata: ReadonlyMap<string, string>;
   message: Uint8Array;
-  /** Undefined: as long as it takes. */
+  /** Undefined means no deadline. */
   timeoutMs: number | undefined;
   signal: AbortSignal | undefined;
 }>;
 
-/** A call with many messages. */
+/** The parameters of a streaming call. */
 export type StreamRequest = Pick<CallRequest, "path" | "metadata"> &
   Readonly<{
-    /** The server is told of it. Who calls gives up by itself. */
+    /** Sent to the server as `grpc-timeout`. The channel does not enforce it: the caller must cancel the stream. */
     timeoutMs?: number | undefined;
   }>;
 
-/** Why a call has no answer. */
+/** Describes a failed call. */
 export type CallFailure = Readonly<{
-  /** gRPC status: the server's, or the one that fits a failure on the way. */
+  /** The gRPC status code from the server, or one that describes the transport failure. */
   status: number;
   message: string;
-  /** False only when it is certain that the server has not looked at the call. */
+  /** False only if the server has certainly not processed the call, so that a retry is safe. */
   wasSent: boolean;
 }>;
 
-/** What became of a call. */
+/** The result of a unary call. */
 export type CallOutcome =
   | Readonly<{ kind: "answer"; message: Uint8Array }>
   | Readonly<{ kind: "failed"; failure: CallFailure }>;

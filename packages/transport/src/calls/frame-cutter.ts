@@ -1,6 +1,6 @@
 import { ConnectionError, defaultFrameBytes, ErrorCode, frameHeaderBytes } from "../http2/protocol.js";
 
-/** Gets each frame. `payload` is a view of what was read. */
+/** Receives each frame. `payload` is a view of the read buffer. */
 export type FrameHandler = (type: number, flags: number, id: number, payload: Buffer) => void;
 
 /** The response to HTTP/2's preface is an HTTP/1 status line, which reads as the header of a huge frame. */
@@ -8,7 +8,7 @@ export class Http1Response extends ConnectionError {}
 
 const nothing = Buffer.alloc(0);
 
-/** Cuts what a server sends into frames, whatever pieces it comes in. */
+/** Splits a server's byte stream into HTTP/2 frames, regardless of how reads divide it. */
 export class FrameCutter {
   readonly #handle: FrameHandler;
   #rest: Buffer = nothing;
@@ -17,7 +17,7 @@ export class FrameCutter {
     this.#handle = handle;
   }
 
-  /** @throws ConnectionError for a frame that is longer than was allowed, and what the handler throws. */
+  /** @throws ConnectionError if a frame exceeds the maximum size. Errors from the handler propagate. */
   push(chunk: Buffer): void {
     // At most one frame is left over, so little is copied.
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);

@@ -1,12 +1,12 @@
-/** Why there is no connection, or none any more, when neither side has ended it in an orderly way. */
+/** The reason why a connection attempt failed or a connection ended without an orderly shutdown. */
 export type LostConnection = Readonly<
-  /** If it `hasBegun`, the other side had spoken HTTP/2 before the error. */
+  /** A socket or protocol error. `hasBegun` is true if the server's first SETTINGS frame had arrived. */
   | { kind: "failed"; error: Error; hasBegun?: boolean }
-  /** The other side has closed it. Until it `hasBegun` it had not spoken HTTP/2. */
+  /** The server closed the socket. */
   | { kind: "closed"; hasBegun: boolean }
-  /** It took longer than a connection may take. */
+  /** The connection attempt timed out. */
   | { kind: "late"; afterMs: number }
-  /** It has not answered a ping. */
+  /** A keep-alive ping timed out. */
   | { kind: "silent"; afterMs: number }
 >;
 
@@ -22,7 +22,7 @@ export function isRejected(lost: LostConnection): boolean {
   return lost.kind === "closed";
 }
 
-/** Says it in a sentence. */
+/** The default error message for a lost connection. */
 export function describeLoss(lost: LostConnection): string {
   switch (lost.kind) {
     case "failed":

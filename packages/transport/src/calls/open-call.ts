@@ -2,28 +2,28 @@ import type { HeaderField } from "../hpack/header-field.js";
 import type { CallFailure } from "./call-outcome.js";
 import type { Unsent } from "./unsent.js";
 
-/** What a connection needs of a call, whatever its kind. */
+/** The interface between a client connection and its unary or streaming calls. */
 export interface OpenCall {
-  /** What the server's windows did not let through yet. */
+  /** Request bytes that flow control has held back. */
   readonly unsent: Unsent;
-  /** What the server lets us send. */
+  /** The stream's flow-control window for sending, in bytes. */
   sendWindow: number;
-  /** Bytes received since the window was opened last. */
+  /** Bytes received since the stream's last WINDOW_UPDATE. */
   unopened: number;
-  /** The receiver does not keep up: the window stays as it is. */
+  /** True while the receiver applies backpressure. No WINDOW_UPDATE is sent then. */
   readonly isPaused: boolean;
-  /** Something has been handed to the socket. Adds who waits for the system to take it. */
+  /** Called after data has moved to the output. Appends the callbacks that must run once that output is written. */
   taken(waiting: (() => void)[]): void;
-  /** The headers in front of the answer. */
+  /** Receives the initial response headers. */
   begin(fields: readonly HeaderField[]): void;
-  /** @returns false when the answer is not wanted any more: the call is over then. */
+  /** Receives response data. @returns false if the call has failed and its stream must be reset. */
   receive(piece: Buffer): boolean;
-  /** The headers that end the answer. */
+  /** Receives the trailers, which end the response. */
   finish(fields: readonly HeaderField[]): void;
   fail(failure: CallFailure): void;
 }
 
-/** In front of each message: whether it is compressed, and its length. */
+/** The length of gRPC's message prefix: a compression flag and a 32-bit length. */
 export const prefixBytes = 5;
 
 /** Writes the prefix of a message that is not compressed. @returns the offset after it. */

@@ -5,7 +5,7 @@ export type { ClientTls, SocketPlace };
 
 /**
  * Opens a socket to a server, TLS included.
- * @param signal gives up an attempt that has not come to an end.
+ * @param signal aborts the connection attempt.
  * @param route by default a direct connection.
  */
 export async function openSocket(

@@ -1,12 +1,12 @@
 import { encodeHeaders } from "../hpack/hpack-encoder.js";
 
-/** Encoded fields that are kept. Callers who send something new each time begin again with an empty table. */
+/** The cache of encoded fields is cleared at this size, which bounds it if callers keep sending new values. */
 const keptMax = 1_000;
 const timeoutDigitsMax = 8;
 
 /**
- * Encodes the heads of requests. Nothing enters the table that both sides share, so that equal fields have equal bytes, which are encoded
- * once.
+ * Encodes the HPACK header blocks of requests. It never uses the dynamic table, so equal fields always encode to equal
+ * bytes and can be cached.
  */
 export class RequestHeads {
   readonly #scheme: string;
@@ -43,7 +43,7 @@ export class RequestHeads {
     const known = this.#kept.get(key);
     if (known !== undefined) return known;
     if (this.#kept.size >= keptMax) this.#kept = new Map();
-    // A copy of its own: the encoder hands out a part of something larger, and so would `Buffer.from`.
+    // Copy to an exactly sized buffer. The encoder's result, like that of `Buffer.from`, would retain a larger one.
     const encoded = encodeHeaders(fields());
     const bytes = Buffer.alloc(encoded.length);
     bytes.set(encoded);
@@ -52,7 +52,7 @@ export class RequestHeads {
   }
 }
 
-/** Whole milliseconds, or seconds where they would have too many digits. */
+/** Formats `grpc-timeout` in milliseconds, or in seconds if that would exceed its eight digits. */
 function timeoutText(timeoutMs: number): string {
   const ms = Math.max(1, Math.ceil(timeoutMs));
   if (ms < 10 ** timeoutDigitsMax) return `${ms}m`;

@@ -5,7 +5,7 @@ import type { CallFailure, CallOutcome } from "./call-outcome.js";
 import { type OpenCall, prefixBytes, writePrefix } from "./open-call.js";
 import { Unsent } from "./unsent.js";
 
-/** A call with one message that waits for its answer. */
+/** The client's state of a unary call. It buffers the response until the trailers arrive. */
 export class RunningCall implements OpenCall {
   readonly unsent: Unsent = new Unsent();
   sendWindow: number;
@@ -25,7 +25,7 @@ export class RunningCall implements OpenCall {
     done: (outcome: CallOutcome) => void;
   }) {
     const { message } = options;
-    const bytes = Buffer.allocUnsafe(prefixBytes + message.length); // the caller may go on using its memory
+    const bytes = Buffer.allocUnsafe(prefixBytes + message.length); // Copied, because the caller may reuse its buffer.
     bytes.set(message, writePrefix(bytes, 0, message.length));
     this.unsent.push(bytes);
     this.unsent.isLast = true;

@@ -6,46 +6,46 @@ import type { CallFailure } from "./call-outcome.js";
 import { type OpenCall, prefixBytes, writePrefix } from "./open-call.js";
 import { Unsent } from "./unsent.js";
 
-/** What happens on a stream. Nothing more does after `ended`, or after it was cancelled. */
+/** The callbacks of a streaming call. None runs after `ended` or after a cancellation. */
 export type CallStreamEvents = Readonly<{
-  /** The server has taken the call. */
+  /** The response headers have arrived. */
   begun?: (headers?: readonly HeaderField[]) => void;
-  /** A message, which is the receiver's to keep. */
+  /** Receives a message. The receiver may retain the bytes. */
   message: (bytes: Buffer) => void;
   ended: (status: Status, trailers?: readonly HeaderField[]) => void;
 }>;
 
-/** A call in which both sides send as many messages as they like. */
+/** The client side of a bidirectional streaming call. */
 export interface CallStream {
-  /** False only when it is certain that the server has not looked at the call. */
+  /** False only if the server has certainly not processed the call, so that a retry is safe. */
   readonly wasSent: boolean;
   /**
-   * Sends a message, which must not change afterwards. It leaves at once, as far as the server's windows allow.
-   * @param taken runs when the system has taken all of it. It does not when the call has ended.
+   * Sends a message immediately, as far as flow control allows. The bytes must not change afterwards.
+   * @param taken runs once the whole message is written to the socket, unless the call has ended by then.
    */
   write(message: Uint8Array, taken?: () => void): void;
-  /** Says that there are no more messages. */
+  /** Half-closes the call: no more messages will be written. */
   end(): void;
-  /** Lets the server send no more than the window still allows. What comes until then is handed over all the same. */
+  /** Stops sending WINDOW_UPDATEs. Messages that fit the remaining window are still delivered. */
   pause(): void;
   resume(): void;
-  /** Gives up. */
+  /** Resets the stream. `ended` is not called. */
   cancel(): void;
 }
 
-/** What a stream asks of its connection. */
+/** The operations that a connection provides to one streaming call. */
 export interface StreamLine {
-  /** Sends what the windows allow, now. */
+  /** Sends and flushes as much queued data as flow control allows. */
   push(): void;
-  /** Lets the server send more, if it may. */
+  /** Sends a WINDOW_UPDATE if one is due. */
   widen(): void;
-  /** It is over. The server has to be told when it does not know. */
+  /** Removes the call from the connection, and sends RST_STREAM unless the stream has ended for the server too. */
   drop(isKnown: boolean): void;
 }
 
 const longMessageBytes = 1024 * 1024;
 
-/** A stream, which may begin before it has a connection. */
+/** The client's state of a streaming call. It queues messages until `attach` gives it a connection. */
 export class RunningStream implements OpenCall, CallStream {
   readonly unsent: Unsent = new Unsent();
   sendWindow = 0;
@@ -53,11 +53,11 @@ export class RunningStream implements OpenCall, CallStream {
   readonly #events: CallStreamEvents;
   readonly #messageBytesMax: number;
   #line: StreamLine | undefined;
-  /** Who waits for a message to be taken, and which byte of the stream ends it. */
+  /** The callbacks of `write`, each with the stream offset at which its message ends. */
   #waiting: { readonly end: number; readonly taken: () => void }[] = [];
   #written = 0;
   #pieces: Buffer[] = [];
-  /** A long message, of which `#length` bytes have arrived. Joining its pieces at the end would take twice the memory. */
+  /** The preallocated buffer of a long message, filled up to `#length`. Joining chunks would take twice the memory. */
   #long: Buffer | undefined;
   #length = 0;
   #head: readonly HeaderField[] = [];
@@ -82,7 +82,7 @@ export class RunningStream implements OpenCall, CallStream {
     return this.#isPaused;
   }
 
-  /** There is a connection. */
+  /** Binds the call to a connection. */
   attach(line: StreamLine, sendWindow: number): void {
     this.#line = line;
     this.#wasSent = true;
@@ -140,7 +140,7 @@ export class RunningStream implements OpenCall, CallStream {
     else this.#refuse(refusal.code, refusal.message);
   }
 
-  /** Tells the server by itself when it wants no more. */
+  /** Always returns true, because a streaming call resets its stream itself when it fails. */
   receive(piece: Buffer): true {
     if (this.#long === undefined) this.#pieces.push(piece);
     else {

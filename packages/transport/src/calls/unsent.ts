@@ -1,17 +1,17 @@
-/** What a call has yet to send, in order, as pieces that are never joined. */
+/** The queue of a call's unsent request bytes. Chunks are never copied or joined. */
 export class Unsent {
-  /** Bytes that wait. */
+  /** The number of queued bytes. */
   length = 0;
-  /** Nothing comes after them. */
+  /** True once the request is complete, so that END_STREAM follows the queued bytes. */
   isLast = false;
-  /** The server has been told so. */
+  /** True once END_STREAM has been sent. */
   hasEnded = false;
   #pieces: Buffer[] = [];
-  /** Place of the first piece that is left, and how much of it has been taken. */
+  /** The index of the first unsent chunk. `#offset` is the number of its bytes that were already taken. */
   #first = 0;
   #offset = 0;
 
-  /** Whether there is anything to say. */
+  /** Whether data or END_STREAM remains to be sent. */
   get isWaiting(): boolean {
     return this.length > 0 || (this.isLast && !this.hasEnded);
   }
@@ -22,7 +22,7 @@ export class Unsent {
     this.length += piece.length;
   }
 
-  /** Moves the next `size` bytes, of which there must be as many, to the end of `target`. */
+  /** Moves the next `size` bytes to the end of `target`. `size` must not exceed `length`. */
   take(size: number, target: Buffer[]): void {
     this.length -= size;
     for (let left = size; left > 0; ) {

@@ -6,42 +6,43 @@ import type { Status } from "./status.js";
 /** The four shapes of a gRPC method. */
 export type CallKind = "unary" | "client-stream" | "server-stream" | "bidi";
 
-/** What every call has, and what an interceptor sees of it. */
+/** The read-only properties of a call, which are also visible to interceptors. */
 export interface CallInfo {
   /** `/package.Service/Method`. */
   readonly path: string;
   readonly kind: CallKind;
-  /** What the client sent along; `:authority` is in it too. */
+  /** The request metadata, including `:authority`. */
   readonly metadata: Metadata;
   readonly peer: PeerInfo;
   /** Monotonic moment at which the call is cancelled with DEADLINE_EXCEEDED, or undefined. */
   readonly deadlineMs: number | undefined;
   /** The server span, when this call is traced. */
   readonly span: Span | undefined;
-  /** The handler's own slot: saves it a map from call to state. */
+  /** Free for the handler's per-call state, which saves it a map from call to state. */
   context: unknown;
 }
 
-/** What ends a call, of any kind. After the end, or after a cancel, all of it does nothing. */
+/** The server side of a call of any kind. Nothing is sent after the call has ended or was cancelled. */
 export interface CallEnd extends CallInfo {
   /** True once the call has ended or was cancelled. */
   readonly isOver: boolean;
-  /** Metadata to send ahead of the first message. Must come before it. */
+  /** Sets the metadata of the response headers. Must be called before the first message is sent. */
   setHead(metadata: Metadata): void;
   /** Ends the call with a status other than OK. */
   fail(status: Status, trailers?: Metadata): void;
   /**
-   * Says what to run once when the client resets the call, its connection is gone or its deadline passes. With it the handler promises to stop
-   * its work then; without it a cancelled call counts against the stream limit until `reply` or `fail` is called, or `cancelledWorkMs` are over.
+   * Registers a callback that runs once if the client resets the call, the connection closes or the deadline passes. A
+   * handler that registers one must stop its work then. Otherwise a cancelled call counts against the stream limit
+   * until `reply` or `fail` is called, or for at most `cancelledWorkMs`.
    */
   onCancel(run: () => void): void;
   /**
-   * Sends the next bytes of a message that is too large to be in memory at once. `restBytes` more of
-   * it follow, and nothing else may be sent before they have. A unary call then ends with `end`.
-   * @returns false when more than the high-water mark waits: stop until `onDrain`.
+   * Sends the next chunk of a message that is too large to hold in memory. `restBytes` more bytes of the message
+   * must follow before anything else is sent. A unary call then finishes with `end`.
+   * @returns false if the unsent bytes exceed the high-water mark. The handler must then wait for `onDrain`.
    */
   sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean;
-  /** What to run each time the unsent bytes have fallen to half the high-water mark after a send that said false. */
+  /** Registers a callback for when, after a send returned false, the unsent bytes fall to half the high-water mark. */
   onDrain(run: () => void): void;
   /** Ends the call with OK after all that was sent. */
   end(trailers?: Metadata): void;
@@ -50,11 +51,14 @@ export interface CallEnd extends CallInfo {
 /** A call with one request message and one reply. */
 export interface UnaryCall extends CallEnd {
   /**
-   * Bytes on either side of the request message, in its own buffer, that belong to it. Above 0 the message may be kept, and
-   * written around, instead of being copied; that is so for long ones. Absent: 0.
+   * The spare bytes before and after the request message in its buffer. Only long messages have any. If this is above
+   * 0, the handler may retain the message and write into the spare bytes instead of copying it. Default 0.
    */
   readonly roomAroundMessage?: number;
-  /** Ends the call with one message, which must not change afterwards. All replies of one turn of the event loop leave in one write. */
+  /**
+   * Ends the call with one message, which must not change afterwards. The responses of one event loop iteration are
+   * sent in one write.
+   */
   reply(message: Uint8Array, trailers?: Metadata): void;
   /** The same with the message in several parts, which saves putting them together. */
   replyParts(parts: readonly Uint8Array[], trailers?: Metadata): void;
@@ -62,17 +66,23 @@ export interface UnaryCall extends CallEnd {
 
 /** A call with a stream of messages on at least one side. */
 export interface StreamCall extends CallEnd {
-  /** Sends one message, which must not change afterwards. @returns false when more than the high-water mark waits: stop until `onDrain`. */
+  /**
+   * Sends one message, which must not change afterwards. @returns false if the unsent bytes exceed the high-water mark.
+   * The handler must then wait for `onDrain`.
+   */
   send(message: Uint8Array): boolean;
   /** The same with the message in several parts. */
   sendParts(parts: readonly Uint8Array[]): boolean;
   /** Sends the response headers now, before any message. */
   sendHead(): void;
-  /** What gets each message. Nothing is read before it is set. With `borrowsMessages`, it is valid only during the callback. */
+  /**
+   * Registers the message callback, which starts the reading. With `borrowsMessages`, a message is valid only during
+   * the callback.
+   */
   onMessage(run: (message: Uint8Array) => void): void;
-  /** What to run when the client has sent its last message and it has been handed over. */
+  /** Registers a callback for when the client has half-closed and all its messages have been delivered. */
   onHalfClose(run: () => void): void;
-  /** No more messages for now: the client's window closes when it is full. */
+  /** Stops delivering messages, so that flow control eventually blocks the client. */
   pauseReading(): void;
   resumeReading(): void;
   /** Bytes that wait for the client's window or the socket. */
@@ -83,11 +93,11 @@ export interface StreamCall extends CallEnd {
 export type UnaryHandler = (call: UnaryCall, message: Uint8Array) => void;
 /** One request message, many replies. */
 export type ServerStreamHandler = (call: StreamCall, message: Uint8Array) => void;
-/** Many requests; one reply (`send` and `end`) or many. Called when the head of the request has come. */
+/** Handles a client-streaming or bidirectional call. Called when the request headers have arrived. */
 export type StreamHandler = (call: StreamCall) => void;
-/** Looks at a call before its handler gets it. A status refuses it. */
+/** Runs before a call's handler, and rejects the call by returning a status. */
 export type Interceptor = (call: CallInfo) => Status | undefined;
-/** Hears of the end of each call. `answer` is the message of a unary call that went well, in parts. */
+/** Called when a call ends. `answer` holds the parts of the response message of a successful unary call. */
 export type HandledListener = (
   call: CallInfo,
   code: number,

@@ -26,18 +26,18 @@ import { headBlock, isPlainOk, trailerFields, trailersOnlyBlock } from "./traile
 
 /** What the exchanges of a listener share. */
 export interface ExchangeHost {
-  /** A handler threw: what to answer. Rethrows what must end the process. */
+  /** Converts a handler's exception to a status. Rethrows assertion failures, which must end the process. */
   failureOf(error: unknown, route: HandledRoute): Status;
-  /** A call has ended. Only set where somebody wants to know. */
+  /** Called when a call ends. Undefined unless tracing or an `onHandled` listener is configured. */
   readonly onEnded: ((exchange: Exchange, code: number, answer?: readonly Uint8Array[]) => void) | undefined;
 }
 
 const nothing = Buffer.alloc(0);
 const handled = { isHandled: true };
 const notHandled = { isHandled: false };
-/** A call that has been open for this long is established: cancelling it is no rapid reset. */
+/** Cancelling a call that has been open this long does not count towards a rapid reset attack (CVE-2023-44487). */
 const establishedMs = 100;
-/** Nor is cancelling a call with a timeout up to this: a busy server reads its request and its reset together. */
+/** The same holds for a call with a timeout up to this: a busy server may read its request and its reset together. */
 const shortTimeoutMs = 1000;
 
 /**
@@ -49,7 +49,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   readonly route: HandledRoute;
   readonly stream: Stream;
   readonly deadlineMs: number | undefined;
-  /** Monotonic moment at which its head came. */
+  /** The monotonic time at which the request headers arrived. */
   readonly startedMs: number;
   context: unknown = undefined;
   span: Span | undefined = undefined;
@@ -59,15 +59,12 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   wheelSlot = -1;
   private readonly host: ExchangeHost;
   private readonly head: RequestHead;
-  /** The handler has ended the call, or it has been answered for it. */
+  /** True once the call was ended by its handler or failed by the transport. */
   private isEnded = false;
   private isCancelled = false;
-  /** Cancelled, but its work counts as open. */
+  /** True while the call is cancelled but its handler may still run, so that it counts against the stream limit. */
   private isCounted = false;
-  /**
-   * The one request message of a call that has one, or of a unary call that waits for the end of
-   * the request.
-   */
+  /** The request message of a unary or server-streaming call, held until the client half-closes. */
   private message: Uint8Array | undefined = undefined;
   private isDispatched = false;
   /** Its share of `Counts.handledBytes`. */
@@ -78,7 +75,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   private drainRun: (() => void) | undefined = undefined;
   private messageRun: ((message: Uint8Array) => void) | undefined = undefined;
   private halfCloseRun: (() => void) | undefined = undefined;
-  /** Bytes that are missing of a message which is sent in pieces. */
+  /** The bytes that remain to be sent of a message that is sent in chunks. */
   private restBytes = 0;
   private isPaused = false;
   private isFeeding = false;
@@ -123,7 +120,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     return this.stream.queuedBytes;
   }
 
-  /** The head is there: starts the clock, and the handler of a call whose requests are a stream. */
+  /** Starts the deadline timer. For a call with a request stream it also starts the handler. */
   begin(): void {
     if (this.deadlineMs !== undefined && this.deadlineMs <= this.startedMs) return this.onExpire();
     this.watchDeadline();
@@ -143,7 +140,8 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
       bytes[start] === 0
     ) {
       const isWhole = bytes.readUInt32BE(start + 1) === size && size <= stream.connection.engine.limits.maxReceiveBytes;
-      if (isWhole) return this.dispatch(this.forHandler(bytes.subarray(start + 5, end))); // the common case: in place, nothing kept
+      // Fast path: this frame holds the whole request.
+      if (isWhole) return this.dispatch(this.forHandler(bytes.subarray(start + 5, end)));
     }
     if (this.unread !== undefined || !this.isReading) return this.keepUnread(bytes, start, end);
     const at = this.feed(bytes, start, end);
@@ -155,7 +153,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     return this.messageRun !== undefined && !this.isPaused;
   }
 
-  /** @returns the offset of the first byte that nobody wants yet. */
+  /** Parses and delivers messages. @returns the offset of the first byte that was not consumed. */
   private feed(bytes: Buffer, start: number, end: number): number {
     const { stream } = this;
     this.reader ??= new MessageReader(stream.connection, this.head.encoding);
@@ -184,7 +182,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     if (this.message !== undefined) {
       this.fail(severalRequests);
     } else if (this.stream.connection.hold(message.length)) {
-      // It waits for the end of the request, which another read may bring.
+      // Hold the message until the client half-closes, which may happen in a later read.
       this.message = isOwn ? message : copyBytes(message);
     } else {
       this.stream.connection.hold(-message.length);
@@ -391,7 +389,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.cancelRun = run;
   }
 
-  /** The handler has ended the call: takes it out of all books. */
+  /** Marks the call as ended, and releases its timer and its share of the limits. */
   private settle(code: number, answer?: readonly Uint8Array[]): void {
     if (this.isEnded) return;
     this.isEnded = true;

@@ -11,7 +11,7 @@ import { Code, type Status } from "./status.js";
 import type { CallTracing } from "./tracing.js";
 import { trailersOnlyBlock } from "./trailers.js";
 
-/** What a request head leads to; kept in the head, so that equal heads are looked at once. */
+/** The routing decision for a request. It is cached in `RequestHead.route`, so equal headers are routed once. */
 type Target =
   | { readonly kind: "call"; readonly route: HandledRoute }
   | { readonly kind: "refusal"; readonly block: Buffer }
@@ -20,7 +20,7 @@ type Target =
 /** What a gRPC application needs beside its services. */
 export interface GrpcApplicationOptions {
   readonly services: GrpcServices;
-  /** Gets what is not gRPC when the connection is secure. Undefined: it is refused with 415. */
+  /** Serves requests over TLS that are not gRPC. If undefined, they are rejected with status 415. */
   readonly http: Application | undefined;
   /** True: all requests over TLS go to `http`, none is gRPC. */
   readonly isHttpOnly: boolean;
@@ -29,7 +29,10 @@ export interface GrpcApplicationOptions {
   readonly logger: Logger;
 }
 
-/** Routes requests of HTTP/2 connections: gRPC to its handlers, all else to the HTTP application or a refusal in grpc-go's words. */
+/**
+ * Routes the requests of HTTP/2 connections. gRPC calls go to their handlers. Other requests go to the HTTP
+ * application, or are rejected with grpc-go's error messages.
+ */
 export class GrpcApplication implements Application, ExchangeHost {
   readonly onEnded: ExchangeHost["onEnded"];
   private readonly options: GrpcApplicationOptions;

@@ -2,10 +2,7 @@ import { format } from "node:util";
 import { AssertionError, type Logger } from "@quorate/common";
 import { Code, type Status } from "./status.js";
 
-/**
- * What a call answers whose handler has thrown. A broken invariant is not answered: it is thrown on
- * and ends the process.
- */
+/** Converts a handler's exception to a status. An assertion failure is rethrown, so that it ends the process. */
 export function handlerFailure(error: unknown, path: string, logger: Logger): Status {
   if (error instanceof AssertionError) throw error;
   return reportFailure(error, path, logger);

@@ -19,21 +19,21 @@ import { Code, type Status } from "./status.js";
 import { CallTracing } from "./tracing.js";
 import { deadlineExceeded, messageTooLarge, noRequest, severalRequests } from "./violations.js";
 
-/** Who calls, and for how long. */
+/** The caller's identity, metadata and timeout. */
 export type LocalOrigin = Readonly<{
   metadata: Metadata;
   peer: PeerInfo;
   /** Milliseconds after which the call is cancelled with DEADLINE_EXCEEDED; undefined: never. */
   timeoutMs: number | undefined;
-  /** The span of a call that this one is a step of. A caller without a tracer gives it to the handler, and leaves it open. */
+  /** The span of an enclosing call. A `LocalCaller` without a tracer passes it to the handler and does not end it. */
   span?: Span | undefined;
 }>;
 
-/** Takes what a method answers. */
+/** Receives the responses of a local call. */
 export interface LocalReplies {
-  /** One message in parts, which never change. @returns false for "no more until `resume`". */
+  /** Receives one message in immutable parts. @returns false to pause the handler until `LocalCall.resume`. */
   message(parts: readonly Uint8Array[]): boolean;
-  /** As `CallEnd.sendPiece`. Without it, the pieces are gathered and go to `message`. */
+  /** Receives a chunk from `CallEnd.sendPiece`. If absent, the chunks are collected and passed to `message`. */
   piece?(parts: readonly Uint8Array[], restBytes: number): boolean;
   /** The call is over; nothing comes after this. Not called after `cancel`. */
   end(status: Status): void;
@@ -46,27 +46,27 @@ export interface LocalCall {
    * until `onReading` runs.
    */
   request(message: Uint8Array): boolean;
-  /** What to run each time the handler reads again after `request` has said false. */
+  /** Registers a callback for when the handler resumes reading after `request` returned false. */
   onReading(run: () => void): void;
-  /** Says that no more messages come. */
+  /** Ends the stream of requests. */
   halfClose(): void;
-  /** There is room for answers again. */
+  /** Signals that the caller can accept responses again. */
   resume(): void;
-  /** Drops the call: its handler hears that the client has gone. */
+  /** Cancels the call. The handler sees the same as when a client disconnects. */
   cancel(): void;
 }
 
-/** What local calls need to know. */
+/** The methods and limits of local calls. */
 export type LocalCallerOptions = Readonly<{
   services: GrpcServices;
-  /** One request message. Beyond: RESOURCE_EXHAUSTED. */
+  /** The maximum size of a request message. A larger one fails the call with RESOURCE_EXHAUSTED. */
   maxReceiveBytes: number;
   /** As in `ListenerOptions`. */
   tracesRoots?: boolean;
   onHandled?: HandledListener;
 }>;
 
-/** The world of local calls. */
+/** The injected dependencies of local calls. */
 export type LocalCallerPorts = Readonly<{ clock: Clock; logger: Logger; tracer?: Tracer }>;
 
 /**
@@ -127,9 +127,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   #isDispatched = false;
   #isHalfClosed = false;
   #isPaused = false;
-  /**
-   * Messages that came while nobody read: one, unless the caller goes on after it was told to stop.
-   */
+  /** Requests that arrived while the handler was not reading. At most one, unless the caller ignores backpressure. */
   #waiting: Uint8Array[] = [];
   #pieces: Uint8Array[] = [];
   #onMessage: ((message: Uint8Array) => void) | undefined;
@@ -170,7 +168,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   }
 
   get queuedBytes(): number {
-    return 0; // what was sent is with the caller
+    return 0; // Responses are passed to the caller at once and never queue here.
   }
 
   get #hasOneRequest(): boolean {
@@ -178,7 +176,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   }
 
   /**
-   * Asks the interceptors, starts the clock, and the handler of a call whose requests are a stream.
+   * Runs the interceptors and starts the deadline timer. For a call with a request stream it also starts the handler.
    */
   begin(): void {
     const { options, ports, tracing } = this.#caller;
@@ -265,13 +263,13 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     this.#replies.end(deadlineExceeded);
   }
 
-  /** The caller does not wait any more: the handler is told, and what it still says is dropped. */
+  /** Ends the call on cancellation or timeout, and notifies the handler. Its further responses are dropped. */
   #drop(code: number): void {
     this.#finish(code);
     this.#guarded(() => this.#onCancel?.());
   }
 
-  /** Hands over what has waited, then the end of the requests. */
+  /** Delivers the buffered requests, and then the half-close if there was one. */
   #feed(): void {
     if (this.#onMessage !== undefined) {
       while (this.#waiting.length > 0 && !this.#isPaused && !this.#isOver)

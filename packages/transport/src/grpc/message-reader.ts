@@ -4,12 +4,12 @@ import { Code, type Status } from "./status.js";
 import { messageTooLarge } from "./violations.js";
 import { tooMuchUnfinished } from "./violations.js";
 
-/** Gets whole messages. */
+/** Receives complete messages. */
 export interface MessageSink {
   /**
-   * @param isOwn the message has memory of its own, which the sink may keep; else it is a view that
-   *   is only there during the call.
-   * @returns false to get no more for now.
+   * @param isOwn true if the message has its own buffer, which the sink may retain. Otherwise it is a view that is
+   *   valid only during the call.
+   * @returns false to pause reading.
    */
   takeMessage(message: Uint8Array, isOwn: boolean): boolean;
 }
@@ -19,19 +19,19 @@ const prefixBytes = 5;
 const roomBytes = 32;
 const firstChunkBytes = 64 * 1024;
 /**
- * How many times what has come a buffer may be: a message of up to a megabyte moves once, and a
- * client has to send a part of what it makes us hold.
+ * The factor by which the buffer grows. A message of up to 1 MiB is moved at most once, yet a client must send a
+ * fraction of the memory that it makes the server allocate.
  */
 const growthMax = 16;
 
 /**
- * Cuts the body of a request into gRPC messages. A message that lies whole in what comes is handed on in place; others are put together in
- * a buffer that grows with what has really come, not with what the prefix promises.
+ * Splits a request body into gRPC messages. A message that is contained in one input chunk is delivered without a copy.
+ * Others are assembled in a buffer that grows with the bytes received, because the length prefix is not trusted.
  */
 export class MessageReader {
   /** Why the body cannot be read any further, or undefined. */
   failure: Status | undefined;
-  /** Bytes on either side of the message handed over last that belong to it. */
+  /** The spare bytes before and after the last delivered message in its buffer. */
   roomAround = 0;
   /** Memory is scarce and the rest of the message may not come soon: the buffer only doubles. */
   growsSlowly = false;
@@ -48,7 +48,7 @@ export class MessageReader {
     this.encoding = encoding;
   }
 
-  /** Bytes of an unfinished message have come. */
+  /** True while a message is partially received. */
   get isInsideMessage(): boolean {
     return this.prefixFilled > 0;
   }
@@ -64,7 +64,7 @@ export class MessageReader {
   }
 
   /**
-   * Reads `bytes[start, end)` until they are used up, the sink wants no more, or the body is found broken (`failure`).
+   * Reads `bytes[start, end)` until they are used up, the sink pauses, or the body proves invalid (see `failure`).
    * @returns the offset of the first byte not used.
    */
   read(bytes: Buffer, start: number, end: number, sink: MessageSink): number {
@@ -90,7 +90,7 @@ export class MessageReader {
     return at;
   }
 
-  /** Gives up an unfinished message. */
+  /** Discards a partial message and releases its memory reservation. */
   close(): void {
     if (this.body !== undefined) this.host.hold(-this.body.length);
     this.body = undefined;

@@ -52,7 +52,7 @@ function writeFrame(stream: Stream, start: number, length: number, parts: readon
   return at;
 }
 
-/** Short pieces are copied faster by hand than by a call out of JavaScript. */
+/** For short chunks, a loop is faster than the native call of `set`. */
 function copyInto(target: Buffer, at: number, source: Uint8Array): void {
   const { length } = source;
   if (length > 48) target.set(source, at);
@@ -77,7 +77,7 @@ export function writeMessage(stream: Stream, parts: readonly Uint8Array[]): bool
   return stream.push();
 }
 
-/** Queues what comes before a message of `length` bytes. */
+/** Queues gRPC's length prefix for a message of `length` bytes. */
 export function writePrefix(stream: Stream, length: number): void {
   const prefix = Buffer.allocUnsafe(prefixBytes);
   prefix[0] = 0;
@@ -85,7 +85,10 @@ export function writePrefix(stream: Stream, length: number): void {
   stream.write(prefix);
 }
 
-/** A whole good answer: head (unless it has gone out), one message, trailers. The common case is one piece of output. */
+/**
+ * Writes a successful unary response: headers (unless already sent), one message and trailers. In the common case all
+ * three frames go into one reservation of the output buffer.
+ */
 export function writeAnswer(stream: Stream, parts: readonly Uint8Array[]): void {
   const length = lengthOf(parts);
   if (stream.isHeadSent || !fits(stream, length)) {

@@ -18,7 +18,7 @@ export class Metadata {
     this.wireFields = Array.from(entries, ([name, value]) => toWire(name.toLowerCase(), value));
   }
 
-  /** Takes fields as they came, unchecked. */
+  /** Wraps received header fields without validating them. */
   static fromWire(fields: readonly (readonly [string, string])[]): Metadata {
     const metadata = Object.create(Metadata.prototype) as { wireFields: readonly (readonly [string, string])[] };
     metadata.wireFields = fields;

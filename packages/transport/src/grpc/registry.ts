@@ -3,7 +3,7 @@ import type { CallKind, Interceptor, ServerStreamHandler, StreamHandler, UnaryHa
 import { isPromise } from "./handler-failure.js";
 import { Code, type Status } from "./status.js";
 
-/** A method that can be called, and how often it was. */
+/** A registered method with its counters. */
 export interface Route {
   readonly path: string;
   readonly service: string;
@@ -15,14 +15,14 @@ export interface Route {
   readonly handled: Float64Array;
   /** Messages, and bytes of messages without their prefixes. */
   received: number;
-  /** Streams of requests that are over: their client has ended them, or their call. */
+  /** The number of request streams that have ended, by a half-close or with their call. */
   requestsEnded: number;
   receivedBytes: number;
   sent: number;
   sentBytes: number;
 }
 
-/** A route with what answers it. */
+/** A route with its handler. */
 export interface HandledRoute extends Route {
   readonly handler: UnaryHandler | ServerStreamHandler | StreamHandler;
   readonly borrowsMessages: boolean;
@@ -44,8 +44,8 @@ export class GrpcServices {
   }
 
   /**
-   * @param path `/package.Service/Method`. @throws TypeError when it is not that, or taken. So for
-   * the other three.
+   * @param path `/package.Service/Method`. @throws TypeError if the path is malformed or already registered, as do the
+   * three methods below.
    */
   unary(path: string, handler: UnaryHandler): void {
     this.add(path, "unary", handler);
@@ -63,10 +63,7 @@ export class GrpcServices {
     this.add(path, "bidi", handler);
   }
 
-  /**
-   * Has each call looked at before its handler gets it, in the order in which interceptors were
-   * added.
-   */
+  /** Adds an interceptor. Interceptors run before each call's handler, in the order in which they were added. */
   intercept(run: Interceptor): void {
     checkType(run, "an interceptor", "function");
     this.interceptors.push(run);
@@ -81,7 +78,7 @@ export class GrpcServices {
     return [...this.routes.values()];
   }
 
-  /** The first refusal of the interceptors, or undefined. */
+  /** Runs the interceptors, and returns the first status with which one rejects the call. */
   refusalOf(call: Parameters<Interceptor>[0]): Status | undefined {
     for (const run of this.interceptors) {
       const status = run(call);
@@ -94,7 +91,7 @@ export class GrpcServices {
     return undefined;
   }
 
-  /** The method of a path, or why there is none, in grpc-go's words. */
+  /** Returns the route for a path, or an UNIMPLEMENTED status with grpc-go's message. */
   find(path: string): HandledRoute | Status {
     const known = this.routes.get(path);
     if (known !== undefined) return known;

@@ -1,6 +1,6 @@
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** A read `grpc-timeout`: milliseconds with fractions, or what is wrong with it, in grpc-go's words. */
+/** A parsed `grpc-timeout`: fractional milliseconds, or grpc-go's error message for an invalid value. */
 export type Timeout = { readonly ms: number } | { readonly problem: string };
 
 /** Reads a `grpc-timeout` header: at most eight digits and one of H M S m u n. */

@@ -18,7 +18,7 @@ export interface TracedCall extends Pick<CallInfo, "metadata" | "peer"> {
   span: Span | undefined;
 }
 
-/** Codes that say that the server failed; all others are refusals and leave the span alone (OpenTelemetry, RPC conventions). */
+/** The codes that mark a server span as an error, according to OpenTelemetry's RPC conventions. */
 export const serverFailures: ReadonlySet<number> = new Set([
   Code.Unknown,
   Code.DeadlineExceeded,
@@ -76,7 +76,7 @@ export class CallTracing {
   }
 }
 
-/** Reads a W3C `traceparent` of version 00, or a later one as far as it is like it. Undefined when it is absent or broken. */
+/** Parses a W3C `traceparent`. Later versions are read as version 00. Returns undefined if it is absent or invalid. */
 export function parseTraceparent(text: string | undefined, state: string | undefined): SpanContext | undefined {
   if (text === undefined) return undefined;
   const match = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/.exec(text);

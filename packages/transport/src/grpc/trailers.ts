@@ -3,12 +3,12 @@ import type { TrailerFields } from "../http2/stream.js";
 import type { Metadata } from "./metadata.js";
 import { encodeStatusMessage, type Status } from "./status.js";
 
-/** Whether trailers are those of a good answer without metadata. */
+/** Whether the trailers have no custom metadata, so that the precomputed OK trailers can be used. */
 export function isPlainOk(trailers: Metadata | undefined): boolean {
   return trailers === undefined || trailers.wireFields.length === 0;
 }
 
-/** What ends a call: status, message, details, metadata. Like grpc-go, it sends an empty message too, which some clients require. */
+/** The trailer fields of a call. Like grpc-go, it includes an empty `grpc-message`, which some clients require. */
 export function trailerFields(status: Status, trailers: Metadata | undefined): TrailerFields {
   const fields: [string, string][] = [
     ["grpc-status", String(status.code)],
@@ -23,7 +23,7 @@ export function headBlock(metadata: Metadata): Buffer {
   return encodeHeaders([[":status", "200"], ["content-type", "application/grpc"], ...metadata.wireFields]);
 }
 
-/** An answer without messages: headers and trailers in one block. `httpStatus` is 200 for all that is gRPC. */
+/** Encodes a trailers-only response. `httpStatus` is 200 unless the request was not valid gRPC. */
 export function trailersOnlyBlock(httpStatus: string, status: Status, trailers: Metadata | undefined): Buffer {
   return encodeHeaders([
     [":status", httpStatus],

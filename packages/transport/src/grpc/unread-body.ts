@@ -2,7 +2,10 @@ import type { StreamHost } from "../http2/stream.js";
 
 const firstBytes = 1024;
 
-/** Body bytes that came while nobody read, in a row: many small pieces must not cost more than their bytes. Counted as held. */
+/**
+ * Buffers request bytes that arrive while the handler is not reading. The buffer is contiguous, so that many small
+ * frames cost no more memory than their content. The bytes count against the connection's `heldBytes` limits.
+ */
 export class UnreadBody {
   bytes: Buffer = Buffer.alloc(0);
   start = 0;
@@ -13,7 +16,7 @@ export class UnreadBody {
     this.host = host;
   }
 
-  /** @returns false when that is over the bound of held bytes; nothing is kept then. */
+  /** @returns false, and stores nothing, if the bytes would exceed a `heldBytes` limit. */
   append(bytes: Buffer, start: number, end: number): boolean {
     const size = end - start;
     if (!this.host.hold(size)) {
@@ -32,7 +35,7 @@ export class UnreadBody {
     this.host.hold(-size);
   }
 
-  /** Lets go of all that is left. */
+  /** Discards the remaining bytes and releases their memory reservation. */
   drop(): void {
     this.host.hold(this.start - this.end);
     this.start = this.end;

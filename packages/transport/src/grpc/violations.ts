@@ -1,6 +1,6 @@
+// Statuses for calls that violate the gRPC protocol or a limit. The messages are grpc-go's where it has one.
 import { Code, type Status } from "./status.js";
 
-/** What a client gets that breaks the form of its call, in grpc-go's words where it has some. */
 export const severalRequests: Status = {
   code: Code.Internal,
   message: "cardinality violation: received multiple request messages for non-client-streaming RPC",

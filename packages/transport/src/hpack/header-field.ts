@@ -1,13 +1,13 @@
-/** What a name means to a server. Known once per field, so that a field in a table is not looked at again. */
+/** The role of a header in a request. It is computed once, so a field in an HPACK table is not validated again. */
 export const FieldKind = {
   ordinary: 0,
   method: 1,
   path: 2,
   scheme: 3,
   authority: 4,
-  /** A pseudo-header that no request has. */
+  /** A pseudo-header that is not valid in a request. */
   unknownPseudo: 5,
-  /** A header that HTTP/2 forbids, or a name or value with characters that no header has. */
+  /** A header that HTTP/2 forbids, or one with invalid characters in its name or value. */
   forbidden: 6,
   te: 7,
   contentType: 8,

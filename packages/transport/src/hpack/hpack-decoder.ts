@@ -11,7 +11,7 @@ export class HpackError extends Error {
 const staticFields = staticEntries.map(([name, value]) => new HeaderField(name, value));
 const emptyFields: readonly HeaderField[] = [];
 
-/** The fields of one block. `isTooLarge`: the list went over its bound and `fields` is empty; the table has been kept right. */
+/** A decoded header block. If `isTooLarge`, `fields` is empty, but the dynamic table was still updated. */
 export type DecodedBlock = { fields: readonly HeaderField[]; isTooLarge: boolean };
 
 /**
@@ -115,7 +115,8 @@ export class HpackDecoder {
     this.version++;
     const size = field.size;
     this.evict(this.tableBytesMax - size);
-    if (size > this.tableBytesMax) return; // RFC 7541 section 4.4: empties the table, is no error
+    // RFC 7541 section 4.4: an oversized entry empties the table and is not an error.
+    if (size > this.tableBytesMax) return;
     if (this.count === this.ring.length) this.grow();
     this.head = (this.head + 1) & (this.ring.length - 1);
     this.ring[this.head] = field;

@@ -16,7 +16,7 @@ const lengths = Uint8Array.from(lengthRows.split(/\s+/), Number);
 const endOfString = 256;
 const lengthMax = 30;
 
-/** Per length: how many codes have it, the first of them, and the place of its symbol in `symbols`. */
+/** For each code length: the number of codes, the first code, and the index of its symbol in `symbols`. */
 const counts = new Uint16Array(lengthMax + 1);
 const firstCodes = new Uint32Array(lengthMax + 1);
 const firstPlaces = new Uint16Array(lengthMax + 1);
@@ -43,17 +43,17 @@ for (let symbol = 0; symbol < lengths.length; symbol++) {
  * Decoding goes four bits at a time through a table of states. A state is an inner node of the code's tree (256 of them). An entry
  * for (state, nibble): bits 0..7 next state, 8..15 the symbol, bit 16 "a symbol came out", bit 17 "may end here" (at most seven
  * bits of ones since the last symbol), bit 18 failure (EOS was met). A code has at least five bits, so a nibble ends at most one.
- * Entries are made when they are first needed: few texts need many, and a short program would wait for all. None is 0.
+ * Entries are computed on first use, to keep startup short. A computed entry is never 0.
  */
 const emits = 1 << 16;
 const mayEnd = 1 << 17;
 const fails = 1 << 18;
 const transitions = new Int32Array(256 * 16);
-/** Per state, the bits that led to it since the last symbol, after a one. */
+/** For each state, the bits read since the last symbol, with a leading 1 that marks their length. */
 const paths = [1];
 const stateOfPath = new Map([[1, 0]]);
 
-/** @param at the state times 16, and the nibble. */
+/** Computes and stores an entry of `transitions`. @param at its index, `state * 16 + nibble`. */
 function makeTransition(at: number): number {
   let path = paths[at >>> 4] as number;
   let entry = 0;

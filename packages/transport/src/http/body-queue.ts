@@ -1,12 +1,15 @@
-/** Who fills a `BodyQueue`. */
+/** The producer of a `BodyQueue`. */
 export interface BodySource {
-  /** The reader wants bytes and none are there. Called again for each such want. */
+  /** Called each time the reader asks for data while the queue is empty. */
   wanted(): void;
   /** The reader has taken, or thrown away, a chunk of `bytes`. */
   taken(bytes: number): void;
 }
 
-/** A request body on its way to a handler: chunks wait here until they are read, so the source knows what really was. */
+/**
+ * Exposes a request body as a `ReadableStream`. Chunks are queued here instead of in the stream, so that the source
+ * learns when the handler has really read them and can apply backpressure.
+ */
 export class BodyQueue {
   readonly stream: ReadableStream<Uint8Array>;
   private readonly source: BodySource;
@@ -30,7 +33,7 @@ export class BodyQueue {
     );
   }
 
-  /** Bytes that wait to be read are held by the source until `taken`. */
+  /** Queues a chunk. The source must account for its memory until `taken` is called. */
   push(chunk: Uint8Array): void {
     if (this.isEnded) return;
     if (this.isCancelled) return this.source.taken(chunk.length);

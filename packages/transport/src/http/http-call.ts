@@ -3,18 +3,18 @@ import type { HttpInfo } from "./http-handler.js";
 /** Headers as name and value pairs. */
 export type HeaderPairs = readonly (readonly [string, string])[];
 
-/** Takes the body of a request. */
+/** Receives the body of a request. */
 export interface BodyReader {
-  /** Bytes that are only there during the call. @returns false for "no more until `resumeBody`". */
+  /** `bytes` is valid only during the call. @returns false to pause the body until `resumeBody`. */
   chunk(bytes: Uint8Array): boolean;
   end(): void;
-  /** The body is not what its headers promise, or the client is gone. Nothing comes after this. */
+  /** The body is malformed or the client has disconnected. No other method is called afterwards. */
   fail(error: Error): void;
 }
 
 /**
- * A request and its answer as they are, without the objects and promises of Fetch: for what many
- * clients ask for many times a second. After the client has gone, all of it does nothing.
+ * A low-level HTTP request and its response. It avoids the objects and promises of the Fetch API, for endpoints with
+ * high request rates. After the client has disconnected, the methods do nothing.
  */
 export interface HttpCall {
   readonly info: HttpInfo;
@@ -23,30 +23,29 @@ export interface HttpCall {
   /** True while an earlier response of an HTTP/1.1 pipeline has the socket. What is written meanwhile counts against no limit. */
   readonly isQueued?: boolean;
   /**
-   * Begins to read the body; a client that waits for `100 Continue` is told to go on. Without it
-   * the body is thrown away.
+   * Starts reading the body, and sends `100 Continue` if the client expects it. A body that is never read is discarded.
    */
   readBody(reader: BodyReader): void;
   resumeBody(): void;
-  /** Answers with a whole body. Names of headers in lower case. */
+  /** Sends a complete response. Header names must be in lower case. */
   answer(status: number, headers: HeaderPairs, body: string | Uint8Array): void;
-  /** Begins an answer whose body comes in pieces. */
+  /** Begins a streamed response. */
   head(status: number, headers: HeaderPairs): void;
   /**
-   * Sends a piece. On a WebSocket that is one message, unless `isPart` says that the next piece continues it.
-   * @returns false when enough waits to be sent: stop until `onDrain` runs.
+   * Sends a chunk. On a WebSocket it is one message, unless `isPart` says that the next chunk continues it.
+   * @returns false if the send buffer is full. The handler must then wait for `onDrain`.
    */
   write(text: string, options?: Readonly<{ isPart: boolean }>): boolean;
   onDrain(run: () => void): void;
   end(): void;
-  /** What to run when the client has gone before its answer was complete. */
+  /** Registers a callback for when the client disconnects before the response is complete. */
   onGone(run: () => void): void;
 }
 
-/** Looks at each request first. @returns false to leave it, untouched, to the `HttpHandler`. */
+/** Is offered each request first. @returns false to leave the request, untouched, to the `HttpHandler`. */
 export type HttpCallHandler = (call: HttpCall) => boolean;
 
-/** What answers HTTP without Fetch. */
+/** The handlers of requests that bypass the Fetch API. */
 export interface HttpCalls {
   readonly handle: HttpCallHandler;
   /**

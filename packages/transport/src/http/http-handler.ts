@@ -1,7 +1,7 @@
 import { AssertionError, type Logger } from "@quorate/common";
 import type { PeerInfo } from "../http2/engine.js";
 
-/** What a Fetch `Request` does not say, or says in another form than it came in. */
+/** The details of a request that a Fetch `Request` omits or normalizes. */
 export interface HttpInfo extends PeerInfo {
   readonly protocol: "HTTP/1.0" | "HTTP/1.1" | "HTTP/2";
   /** As sent, in its case. `request.method` is "UNKNOWN" where Fetch knows no such method (CONNECT, TRACE, `get`). */
@@ -53,7 +53,7 @@ export function toRequest({ info, headers, body, signal }: RequestParts): Reques
 function appendHeader(bag: Headers, name: string, value: string): void {
   const known = name.toLowerCase() === "cookie" ? bag.get("cookie") : null;
   if (known === null) bag.append(name, value);
-  else bag.set("cookie", `${known}; ${value}`); // HTTP/2 may send crumbs (RFC 9113 section 8.2.3)
+  else bag.set("cookie", `${known}; ${value}`); // HTTP/2 may split the header (RFC 9113 section 8.2.3).
 }
 
 function urlOf(info: HttpInfo): string {
@@ -70,7 +70,7 @@ function urlOf(info: HttpInfo): string {
   return `${scheme}://localhost/`;
 }
 
-/** Runs a handler. What it throws becomes a 500; a broken invariant is thrown on and ends the process. */
+/** Runs a handler. An exception becomes a 500, except for an assertion failure, which ends the process. */
 export async function runHandler(handler: HttpHandler, parts: RequestParts, logger: Logger): Promise<Response> {
   try {
     return await handler(toRequest(parts), parts.info, parts.body);
@@ -93,7 +93,7 @@ export interface ResponseSink {
   write(chunk: Uint8Array): Promise<void> | undefined;
   /** `last`: a chunk to end with. */
   end(last?: Uint8Array): void;
-  /** The body failed half way: the client must not take it for whole. */
+  /** The body failed midway. Aborts the response, so that the client cannot mistake it for a complete one. */
   abort(): void;
 }
 
@@ -105,7 +105,8 @@ export async function sendResponse(response: Response, sink: ResponseSink, signa
     sink.head(response.status, headers, 0);
     return sink.end();
   }
-  const cancel = (): void => void reader.cancel().catch(() => {}); // the client is gone: nobody is left to tell
+  // The client has disconnected, so errors are ignored.
+  const cancel = (): void => void reader.cancel().catch(() => {});
   if (signal.aborted) return cancel();
   signal.addEventListener("abort", cancel);
   try {
@@ -123,13 +124,13 @@ export async function sendResponse(response: Response, sink: ResponseSink, signa
     }
     sink.end();
   } catch {
-    sink.abort(); // the source of the body failed; its owner knows why
+    sink.abort(); // The body's stream failed. Its producer already has the error.
   } finally {
     signal.removeEventListener("abort", cancel);
   }
 }
 
-/** Whether a read that has begun turns out to be the end within this turn of the event loop. */
+/** Whether a pending read reports the end of the body within this event loop iteration. */
 async function isDoneSoon(read: Promise<{ done: boolean }>): Promise<boolean> {
   const turn = new Promise<undefined>((resolve) => setImmediate(resolve, undefined));
   return (await Promise.race([read, turn]))?.done === true;

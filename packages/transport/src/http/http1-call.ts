@@ -5,7 +5,7 @@ import type { HttpInfo } from "./http-handler.js";
 import type { SocketBacklog } from "./socket-backlog.js";
 import { bodyError, throwAwayBody } from "./unwanted-body.js";
 
-/** One HTTP/1.1 request for a handler that does without Fetch. */
+/** Implements `HttpCall`, the low-level alternative to the Fetch API, for one HTTP/1.1 request. */
 export class Http1Call implements HttpCall {
   readonly info: HttpInfo;
   readonly #request: IncomingMessage;
@@ -38,10 +38,10 @@ export class Http1Call implements HttpCall {
     return this.#response.socket === null;
   }
 
-  /** A handler has taken the request: from here on it hears of what goes wrong. */
+  /** Called once a handler has accepted the request. From then on the handler is notified of a disconnect. */
   taken(): void {
     const { request, response } = { request: this.#request, response: this.#response };
-    request.on("error", () => {}); // told through `bodyFailed` or `onGone`
+    request.on("error", () => {}); // Reported through `bodyFailed` or `onGone`.
     response.on("error", () => {}); // "close" follows
     response.on("close", () => {
       if (response.writableFinished) return;
@@ -50,7 +50,7 @@ export class Http1Call implements HttpCall {
     });
   }
 
-  /** A GET asks for a page, which a client may still read after it has closed its sending side. */
+  /** True for a GET without a response so far. Its client may half-close the socket and still read the response. */
   get awaitsPage(): boolean {
     return this.info.method === "GET" && !this.#response.headersSent;
   }
@@ -59,7 +59,7 @@ export class Http1Call implements HttpCall {
     return this.#reader !== undefined && !this.#request.complete && !this.#response.writableEnded;
   }
 
-  /** The body is not what its headers promise. */
+  /** Called when the parser finds the body malformed. */
   bodyFailed(error: Error & { code?: string }): void {
     this.#response.shouldKeepAlive = false;
     this.#response.on("finish", () => this.#request.socket.destroySoon());
@@ -145,6 +145,6 @@ function flat(headers: HeaderPairs, more: readonly string[], mustClose: boolean)
   const list: string[] = [];
   for (const [name, value] of headers) list.push(capitalized(name), value);
   list.push(...more);
-  if (mustClose) list.push("Connection", "close"); // nobody knows whether the body still comes
+  if (mustClose) list.push("Connection", "close"); // The client may or may not still send the body.
   return list;
 }

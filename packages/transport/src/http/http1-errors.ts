@@ -1,6 +1,6 @@
 type ParseError = Error & { code?: string; rawPacket?: Buffer };
 
-/** The answer to a request that could not be parsed, in the words of Go's server; undefined: none is possible. */
+/** The response that Go's server sends for this parse error, or undefined if none can be sent. */
 export function answerTo(error: ParseError): string | undefined {
   switch (error.code) {
     case "HPE_HEADER_OVERFLOW":

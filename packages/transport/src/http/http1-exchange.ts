@@ -26,10 +26,10 @@ export class Http1Exchange implements BodySource, ResponseSink {
       if (!response.writableFinished) this.gone();
     });
     response.on("error", () => {}); // "close" follows
-    request.on("error", () => {}); // told through `bodyFailed` or `gone`
+    request.on("error", () => {}); // Reported through `bodyFailed` or `gone`.
   }
 
-  /** True while the body is not whole. */
+  /** True while the body is incomplete. */
   get isReadingBody(): boolean {
     return this.body !== undefined && !this.request.complete && !this.response.writableEnded;
   }
@@ -49,7 +49,7 @@ export class Http1Exchange implements BodySource, ResponseSink {
     await sendResponse(response, this, signal);
   }
 
-  /** The body is not what its headers promise. The handler finds out when it reads, and answers. */
+  /** Called when the parser finds the body malformed. The handler gets the error from its next read, and responds. */
   bodyFailed(error: Error & { code?: string }): void {
     this.body?.fail(bodyError(error));
     this.response.shouldKeepAlive = false;
@@ -94,7 +94,7 @@ export class Http1Exchange implements BodySource, ResponseSink {
     const isBodyless = status === 204 || status === 304;
     if (length !== undefined && !isBodyless && fields["content-length"] === undefined)
       fields["content-length"] = String(length);
-    if (this.awaitsContinue) fields.connection = "close"; // nobody knows whether the body still comes
+    if (this.awaitsContinue) fields.connection = "close"; // The client may or may not still send the body.
     response.writeHead(
       status,
       Object.fromEntries(Object.entries(fields).map(([name, value]) => [capitalized(name), value])),

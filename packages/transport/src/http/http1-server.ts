@@ -15,13 +15,10 @@ import { PipelineBound } from "./pipeline-bound.js";
 import type { SocketBacklog } from "./socket-backlog.js";
 import { requestsUpgradedIf } from "./upgrade-choice.js";
 
-/**
- * What stands in for a method that Node's parser does not know, in the first request of a
- * connection.
- */
+/** Replaces a method that Node's parser would reject. Only the first request of a connection is rewritten. */
 const substituteMethod = "SOURCE";
 
-/** How long a page may take after its client has closed the sending side. */
+/** How long a connection stays open for a pending response after the client has half-closed it. */
 const halfClosedMs = 1000;
 
 type Http1Ports = Readonly<{ logger: Logger; clock: Clock; limitLog: LimitLog; backlog: SocketBacklog }>;
@@ -36,8 +33,8 @@ const limitOfError: Readonly<Record<string, keyof Limits>> = {
 type Running = Pick<Http1Exchange, "isReadingBody" | "bodyFailed">;
 
 /**
- * HTTP/1.1 by `node:http`, for sockets that somebody else has accepted. Broken requests are
- * answered as Go's server does it.
+ * Serves HTTP/1.1 with `node:http` on sockets that the listener has accepted. Invalid requests get the same responses
+ * as from Go's server.
  */
 export class Http1Server {
   private readonly handler: HttpHandler;
@@ -86,7 +83,9 @@ export class Http1Server {
     return this.respondedMs.get(socket) ?? initialMs;
   }
 
-  /** A probe such as `printf ... | nc` closes its side and still reads the page. Any other client has gone. */
+  /**
+   * A probe such as `printf ... | nc` half-closes and still reads the response. Otherwise a half-close is a disconnect.
+   */
   private onHalfClose(socket: Socket): void {
     const exchange = this.running.get(socket);
     if (
@@ -106,7 +105,7 @@ export class Http1Server {
       requestTimeout: 0, // a watch through HTTP may last
       keepAliveTimeout: limits.idleMs,
       connectionsCheckingInterval: 1000,
-      requireHostHeader: false, // looked at in `refusalOf`
+      requireHostHeader: false, // Checked in `refusalOf`.
       IncomingMessage: requestsUpgradedIf((request) => this.mayUpgrade(request)),
     });
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) =>
@@ -118,15 +117,15 @@ export class Http1Server {
     server.on("connect", (request: IncomingMessage, socket: Socket) => this.serveConnect(request, socket));
     server.on("clientError", (error: Error, socket: Socket) => this.onClientError(error, socket));
     Object.assign(server, { httpAllowHalfOpen: true }); // decided in `onHalfClose`
-    server.maxHeadersCount = 0; // bytes are bounded
-    server.emit("listening"); // starts its watch over slow requests
+    server.maxHeadersCount = 0; // No limit, because `maxHeaderSize` bounds the bytes.
+    server.emit("listening"); // Starts Node's periodic check for timed-out requests.
     return server;
   }
 
   /** Closes idle connections, the others after their running request. */
   stop(): void {
     this.isStopping = true;
-    this.server?.close(); // closes what is idle, and says that it never listened, to nobody
+    this.server?.close(); // Closes idle connections. Without a callback, the "not running" error is dropped.
   }
 
   private serve(request: IncomingMessage, response: ServerResponse, expectation: "none" | "continue" | "other"): void {
@@ -152,7 +151,7 @@ export class Http1Server {
     void exchange.run(this.handler, info, this.logger);
   }
 
-  /** @returns whether somebody has taken the request who does without Fetch. */
+  /** Offers the request to the `HttpCallHandler`. @returns whether the handler accepted it. */
   private offer(
     calls: HttpCalls,
     exchange: { request: IncomingMessage; response: ServerResponse },
@@ -191,7 +190,7 @@ export class Http1Server {
     return this.calls.upgrades(infoOf(request, this.peers.get(request.socket) as PeerInfo, "GET"));
   }
 
-  /** The library is loaded by the first client that wants it: a start does not wait for it. */
+  /** The WebSocket library is loaded on first use, to keep it out of the startup time. */
   private serveUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
     this.upgraded.add(socket);
     this.stopNormalizing.get(socket)?.();
@@ -232,7 +231,7 @@ function infoOf(request: IncomingMessage, peer: PeerInfo, method: string): HttpI
   };
 }
 
-/** The answer to what Go refuses and Node lets through. */
+/** The error response for a request that Go's server rejects but Node's accepts. */
 function refusalOf(request: IncomingMessage): string | undefined {
   const coding = request.headers["transfer-encoding"];
   if (coding !== undefined && coding.toLowerCase() !== "chunked") return unknownCoding();
@@ -245,8 +244,8 @@ function refusalOf(request: IncomingMessage): string | undefined {
 }
 
 /**
- * Any token is a method to Go; Node's parser knows a list. @returns the bytes with a method it
- * knows, and the real one if that differs.
+ * Go accepts any token as a method, but Node's parser only a fixed list. @returns the bytes with `substituteMethod` in
+ * place of such a method, and the original method if it was replaced.
  */
 function knownMethod(bytes: Buffer): readonly [Buffer, string | undefined] {
   const end = bytes.indexOf(0x20);

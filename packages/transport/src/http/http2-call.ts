@@ -6,27 +6,27 @@ import type { HttpInfo } from "./http-handler.js";
 
 const continueBlock = encodeHeaders([[":status", "100"]]);
 
-/**
- * What a waiting chunk costs beside its bytes, so that many small ones are counted for what they
- * are.
- */
+/** The memory overhead charged for each buffered chunk, so that many tiny chunks cannot evade the limits. */
 export const chunkOverhead = 256;
 
 /** A body may be this much larger than the gRPC message that it encodes. */
 const jsonPerMessage = 2;
 
-/** One request of an HTTP/2 connection for a handler that does without Fetch. */
+/** Implements `HttpCall`, the low-level alternative to the Fetch API, for one HTTP/2 request. */
 export class Http2Call implements HttpCall, StreamConsumer {
   readonly info: HttpInfo;
   readonly headers: HeaderPairs;
   readonly #stream: Stream;
   #awaitsContinue: boolean;
   #reader: BodyReader | undefined;
-  /** Chunks that came while nobody read. The client's window bounds them. */
+  /** Chunks that arrived while reading was paused. The flow-control window bounds them. */
   #waiting: Uint8Array[] = [];
   #isPaused = true;
   #isEnded: boolean;
-  /** The body has a declared length and is admitted as one message. Others get window as they are read. */
+  /**
+   * True if the body has a declared length and passes `Admission` as one message. Otherwise the window is replenished
+   * as the body is read.
+   */
   #isMessage = false;
   #onDrain: (() => void) | undefined;
   #onGone: (() => void) | undefined;
@@ -140,7 +140,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
     this.#stream.leaveAdmission();
     this.#isMessage = false;
     this.#stream.end(undefined);
-    // What still comes of the body is taken and dropped.
+    // The rest of the request body is discarded as it arrives.
     this.#dropWaiting();
     this.#reader = undefined;
     this.#isPaused = false;

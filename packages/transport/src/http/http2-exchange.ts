@@ -53,7 +53,7 @@ function requestOf(stream: Stream, head: RequestHead): { info: HttpInfo; headers
   return { info, headers };
 }
 
-/** Headers that HTTP/2 has no place for. */
+/** Connection-specific headers, which HTTP/2 forbids. */
 const connectionHeaders = new Set(["connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade"]);
 
 const continueBlock = encodeHeaders([[":status", "100"]]);
@@ -86,7 +86,7 @@ class HttpExchange implements StreamConsumer, BodySource, ResponseSink {
   }
 
   wanted(): void {
-    if (!this.awaitsContinue) return; // the client has window until the queue holds that much
+    if (!this.awaitsContinue) return; // Otherwise flow control alone paces the client.
     this.awaitsContinue = false;
     if (!this.stream.isHeadSent) this.stream.sendInterim(continueBlock);
   }

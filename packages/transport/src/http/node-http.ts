@@ -1,8 +1,8 @@
 import process from "node:process";
 
 /**
- * Node's own module. An `import` would load it at each start, and with it Node's fetch, since importing looks at all that a module exports:
- * 20 ms for a member that may never be asked over HTTP/1.
+ * Loads `node:http` on first use. An `import` would evaluate all its exports at startup, which loads Node's fetch and
+ * costs 20 ms even in a member that never serves HTTP/1.
  */
 export function nodeHttp(): typeof import("node:http") {
   return process.getBuiltinModule("node:http");

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 
-/** A socket whose client has not taken what was written, and since when. */
+/** A socket with output that its client has not read, and the time at which the backlog began. */
 export type Backlogged = Readonly<{ socket: Socket; queuedBytes: number; stalledSinceMs: number }>;
 
 /** Counts the unsent responses of HTTP/1.1 and WebSocket connections, which wait in their sockets. */

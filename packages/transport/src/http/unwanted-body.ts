@@ -4,10 +4,7 @@ import { withCode } from "@quorate/common";
 /** As much as Go's server reads of a body that its handler has left unread. */
 const unwantedBytesMax = 256 * 1024;
 
-/**
- * Reads what is left of a body that nobody wants, so that the connection can be used again; not of
- * a long one.
- */
+/** Discards the rest of an unread body, so that the connection can be reused. A long body closes the connection. */
 export function throwAwayBody(request: IncomingMessage): void {
   let left = unwantedBytesMax;
   request.on("data", (chunk: Buffer) => {
@@ -17,10 +14,7 @@ export function throwAwayBody(request: IncomingMessage): void {
   request.resume();
 }
 
-/**
- * What a handler hears of a body that is not what its headers promise, in the words of Go's server
- * where it has some.
- */
+/** The error that a handler receives for a malformed body, with the message of Go's server where it has one. */
 export function bodyError(error: Error & { code?: string }): Error {
   const isChunk = error.code === "HPE_INVALID_CHUNK_SIZE";
   return withCode(

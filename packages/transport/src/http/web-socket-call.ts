@@ -9,15 +9,12 @@ import type { HttpInfo } from "./http-handler.js";
 /** An upgrade request as `node:http` hands it over. */
 export type Upgrade = Readonly<{ request: IncomingMessage; socket: Socket; head: Buffer; info: HttpInfo }>;
 
-/** Bytes that may wait to be sent before `write` says so. */
+/** `write` returns false when more bytes than this are unsent. */
 const highWaterBytes = 65_536;
-/** How long a client may take to agree to the end. */
+/** The timeout of the closing handshake. */
 const closeTimeoutMs = 1000;
 
-/**
- * Upgrades a connection and serves it as one request. What is no WebSocket handshake is answered
- * with 400.
- */
+/** Upgrades a connection and serves it as one request. An invalid WebSocket handshake gets status 400. */
 export function openWebSocket(
   upgrade: Upgrade,
   calls: HttpCallHandler,
@@ -36,8 +33,8 @@ export function openWebSocket(
 }
 
 /**
- * A connection of messages as one POST request: each message that comes is a part of the body,
- * which never ends, and each piece of the answer is a message. Status and headers have no place.
+ * Presents a WebSocket as one POST request. Each incoming message is a chunk of an endless request body, and each chunk
+ * of the response is sent as a message. The response's status and headers are dropped.
  */
 class WebSocketCall implements HttpCall {
   readonly info: HttpInfo;

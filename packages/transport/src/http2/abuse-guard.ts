@@ -7,8 +7,9 @@ const rememberedResets = 256;
 const followUpsPerEvent = 2;
 
 /**
- * Counts what is legal one by one and an attack in thousands (CVE-2023-44487, CVE-2025-8671,
- * CVE-2019-9511 to 9518). Frames that react to our own output are not counted, at any rate.
+ * Rate-limits frames that are legal individually but a denial of service in bulk (CVE-2023-44487, CVE-2025-8671,
+ * CVE-2019-9511 to 9518). There is one leaky bucket for stream resets and one for idle frames, which carry no request
+ * data. The server's own output earns the client an allowance of follow-up frames, which are not counted.
  */
 export class AbuseGuard {
   private readonly resets: Bucket;
@@ -34,7 +35,10 @@ export class AbuseGuard {
     if (this.idleFrames.isOverflowing(nowMs, weight)) throw new LimitError("idleFrameBurst", "too many idle frames");
   }
 
-  /** The same for a frame that our output can explain, such as a small window update or a reset that crossed our response. */
+  /**
+   * Counts a frame that may be a reaction to our output, such as a small window update or a reset that crossed our
+   * response. It counts as an idle frame only if the follow-up allowance is used up.
+   */
   countFollowUp(nowMs: number, weight = 1): void {
     if (this.followUps >= weight) this.followUps -= weight;
     else this.countIdleFrame(nowMs, weight);
@@ -45,17 +49,17 @@ export class AbuseGuard {
     this.followUps += followUpsPerEvent;
   }
 
-  /** A call was answered: legal clients do that far more often than they reset. */
+  /** A completed call refunds one reset. Legitimate clients complete far more calls than they reset. */
   completed(): void {
     this.resets.forgive();
   }
 
-  /** DATA with content came. */
+  /** A non-empty DATA frame refunds one idle frame. */
   carried(): void {
     this.idleFrames.forgive();
   }
 
-  /** We have reset a stream: frames that were on their way are ignored. */
+  /** Remembers a stream that the server has reset, so that its frames in flight are ignored. */
   resetByUs(id: number): void {
     this.recent.add(id);
     if (this.recent.size <= rememberedResets) return;

@@ -41,9 +41,9 @@ const sweepMs = 100;
 const fastBytesMin = 128 * 1024;
 
 /**
- * Decides when a message that is larger than its stream's window may be sent. A message gets window
- * for all its bytes or for none, so every admitted message can complete however a client interleaves
- * its frames. Connections take turns, and the messages of one connection go in order of arrival.
+ * Admission control for large request messages, which bounds the memory that they occupy. A message that is larger
+ * than its stream's flow-control window gets window for all its bytes or for none, so every admitted message can
+ * complete however a client interleaves its frames. Connections are served round-robin, each in order of arrival.
  *
  * Three sums limit admission: `admittedBytes` for messages that arrive quickly or are being handled,
  * and, with those of slow clients included, a quarter of `heldBytesPerConnection` and half of
@@ -104,7 +104,7 @@ export class Admission implements WheelEntry {
     if (grant !== undefined) this.#admitWaiting();
   }
 
-  /** The sweep: finds slow connections, and requests that have taken too long. */
+  /** The periodic sweep. It marks slow connections, releases overdue grants and evicts stalled requests. */
   onExpire(): void {
     const nowMs = this.#clock.monotonicMs();
     const { stalledRequestMs } = this.#limits;

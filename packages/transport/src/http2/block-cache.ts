@@ -6,8 +6,9 @@ const slotCount = 64;
 const blockBytesMax = 1024;
 
 /**
- * Heads of header blocks that came before, by the bytes of the block. Only blocks that left the dynamic table alone are kept, and only for
- * as long as it stays as it was (`version`). Bounded: a new block takes the place of another with the same hash.
+ * Caches parsed request headers by their encoded bytes, so that repeated header blocks skip HPACK decoding. Only blocks
+ * that did not change the dynamic table are cached, and an entry is valid only for the table's `version` at that time.
+ * The cache is direct-mapped: a new block replaces the one with the same hash.
  */
 export class BlockCache {
   private readonly slots: (Slot | undefined)[] = new Array(slotCount).fill(undefined);
@@ -30,7 +31,7 @@ export class BlockCache {
   }
 }
 
-/** A hash of the length and a few bytes: whoever makes them collide on purpose gains a miss. */
+/** Hashes the length and a sample of the bytes. A deliberate collision causes only a cache miss. */
 function slotOf(bytes: Uint8Array, start: number, end: number): number {
   const length = end - start;
   let hash = length * 31;

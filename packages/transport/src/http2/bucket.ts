@@ -1,4 +1,4 @@
-/** Counts events that are harmless one by one: so many at once, so many forgiven a second. */
+/** A leaky bucket rate limiter. It holds `burst` events and drains `perSecond` of them each second. */
 export class Bucket {
   private readonly burst: number;
   private readonly perSecond: number;
@@ -10,7 +10,7 @@ export class Bucket {
     this.perSecond = options.perSecond;
   }
 
-  /** Counts one, or `weight`. @returns true when that is too many. */
+  /** Adds `weight` events. @returns true if the bucket now overflows. */
   isOverflowing(nowMs: number, weight = 1): boolean {
     const forgiven = ((nowMs - this.lastMs) / 1000) * this.perSecond;
     this.lastMs = nowMs;
@@ -18,7 +18,7 @@ export class Bucket {
     return this.level > this.burst;
   }
 
-  /** Takes one back. */
+  /** Removes one event. */
   forgive(): void {
     if (this.level >= 1) this.level--;
   }

@@ -23,18 +23,19 @@ import { type Stream, type StreamHost, throttledWindowBytes } from "./stream.js"
 
 /** How long a connection that has ended waits for the peer to take the last bytes. */
 const lingerMs = 5000;
-/** A throttled connection is looked at again after this long: each change touches all its streams. */
+/** The throttle is reviewed only at this interval, because each change of the window affects all streams. */
 const throttleMs = 1000;
 /** A slow upload gets a window update this often, so that its client does not take the silence for a dead server. */
 const acknowledgeMs = 1000;
-/** DATA frames below this size come from windows that are opened by the byte. */
+/** A smaller DATA frame earns no follow-up allowance, since it suggests a client that opens its window bytewise. */
 const sliverBytes = 16;
 
 /** How far a connection has come towards its end. */
 export type ConnectionPhase = "open" | "draining" | "closing" | "closed";
 
 /**
- * The state of one HTTP/2 connection of a server, all that it sends, and its end. What the peer sends comes through `FrameReader`.
+ * The server side of one HTTP/2 connection: its state, flow control, output and shutdown. `FrameReader` parses the
+ * input. Frames are collected in `output`, and written once at the end of a read or of the event loop iteration.
  */
 export class Connection implements WheelEntry, StreamHost {
   readonly engine: Engine;
@@ -49,7 +50,7 @@ export class Connection implements WheelEntry, StreamHost {
   readonly guard: AbuseGuard;
   readonly keepAlive: KeepAlive;
   phase: ConnectionPhase = "open";
-  /** Moment of the read that is being parsed, or of the last one. Monotonic. */
+  /** The monotonic time of the current or most recent read. */
   nowMs: number;
   openedMs: number;
   /** When it was opened, or its last stream ended. */
@@ -70,10 +71,10 @@ export class Connection implements WheelEntry, StreamHost {
   peerFrameBytes: number = defaultFrameBytes;
   /** Unsent body bytes of all streams. */
   queuedBytes = 0;
-  /** Since when nothing queued could be sent; only meaningful while `queuedBytes` is above zero. */
+  /** The time of the last progress in sending. Meaningful only while `queuedBytes` is above zero. */
   stalledSinceMs = 0;
   heldBytes = 0;
-  /** Calls that the client has given up and whose handler has not ended. */
+  /** The number of cancelled calls whose handlers are still running. */
   cancelledWork = 0;
   /** A header block under assembly. */
   block: { bytes: Buffer; length: number; id: number; flags: number; frames: number; sinceMs: number } | undefined;
@@ -115,7 +116,7 @@ export class Connection implements WheelEntry, StreamHost {
     this.plan();
   }
 
-  /** Nothing that comes in counts any more. */
+  /** True once the connection is closing or closed. Further input is ignored. */
   get isEnding(): boolean {
     return this.phase === "closing" || this.phase === "closed";
   }
@@ -135,7 +136,7 @@ export class Connection implements WheelEntry, StreamHost {
 
   // --- Sending -------------------------------------------------------------------------------------------------------------
 
-  /** Output has been gathered: it leaves at the end of the read, or of this turn. */
+  /** Ensures that the output is flushed at the end of the current read or event loop iteration. */
   touch(): void {
     if (!this.isReading && !this.isFlushPlanned) {
       this.isFlushPlanned = true;
@@ -143,7 +144,7 @@ export class Connection implements WheelEntry, StreamHost {
     }
   }
 
-  /** Hands gathered output to the wire. Stops reading from a peer that does not read. */
+  /** Writes the buffered output, and pauses reading if the peer is not reading its responses. */
   flush(): void {
     this.isFlushPlanned = false;
     if (this.phase === "closed") return;
@@ -157,7 +158,7 @@ export class Connection implements WheelEntry, StreamHost {
     }
   }
 
-  /** The wire has given bytes to the system: there may be room again. */
+  /** Called when a socket write has completed. Resumes reading and blocked streams if the backlog allows. */
   private written(): void {
     if (this.isPaused && this.output.backlog * 2 <= this.engine.limits.socketStopReadingBytes) {
       this.isPaused = false;
@@ -210,7 +211,7 @@ export class Connection implements WheelEntry, StreamHost {
   /** Sends as much of a stream's queue as windows and socket take. */
   pump(stream: Stream): void {
     while (stream.queuedBytes > 0 && !stream.isLocalClosed) {
-      if (stream.sendWindow <= 0) return; // its WINDOW_UPDATE comes back here
+      if (stream.sendWindow <= 0) return; // The stream's next WINDOW_UPDATE calls `pump` again.
       if (!this.canSend()) {
         this.wait(stream);
         return;
@@ -245,7 +246,7 @@ export class Connection implements WheelEntry, StreamHost {
     this.waiting.push(stream);
   }
 
-  /** A frame of each waiting stream in turn, while the connection's window and the socket allow. */
+  /** Sends one frame of each blocked stream, round-robin, while the connection's window and the socket allow. */
   pumpWaiting(): void {
     let turn = this.waiting;
     while (turn.length > 0 && this.canSend()) {
@@ -265,7 +266,7 @@ export class Connection implements WheelEntry, StreamHost {
     return this.waiting.length > 0;
   }
 
-  /** Counts body bytes that begin or cease to wait. */
+  /** Adjusts the counts of unsent response bytes. `bytes` is negative when they are sent or dropped. */
   addQueued(bytes: number): void {
     if (this.queuedBytes === 0) this.stalledSinceMs = this.engine.clock.monotonicMs();
     this.queuedBytes += bytes;
@@ -276,12 +277,15 @@ export class Connection implements WheelEntry, StreamHost {
     return this.isOverOwnQueueBound || this.engine.queued.bytes > this.engine.limits.queuedBytesTotal;
   }
 
-  /** Its streams cannot occupy more memory than those of all connections do. */
+  /** `queuedBytes` counts a shared chunk once for each stream, so it is capped by the listener's deduplicated total. */
   private get isOverOwnQueueBound(): boolean {
     return Math.min(this.queuedBytes, this.engine.queued.bytes) > this.engine.limits.queuedBytesPerConnection;
   }
 
-  /** Too much waits to be sent: this stream goes, or the connection that has stalled longest. */
+  /**
+   * Handles an excess of unsent bytes. If this connection is over its own limit, `stream` is reset. Otherwise the
+   * listener drops the connection that has been stalled longest.
+   */
   shed(stream: Stream): void {
     if (!this.isOverOwnQueueBound) return this.engine.relieve();
     this.engine.limitLog.streamClosed("queuedBytesPerConnection", this.peer, "too many bytes of unsent responses");
@@ -304,7 +308,10 @@ export class Connection implements WheelEntry, StreamHost {
     this.unacknowledged = 0;
   }
 
-  /** Counts request bytes that are held (negative: that are no more). @returns false when that is over a bound; they count all the same. */
+  /**
+   * Accounts for buffered request bytes, or releases them if `bytes` is negative. @returns false if a limit is
+   * exceeded. The bytes are counted even then, so the caller must release them.
+   */
   hold(bytes: number): boolean {
     const { counts, limits } = this.engine;
     this.heldBytes += bytes;
@@ -350,7 +357,7 @@ export class Connection implements WheelEntry, StreamHost {
 
   // --- The end -------------------------------------------------------------------------------------------------------------
 
-  /** A stream has left. */
+  /** Removes a stream that has closed. */
   forget(stream: Stream): void {
     if (this.streams.delete(stream.id)) {
       this.engine.counts.streams--;
@@ -363,7 +370,7 @@ export class Connection implements WheelEntry, StreamHost {
     }
   }
 
-  /** An answer was complete: forgives a reset. */
+  /** Called when a response is complete. */
   completed(): void {
     this.guard.completed();
   }
@@ -394,18 +401,18 @@ export class Connection implements WheelEntry, StreamHost {
     this.touch();
   }
 
-  /** Closes in order: what is gathered is written, streams that run are cut. */
+  /** Closes the connection after flushing its output. Open streams are aborted. */
   close(): void {
     if (this.isEnding) return;
     this.phase = "closing";
     this.dropStreams();
     this.flush();
-    this.expiresMs = this.engine.clock.monotonicMs() + lingerMs; // a peer that does not take what is written does not keep the socket
+    this.expiresMs = this.engine.clock.monotonicMs() + lingerMs; // Bounds the wait for a peer that does not read.
     this.plan();
     this.wire.end();
   }
 
-  /** The wire is gone. */
+  /** Called when the socket has closed. */
   closed(): void {
     if (this.phase === "closed") return;
     this.phase = "closed";
@@ -468,7 +475,7 @@ export class Connection implements WheelEntry, StreamHost {
     this.plan();
   }
 
-  /** Puts the connection into the wheel for the next thing that may be due. */
+  /** Schedules `onExpire` for the earliest deadline. */
   plan(): void {
     const { limits, timers } = this.engine;
     if (this.phase !== "closing") {
@@ -476,7 +483,7 @@ export class Connection implements WheelEntry, StreamHost {
       if (!this.hasSettings) at = Math.min(at, this.openedMs + limits.handshakeMs);
       if (this.block !== undefined) at = Math.min(at, this.block.sinceMs + limits.headersMs);
       if (at === Number.POSITIVE_INFINITY) return timers.remove(this);
-      if (this.wheelSlot >= 0 && at >= this.expiresMs) return; // rings earlier, looks again then
+      if (this.wheelSlot >= 0 && at >= this.expiresMs) return; // The earlier timer will reschedule itself.
       timers.remove(this);
       this.expiresMs = at;
     } else timers.remove(this);

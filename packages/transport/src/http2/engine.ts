@@ -6,7 +6,7 @@ import type { Admission } from "./admission.js";
 import type { BufferPool } from "./output.js";
 import type { QueuedMemory } from "./queued-memory.js";
 
-/** Who is at the other end of a connection. */
+/** Identifies the remote end of a connection. */
 export interface PeerInfo {
   /** IP address without port; the empty string for a unix socket. */
   readonly remoteAddress: string;
@@ -16,7 +16,7 @@ export interface PeerInfo {
   readonly commonName: string | undefined;
 }
 
-/** Running counts of a listener. Plain numbers, read whenever somebody asks. */
+/** The counters and gauges of a listener. They are plain numbers, which metrics read on demand. */
 export class Counts {
   connections = 0;
   connectionsTotal = 0;
@@ -37,7 +37,7 @@ export class Counts {
   droppedForMemory = 0;
 }
 
-/** What the HTTP/2 connections of one listener share. */
+/** The limits, ports, timers and memory accounting that all HTTP/2 connections of one listener share. */
 export interface Engine {
   readonly limits: Limits;
   /** As in `ListenerOptions`. */
@@ -53,10 +53,10 @@ export interface Engine {
   readonly gate?: { admitsStream(own: number, total: number): boolean } | undefined;
   /** Deadlines of calls. */
   readonly deadlines: Wheel;
-  /** Housekeeping of connections: coarse. */
+  /** Coarse timers for the keep-alive and timeouts of connections. */
   readonly timers: Wheel;
-  /** The connection has gathered output outside of a read: flush it at the end of this turn. */
+  /** Schedules a flush at the end of this event loop iteration, for output that was produced outside a read. */
   flushLater(connection: { flush(): void }): void;
-  /** Queued reply bytes are over the listener's bound: drop whoever has stalled longest. */
+  /** Called when unsent responses exceed the listener's limit. Drops the connections that have been stalled longest. */
   relieve(): void;
 }

@@ -13,13 +13,13 @@ import {
 const nothing = Buffer.alloc(0);
 
 /**
- * Cuts what a peer sends into frames, in place where a frame lies whole in a read. Knows no sockets, so that a test can feed it any bytes
- * in any pieces; the pieces make no difference to the answers.
+ * Splits a client's byte stream into frames. A frame that is contained in one read is handled without a copy. The
+ * result does not depend on how reads divide the input, and the class uses no socket, so tests can feed it any chunks.
  */
 export class FrameReader {
   private readonly connection: Connection;
   private prefaceBytes = 0;
-  /** A frame that the last read cut. */
+  /** The beginning of a frame that continues in the next read. */
   private partial: Buffer = nothing;
   private partialLength = 0;
 
@@ -59,7 +59,7 @@ export class FrameReader {
       if (this.connection.isEnding) return;
     }
     if (at < end) this.keepPartial(chunk, at, end);
-    // Not before: each read of a long message ends inside a frame, and needs the memory again.
+    // Release the buffer only here, because each read of a long message ends inside a frame and needs it again.
     if (this.partialLength === 0) this.partial = nothing;
   }
 
@@ -78,7 +78,7 @@ export class FrameReader {
     return size;
   }
 
-  /** Fills up the frame that the last read cut, with no more bytes than it needs. @returns where the rest of the chunk begins. */
+  /** Completes the partial frame from `chunk`, and handles it. @returns the offset of the first unused byte. */
   private completePartial(chunk: Buffer, from: number): number {
     let at = from;
     for (const isHeaderKnown of [false, true]) {

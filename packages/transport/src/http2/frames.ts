@@ -47,7 +47,7 @@ function onOtherFrame(
     case FrameType.PRIORITY:
       return connection.guard.countFollowUp(connection.nowMs);
     case FrameType.GOAWAY:
-      return connection.guard.countIdleFrame(connection.nowMs); // the client goes when its streams have ended
+      return connection.guard.countIdleFrame(connection.nowMs); // The client closes once its streams have ended.
     case FrameType.PUSH_PROMISE:
       throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "push promise from a client");
     default:
@@ -86,7 +86,10 @@ function isLengthWrong(stream: Stream, isLast: boolean): boolean {
   return isLast ? stream.receivedBytes !== stream.contentLength : stream.receivedBytes > stream.contentLength;
 }
 
-/** DATA of a stream that is not open for it. What was on its way when we ended the stream is dropped; it has been counted. */
+/**
+ * Handles DATA for a stream that is not open. Frames that were in flight when the server reset the stream are dropped.
+ * The caller has already counted them against the connection's window.
+ */
 function onStrayData(connection: Connection, stream: Stream | undefined, id: number, length: number): void {
   if (isIdle(connection, id)) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "data of an idle stream");
   if (length === 0) connection.guard.countFollowUp(connection.nowMs);
@@ -106,7 +109,7 @@ function onReset(connection: Connection, id: number): void {
   connection.engine.counts.resetsByPeer++;
   const stream = connection.streams.get(id);
   if (stream === undefined) {
-    connection.guard.countFollowUp(connection.nowMs); // crossed our answer: not held against the client as a reset
+    connection.guard.countFollowUp(connection.nowMs); // It crossed our response, so it does not count as a reset.
     return;
   }
   const isOrdinary = stream.isHeadSent || stream.consumer?.isCancelOrdinary?.(connection.nowMs) === true;
@@ -144,7 +147,7 @@ function onWindowUpdate(connection: Connection, bytes: Buffer, start: number, id
   }
   if (isIdle(connection, id)) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "window update of an idle stream");
   const stream = connection.streams.get(id);
-  if (stream === undefined) return; // crossed the end of the stream
+  if (stream === undefined) return; // The stream ended while this frame was in flight.
   if (increment === 0) return resetFor(stream, ErrorCode.PROTOCOL_ERROR);
   stream.sendWindow += increment;
   if (stream.sendWindow > windowMax) return resetFor(stream, ErrorCode.FLOW_CONTROL_ERROR);

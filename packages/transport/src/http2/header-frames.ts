@@ -118,7 +118,7 @@ function onTrailers(
   flags: number,
   id: number,
 ): void {
-  const { fields, isTooLarge } = connection.decoder.decode(bytes, start, end); // in any case: the table must stay right
+  const { fields, isTooLarge } = connection.decoder.decode(bytes, start, end); // Always decode, to keep HPACK in sync.
   const stream = connection.streams.get(id);
   if (stream === undefined || stream.isRemoteClosed) {
     if (connection.guard.wasResetByUs(id) || id > connection.goawayId) return;

@@ -20,8 +20,9 @@ const drainMark = 0xd7;
 const aliveMark = 0xa1;
 
 /**
- * PINGs both ways: our own after a silence and the wait for their answer, and the client's, which may come too often. The rules
- * for clients are grpc-go's: a ping too soon is a strike, sending headers or data takes all strikes back, the third one ends it.
+ * Keep-alive in both directions. The server pings after a period without input and waits for the acknowledgement.
+ * Client pings are policed as in grpc-go: a ping that comes too soon is a strike, sending HEADERS or DATA clears the
+ * strikes, and the third strike closes the connection.
  */
 export class KeepAlive {
   /** No stream is open. */
@@ -96,7 +97,7 @@ export class KeepAlive {
     return keepAliveIntervalMs > 0 && nowMs - this.lastHeardMs >= keepAliveIntervalMs ? "ping" : "nothing";
   }
 
-  /** When `check` may next have something to say. */
+  /** The earliest time at which `check` may return an action. */
   nextCheckMs(): number {
     const { keepAliveIntervalMs, keepAliveTimeoutMs } = this.limits;
     let at = Number.POSITIVE_INFINITY;

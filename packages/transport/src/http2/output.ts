@@ -1,15 +1,15 @@
 import { encodeHeaders } from "../hpack/hpack-encoder.js";
 import { defaultFrameBytes, frameHeaderBytes } from "./protocol.js";
 
-/** Where a connection's bytes go. */
+/** The socket as an HTTP/2 connection sees it. Tests substitute an in-memory one. */
 export interface Wire {
-  /** Takes the bytes over until `written` is called (once per call, in order), or nothing is left in the backlog. */
+  /** Owns `bytes` until it calls `written` (once per write, in order) or `backlog` is zero. */
   write(bytes: Buffer, written: () => void): void;
-  /** Gives the system what it takes now of the first `length` bytes. @returns how many that were. */
+  /** Writes as many of the first `length` bytes as possible synchronously. @returns how many were written. */
   writeAtOnce?(bytes: Buffer, length: number): number;
-  /** Bytes taken and not yet given to the system. */
+  /** Bytes passed to `write` that the operating system has not yet accepted. */
   readonly backlog: number;
-  /** Whether reads are handed on. What has been read already may still come. */
+  /** Pauses reading. Data that was already read may still be delivered. */
   pause(): void;
   resume(): void;
   /** Closes after what has been written. */
@@ -20,7 +20,7 @@ export interface Wire {
 
 /** Four DATA frames of the usual size. */
 const chunkBytes = 4 * (frameHeaderBytes + defaultFrameBytes);
-/** The sizes of buffers that fit their content. */
+/** The size range of the small buffers that are allocated when the pool is empty. */
 const fittedBytesMin = 256;
 const fittedBytesMax = 16_384;
 
@@ -34,7 +34,10 @@ export class BufferPool {
     this.keepMax = keepMax;
   }
 
-  /** One event can go to thousands of connections in one turn. Once the pool is empty, short output gets a short buffer. */
+  /**
+   * When the pool is exhausted, short output gets a small buffer, because one event may go to thousands of connections
+   * in one event loop iteration.
+   */
   take(bytes: number = chunkBytes): Buffer {
     if (bytes > chunkBytes) return Buffer.allocUnsafeSlow(bytes);
     const kept = this.free.pop();
@@ -51,7 +54,8 @@ export class BufferPool {
 const nothing = Buffer.alloc(0);
 
 /**
- * Gathers what one turn of the event loop wants to send into one buffer and one write. Callers reserve room and write bytes in place.
+ * Coalesces the frames of one event loop iteration into one buffer and one write. Callers reserve space in the buffer
+ * and write their bytes in place.
  */
 export class Output {
   /** Where reserved bytes go. Changes with `reserve`. */
@@ -65,7 +69,7 @@ export class Output {
   private readonly inFlight: Buffer[] = [];
   private readonly onWritten: () => void;
 
-  /** `onWritten` runs each time the wire has given something to the system. */
+  /** `onWritten` runs each time a write to the wire completes. */
   constructor(wire: Wire, pool: BufferPool, onWritten: () => void) {
     this.wire = wire;
     this.pool = pool;
@@ -77,7 +81,7 @@ export class Output {
     return this.used + this.wire.backlog;
   }
 
-  /** Makes room for `bytes` in a row. @returns the offset in `buffer` of the first. */
+  /** Reserves `bytes` contiguous bytes. @returns their offset in `buffer`. */
   reserve(bytes: number): number {
     if (this.used + bytes > this.buffer.length) {
       if (this.used + bytes > chunkBytes) this.flush();
@@ -90,17 +94,20 @@ export class Output {
     return at;
   }
 
-  /** Hands over to the wire what has been gathered. */
+  /** Writes the buffered frames to the wire. */
   flush(): void {
     if (this.used > 0) this.handOver(0);
   }
 
-  /** The same while nobody waits for room: `onWritten` does not run when the system takes everything at once. */
+  /**
+   * Like `flush`, but tries a synchronous write first. `onWritten` does not run if that takes all bytes, so this is
+   * only for when no stream is blocked.
+   */
   flushQuietly(): void {
     if (this.used > 0) this.handOver(this.wire.writeAtOnce?.(this.buffer, this.used) ?? 0);
   }
 
-  /** @param taken bytes that the system has already. */
+  /** @param taken the bytes that were already written synchronously. */
   private handOver(taken: number): void {
     const { buffer, used } = this;
     this.total += used;
@@ -113,8 +120,8 @@ export class Output {
   }
 
   /**
-   * The system has taken everything already, although `written` only runs later. Were the buffers to wait for that, a large answer
-   * would need new ones all the time.
+   * Returns the buffers to the pool as soon as the wire's backlog is empty. If they waited for the asynchronous
+   * `written` callback, a large response would keep allocating new ones.
    */
   private giveBack(): void {
     for (let i = this.inFlight.length - 1; i >= 0 && this.inFlight[i] !== nothing; i--) {
@@ -176,8 +183,9 @@ const indexedTrailers = Buffer.from([0x80 | 63, 0x80 | 62]);
 const entriesBytes = 148;
 
 /**
- * The two blocks that nearly every answer consists of, as short as this connection's dynamic table allows: one byte for each field once the
- * peer's decoder has seen them. Blocks must be written in the order in which they are taken.
+ * The pre-encoded headers and OK trailers of a gRPC response on one connection. The first response adds their fields to
+ * the HPACK dynamic table, and later ones refer to each field with one byte. The blocks must therefore be written in
+ * the order in which they are taken.
  */
 export class ReplyBlocks {
   head: Uint8Array = firstHead;
@@ -210,7 +218,10 @@ export class ReplyBlocks {
     this.head = headAfterStatus;
   }
 
-  /** The peer's SETTINGS_HEADER_TABLE_SIZE. The smallest of several must be told too (RFC 7541 section 4.2). */
+  /**
+   * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. After several changes, the smallest size must be signalled too (RFC
+   * 7541 section 4.2).
+   */
   resize(bytes: number): void {
     const next = Math.min(bytes, 4096);
     if (next === this.tableBytesMax) return;
@@ -218,7 +229,7 @@ export class ReplyBlocks {
     this.smallest = Math.min(this.smallest, next);
     this.sizeUpdate = Buffer.concat([...new Set([this.smallest, next])].map(sizeUpdateOf));
     if (next >= entriesBytes) return;
-    this.mayIndex = false; // and so it stays: entries that were evicted are not worth the bookkeeping
+    this.mayIndex = false; // Permanently, since tracking evicted entries is not worth the effort.
     this.head = plainHead;
     this.trailers = plainTrailers;
   }

@@ -1,7 +1,7 @@
 import type { Limits } from "../limits.js";
 import { Setting } from "./protocol.js";
 
-/** What the SETTINGS frame says that a server begins with. */
+/** The payload of the server's initial SETTINGS frame. */
 export function settingsPayload(limits: Limits): Buffer {
   const pairs: [number, number][] = [
     [Setting.MAX_CONCURRENT_STREAMS, limits.maxConcurrentStreams],

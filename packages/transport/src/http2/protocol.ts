@@ -48,7 +48,7 @@ export const frameHeaderBytes = 9;
 /** Windows and window sizes end here (RFC 9113 section 6.9.1). */
 export const windowMax: number = 2 ** 31 - 1;
 export const streamIdMax: number = 2 ** 31 - 1;
-/** Window and largest frame of an endpoint that has said nothing. */
+/** The window and maximum frame size that apply until SETTINGS change them. */
 export const defaultWindow = 65_535;
 export const defaultFrameBytes = 16_384;
 

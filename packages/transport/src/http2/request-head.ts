@@ -8,13 +8,13 @@ export interface RequestHead {
   readonly path: string;
   readonly scheme: string;
   readonly authority: string | undefined;
-  /** Lower case not forced; empty when absent. */
+  /** In its original case. Empty if absent. */
   readonly contentType: string;
   /** `grpc-timeout` as sent, or undefined. */
   readonly timeout: string | undefined;
   /** Its milliseconds, or undefined. */
   readonly timeoutMs: number | undefined;
-  /** What is wrong with `grpc-timeout`, or undefined. */
+  /** The parse error of `grpc-timeout`, if any. */
   readonly timeoutProblem: string | undefined;
   /** `grpc-encoding`; "identity" when absent. */
   readonly encoding: string;
@@ -22,7 +22,7 @@ export interface RequestHead {
   readonly contentLength: number | undefined;
   /** All but pseudo-headers, `te` and reserved gRPC names; `:authority` comes along for gRPC handlers. */
   readonly metadata: Metadata;
-  /** The application's own, looked up once per head. */
+  /** The application's cached routing decision for these headers. */
   route: unknown;
 }
 

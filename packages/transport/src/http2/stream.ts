@@ -8,19 +8,22 @@ import { ErrorCode, Flag, FrameType } from "./protocol.js";
 /** The initial window on a throttled connection. Requests that fit are never delayed. */
 export const throttledWindowBytes = 1024;
 
-/** Who gets what a client sends on one stream. Called while the read is parsed; must not throw. */
+/** Receives the input of one stream. The methods are called while a read is parsed, and must not throw. */
 export interface StreamConsumer {
-  /** Bytes `[start, end)` of the body. They are only there during the call. The consumer gives window back with `stream.consumed`. */
+  /**
+   * Receives `bytes[start, end)` of the body, which are valid only during the call. The consumer replenishes the window
+   * with `stream.consumed`.
+   */
   onData(bytes: Buffer, start: number, end: number): void;
-  /** The client has said all it had to say. */
+  /** The client has half-closed the stream. */
   onEnd(): void;
-  /** The stream is over before its answer was complete: reset by the peer, reset by us for an error of the peer, or the connection is gone. */
+  /** The stream ended before its response was complete, because either side reset it or the connection closed. */
   onAbort(): void;
   /** Unsent bytes are below half the high-water mark again, after `push` had said false. */
   onRoom(): void;
   /** The client has stalled in an admitted message, whose memory others need. */
   onEvict?(): void;
-  /** Whether a reset at this moment is what ordinary clients do, although nothing has been sent yet. */
+  /** Whether a reset at this time is normal client behaviour and not abuse, although no response has been sent. */
   isCancelOrdinary?(nowMs: number): boolean;
 }
 
@@ -40,7 +43,7 @@ export interface StreamHost extends Sender {
   readonly isOverQueueBound: boolean;
   /** Streams wait for the socket or for the connection's window. */
   readonly isBlocked: boolean;
-  /** Runs after such streams have had their turn. */
+  /** Runs after each attempt to send the data of blocked streams. */
   onPumped: (() => void) | undefined;
   writeHeaders(id: number, block: Uint8Array, isLast: boolean): void;
   writeReset(id: number, code: number): void;
@@ -67,13 +70,15 @@ const okTrailers: TrailerFields = [
   ["grpc-message", ""],
 ];
 
-/** One HTTP/2 stream: windows, what waits to be sent, and its end on either side. */
+/** One HTTP/2 stream of the server: its flow-control windows, its queue of unsent data and its half-close states. */
 export class Stream implements Applicant {
   readonly id: number;
   readonly connection: StreamHost;
   consumer: StreamConsumer | undefined = undefined;
   sendWindow: number;
-  /** What is enforced. It is more than the peer was told, because a smaller window takes effect only when the peer has seen it. */
+  /**
+   * The enforced window. It may exceed the announced one, because a reduction applies only once the peer has seen it.
+   */
   receiveWindow: number;
   /** Window that was granted in addition to the connection's initial one. */
   private extraWindow = 0;
@@ -162,7 +167,7 @@ export class Stream implements Applicant {
     else this.connection.pump(this);
   }
 
-  /** Ends our side of a gRPC call that went well and has no metadata to add. */
+  /** Ends a gRPC call with status OK and no custom trailers. */
   endOk(): void {
     this.end(okTrailers);
   }
@@ -187,7 +192,7 @@ export class Stream implements Applicant {
 
   /** The message is complete. `isHandled`: it occupies memory until `leaveAdmission`. */
   endMessage({ isHandled }: { isHandled: boolean }): void {
-    if (this.admission === "admitted") this.unacknowledged -= this.messageBytes; // returned in advance
+    if (this.admission === "admitted") this.unacknowledged -= this.messageBytes; // `admit` already granted this window.
     this.messageBytes = 0;
     if (this.admission === "none") return;
     if (!isHandled) return this.leaveAdmission();
@@ -235,7 +240,9 @@ export class Stream implements Applicant {
     this.connection.writeWindowUpdate(this.id, increment);
   }
 
-  /** Moves `length` of the queued bytes into `target`, and frees what was given away. Only the connection's pump calls it. */
+  /**
+   * Moves `length` queued bytes into `target`, and releases the chunks that are used up. Only `Connection` calls it.
+   */
   takeQueued(target: Buffer, at: number, length: number): void {
     const queue = this.queue as (Uint8Array | undefined)[];
     const end = at + length;
@@ -266,12 +273,12 @@ export class Stream implements Applicant {
     }
   }
 
-  /** After a DATA frame: whether it was the last one and takes END_STREAM. */
+  /** Whether the last DATA frame must carry END_STREAM, because no trailers follow. */
   get endsWithData(): boolean {
     return this.isEnding && this.trailers === undefined;
   }
 
-  /** The queue is empty: send what follows it, or ask for more. */
+  /** Called when the queue has become empty. Ends the stream if that is pending, or lets the consumer write more. */
   drained(): void {
     if (this.isEnding) this.finish();
     else this.checkLowWater();
@@ -298,7 +305,7 @@ export class Stream implements Applicant {
     this.closeLocal();
   }
 
-  /** Our side is done. A client that still sends is told that there is no need to. */
+  /** Closes the server's side. A client that is still sending is stopped with RST_STREAM(NO_ERROR). */
   closeLocal(): void {
     this.isLocalClosed = true;
     if (!this.isRemoteClosed) {
@@ -309,7 +316,7 @@ export class Stream implements Applicant {
     this.connection.completed();
   }
 
-  /** The stream is gone: nothing is sent any more and the consumer is told, unless the answer was complete. */
+  /** Discards the stream and its queue, and notifies the consumer unless the response was complete. */
   drop(): void {
     const isCutShort = !this.isLocalClosed;
     this.isLocalClosed = true;
@@ -329,7 +336,10 @@ export function endOfBody(stream: Stream): void {
   else stream.consumer?.onEnd();
 }
 
-/** Resets a stream for an error of the peer, which counts (CVE-2025-8671). @throws ConnectionError when that is one too many. */
+/**
+ * Resets a stream for a client's error. That counts as a client reset (CVE-2025-8671). @throws ConnectionError if the
+ * reset rate limit is exceeded.
+ */
 export function resetFor(stream: Stream, code: number): void {
   stream.connection.guard.countReset(stream.connection.nowMs);
   stream.reset(code);

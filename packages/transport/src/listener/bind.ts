@@ -2,7 +2,7 @@ import { lstat, unlink } from "node:fs/promises";
 import { connect, type ListenOptions, type Server } from "node:net";
 import { lookUpAddresses } from "@quorate/common";
 
-/** Where to listen. `port` 0 lets the system choose. With `sharesPort` other processes that ask for the same may listen there, too, where the system can do that. */
+/** The address to listen on. Port 0 lets the system choose. `sharesPort` sets SO_REUSEPORT where it is supported. */
 export type ListenAddress =
   | { readonly host: string; readonly port: number; readonly sharesPort?: boolean }
   | { readonly path: string };
@@ -10,7 +10,7 @@ export type ListenAddress =
 /** The kernel lowers this to its own limit (`somaxconn`), which is what Go asks for. Node's default is 511. */
 const backlog = 65_535;
 
-/** What binding an IPv6 socket fails with on a system without IPv6. */
+/** The errors from binding an IPv6 socket on a system without IPv6. */
 const noIpv6: ReadonlySet<string | undefined> = new Set(["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"]);
 
 /**

@@ -1,6 +1,6 @@
 import type { PeerInfo } from "../http2/engine.js";
 
-/** Lets a host decide which connections and streams it has memory for. */
+/** Lets the embedding program refuse connections and streams for which it has no memory. */
 export interface ConnectionGate {
   /** The reason for a refusal, for the log and the client. */
   readonly refusal: string;
@@ -13,11 +13,11 @@ export interface ConnectionGate {
   admitsStream(own: number, total: number): boolean;
 }
 
-/** Follows one connection. A method that returns false refuses it. */
+/** Tracks the stages of one admitted connection. Returning false from a method refuses the connection. */
 export interface ConnectionPermit {
   beginHandshake(): boolean;
-  /** The client is known, and has been sent nothing but its TLS handshake. */
+  /** Called once the client and its protocol are known, before anything but the TLS handshake has been sent to it. */
   establish(peer: PeerInfo, protocol: "http1" | "http2"): boolean;
-  /** It has closed. */
+  /** Called when the connection has closed. */
   release(): void;
 }

@@ -1,16 +1,16 @@
-/** A room as plain data, which can be posted to other threads: theirs is then the same one. */
+/** A connection limit as plain data. Other threads that construct a `ConnectionRoom` from it share the same counter. */
 export type RoomSize = Readonly<{
   /** Connections that may be open at once. */
   max: number;
-  /** Connections that each listener may have in addition, whatever the others have. Default 0. */
+  /** Additional connections that each listener may have regardless of the others. Default 0. */
   reserved?: number;
-  /** Where the limit comes from, in words for people. */
+  /** Explains the source of the limit in error messages. */
   origin?: string | undefined;
-  /** One number, in memory that threads can share: how many are open. */
+  /** The number of open connections, as one element in shared memory. */
   taken?: Int32Array;
 }>;
 
-/** How many connections may be open at once. Listeners that have the same one share the room. */
+/** A limit on open connections that several listeners and threads can share. It works as a counting semaphore. */
 export class ConnectionRoom {
   readonly size: RoomSize & Required<Omit<RoomSize, "reserved">>;
 
@@ -23,7 +23,7 @@ export class ConnectionRoom {
     this.size = { max, reserved, origin, taken };
   }
 
-  /** @returns false when there is no room. After true, `leave` is called once. */
+  /** Takes a slot. @returns false at the limit. After true, the caller must call `leave` once. */
   enter(): boolean {
     const { max, taken } = this.size;
     if (Atomics.add(taken, 0, 1) < max) return true;
@@ -35,7 +35,7 @@ export class ConnectionRoom {
     Atomics.sub(this.size.taken, 0, 1);
   }
 
-  /** The limit in words. */
+  /** The error message for a connection that exceeds the limit. */
   get refusal(): string {
     const { max, reserved = 0, origin } = this.size;
     return `too many connections: no more than ${max + reserved} may be open${origin === undefined ? "" : ` (${origin})`}`;

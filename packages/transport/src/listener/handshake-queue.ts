@@ -1,20 +1,21 @@
 import type { Socket } from "node:net";
 
-/** No handshake begins while so many wait for the thread, to begin or to finish. Other work waits behind no more than these. */
+/** No handshake begins while this many handshake steps are scheduled, which bounds the delay for other work. */
 const scheduledMax = 8;
-/** A waiting socket is read up to this size, because its end shows only after its data. */
+/** A queued socket is read up to this size, because a disconnect becomes visible only after its data is read. */
 const helloBytesMax = 4096;
 
 type Ports = Readonly<{
   /** Runs `work` later, exactly once. */
   schedule(socket: Socket, work: () => void, step: "begin" | "finish"): void;
-  /** Gets a socket with all that it has received still unread. */
+  /** Starts the handshake. The bytes received so far have been pushed back into the socket. */
   begin(socket: Socket): void;
 }>;
 
 /**
- * TLS handshakes that have not begun. Addresses take turns, and a client that has left is skipped. A handshake that
- * waits for its client occupies no place here, so a slow client delays nobody.
+ * Queues TLS handshakes, so that a burst of new connections cannot monopolize the thread. Client addresses are served
+ * round-robin, and clients that have disconnected are skipped. A handshake that is waiting for its client holds no
+ * slot, so a slow client does not delay others.
  */
 export class HandshakeQueue {
   readonly #ports: Ports;
@@ -50,8 +51,9 @@ export class HandshakeQueue {
   }
 
   /**
-   * Schedules the last step of a handshake, which takes the place of a new one. A fair scheduler prefers new connections
-   * to one that has just used its share, so dozens would begin first, and on a slow core its client would give up.
+   * Schedules the last step of a handshake, in a slot that a new handshake would otherwise get. A fair scheduler
+   * prefers new connections to one that has just used its share, so dozens would begin first, and on a slow CPU the
+   * client would time out.
    */
   finish(socket: Socket, work: () => void): void {
     this.#schedule(socket, work, "finish");

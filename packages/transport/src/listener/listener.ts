@@ -49,17 +49,21 @@ import { peerOf, SocketWire } from "./socket-wire.js";
 import { addressOf, commonNameOf, TlsAcceptor, type TlsOptions } from "./tls.js";
 import { TurnEnd } from "../turn-end.js";
 
-/** What a listener serves, and within which bounds. */
+/** The handlers and limits of a listener. */
 export interface ListenerOptions {
-  /** gRPC methods. Filled before `listen`. */
+  /** The gRPC methods. They must be registered before `listen`. */
   readonly services?: GrpcServices;
-  /** Gets what is not gRPC: HTTP/1.1, and HTTP/2 over TLS. Without it HTTP/1.1 is closed without an answer. */
+  /** Handles requests that are not gRPC: HTTP/1.1, and HTTP/2 over TLS. Without it, HTTP/1.1 connections are closed. */
   readonly http?: HttpHandler;
-  /** Is asked before `http` about each of these requests, for answers that have to be cheap. */
+  /** A cheaper, low-level handler that is offered each of those requests before `http`. */
   readonly httpCalls?: HttpCalls;
   /**
-   * "combined": gRPC and HTTP (the default); "grpcOnly": HTTP/1.1 is closed without an answer; "httpOnly": so is HTTP/2 in clear, and nothing is gRPC;
-   * "http1Only": so is all HTTP/2, before its settings, which a gRPC client takes for a server that is down. TLS then prefers HTTP/1.1.
+   * The protocols to serve. Connections with other protocols are closed without a response.
+   * - "combined": gRPC and HTTP. This is the default.
+   * - "grpcOnly": no HTTP/1.1.
+   * - "httpOnly": no gRPC, and no HTTP/2 without TLS.
+   * - "http1Only": no HTTP/2. It is closed before SETTINGS, so that a gRPC client considers the server down. ALPN
+   * prefers HTTP/1.1.
    */
   readonly accepts?: "combined" | "grpcOnly" | "httpOnly" | "http1Only";
   /** gRPC methods that are served even with "http1Only", or while HTTP/2 is suspended, to addresses that call no others. */
@@ -68,13 +72,13 @@ export interface ListenerOptions {
   readonly limits?: Partial<Limits>;
   /** False: the `keepAlive` limits apply only without TLS. Over TLS any ping is then answered and none is sent, as by Go's HTTP server. */
   readonly keepAliveOverTls?: boolean;
-  /** Room for connections that is shared with other listeners. Without it there is room for `maxConnections`. */
+  /** A connection limit that is shared with other listeners. Without it, `maxConnections` applies. */
   readonly room?: ConnectionRoom;
   /** Limits connections and streams further, by the memory of the host. */
   readonly gate?: ConnectionGate;
-  /** True: connections are taken and wait, unread, until `open` is called. */
+  /** If true, connections are accepted but not read until `open` is called. */
   readonly startsPaused?: boolean;
-  /** The log's message for a handshake that fails. */
+  /** The log message for a failed TLS handshake. */
   readonly rejectedMessage?: string;
   /** Calls without a sampled `traceparent` get a span too, and the tracer's sampler decides about it. */
   readonly tracesRoots?: boolean;
@@ -84,7 +88,7 @@ export interface ListenerOptions {
   readonly scheduler?: ListenerScheduler;
 }
 
-/** The world of a listener. */
+/** The injected dependencies of a listener. */
 export interface ListenerPorts {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -98,7 +102,7 @@ export type ListenerStats = Readonly<Counts> & { readonly inputBytes: number };
 
 type MemoryLimits = Pick<Limits, "queuedBytesPerConnection" | "queuedBytesTotal" | "admittedBytes" | "heldBytesTotal">;
 
-/** A server on one or several addresses. */
+/** A server that multiplexes gRPC, HTTP/2 and HTTP/1.1, with or without TLS, on one or more addresses. */
 export interface Listener {
   /** Binds another address. @returns the port bound (0 for a path). @throws the system's error: EADDRINUSE, EACCES, ... */
   listen(address: ListenAddress): Promise<{ port: number }>;
@@ -108,9 +112,9 @@ export interface Listener {
   suspendHttp2(options: { readonly graceMs: number }): void;
   /** Accepts HTTP/2 again. */
   resumeHttp2(): void;
-  /** Writes out what replies have gathered, now instead of at the end of this turn of the event loop. */
+  /** Writes buffered responses now, instead of at the end of this event loop iteration. */
   flush(): void;
-  /** Stops: no new connections, GOAWAY, running calls have `graceMs` to end, then all is cut. */
+  /** Stops accepting connections and sends GOAWAY. Connections that are still open after `graceMs` are destroyed. */
   stop(options: { readonly graceMs: number }): Promise<void>;
   stats(): ListenerStats;
   /** Memory that unsent responses occupy. Cheap enough to be asked for each request. */
@@ -122,7 +126,7 @@ export interface Listener {
   dropStalled(stalledMs: number): boolean;
   /** Changes the limits on bytes in memory, also for open connections. */
   resize?(limits: MemoryLimits): void;
-  /** Carries what was counted since the last call over to the meter. To be called before metrics are read. */
+  /** Adds the counts since the last call to the meter. Call it before metrics are read. */
   report(): void;
 }
 
@@ -139,13 +143,16 @@ const handshakeCostMs = 1.5;
 
 /** A new connection has this long for its handshake before it counts as idle, so that arrivals do not displace each other. */
 const newConnectionMs = 5000;
-/** The same between HTTP/2 calls. gRPC clients reconnect at once, and would displace each other without pause. */
+/** The same grace period between HTTP/2 calls. gRPC clients reconnect at once, and would keep evicting each other. */
 const betweenCallsMs = 1000;
 
-/** So many TLS connections may write without a `RecordWriter`, which saves CPU time on large responses. */
+/**
+ * TLS connections write without a `RecordWriter` while fewer HTTP/2 connections than this are open. That costs memory
+ * but saves CPU time on large responses.
+ */
 const wholeWritersMax = 16;
 
-/** Of a TLS connection: the client's verified name, and the socket that was accepted. */
+/** The verified client name of a TLS connection, and its underlying TCP socket. */
 type Secured = Readonly<{ commonName: string | undefined; plain: Socket }>;
 
 /** Makes a server. Nothing is bound before `listen`. */
@@ -181,7 +188,7 @@ class PortListener implements Listener {
   private isOpen: boolean;
   private isStopping = false;
   private onEmpty: (() => void) | undefined;
-  /** Sockets of which nothing is known yet: not opened, or their first bytes have not come. */
+  /** Sockets whose protocol is not yet known, because the listener is paused or their first bytes have not arrived. */
   private readonly beginners = new Set<Socket>();
   private readonly handshakes = new HandshakeQueue({
     schedule: (socket, work, step) => this.schedule(socket, work, step === "begin" ? handshakeCostMs : undefined),
@@ -504,7 +511,7 @@ class PortListener implements Listener {
     for (const { connection } of this.links) connection.drain();
     this.http1?.stop();
     const timer = this.ports.clock.after(graceMs, () => this.cut());
-    await Promise.all(closed); // a server has closed when its last connection has
+    await Promise.all(closed); // A server closes after its last connection.
     timer.cancel();
     this.suspendTimer?.cancel();
     this.cut();
@@ -519,7 +526,7 @@ class PortListener implements Listener {
 
   private cut(): void {
     for (const socket of this.sockets.keys()) socket.destroy();
-    for (const { connection } of [...this.links]) connection.closed(); // handlers hear of it now
+    for (const { connection } of [...this.links]) connection.closed(); // Notifies the handlers synchronously.
   }
 
   report(): void {

@@ -15,8 +15,9 @@ type Reported = {
 const codeNames: readonly string[] = Object.keys(Code);
 
 /**
- * Hands counts to a meter: the hot path adds to plain numbers, and whoever reads the metrics has what is new carried over first. Labels of
- * a call: `type` (unary, client_stream, server_stream, bidi_stream), `service`, `method`, and `code` by its name.
+ * Copies a listener's counters to a meter. The hot path only increments plain numbers, and `run` adds their increase to
+ * the meter before metrics are read. Calls are labelled with `type` (unary, client_stream, server_stream, bidi_stream),
+ * `service`, `method` and the name of the status `code`.
  */
 export class MetricReport {
   private readonly services: GrpcServices | undefined;
@@ -78,7 +79,7 @@ export class MetricReport {
     this.streams = meter.gauge({ name: "transport.streams", unit: "1", description: "open HTTP/2 streams" });
   }
 
-  /** Carries over what is new since the last time. */
+  /** Adds the increase of each counter since the last call. */
   run(counts: Readonly<Counts>): void {
     this.bytesIn.add(counts.bytesIn - this.lastIn);
     this.bytesOut.add(counts.bytesOut - this.lastOut);

@@ -3,7 +3,7 @@ import type { Clock } from "@quorate/common";
 import type { LimitLog } from "../limit-log.js";
 import type { ConnectionRoom } from "./connection-room.js";
 
-/** What a connection's protocol knows about its use. */
+/** Reports whether a connection is idle. Each protocol provides its own implementation. */
 export type Activity = Readonly<{
   /** From when on it counts as idle, on the monotonic clock. Undefined while it has a request or a stream. */
   idleFromMs(): number | undefined;
@@ -13,7 +13,7 @@ export type Activity = Readonly<{
 
 type Candidate = Readonly<{ socket: Socket; idleFromMs: number }>;
 
-/** After a search for idle connections, the next one waits a millisecond for each so many connections. */
+/** Rate-limits the scan for idle connections: the next scan waits 1 ms for each this many open connections. */
 const searchedPerMs = 2000;
 export const busy: Activity = { idleFromMs: () => undefined };
 
@@ -21,8 +21,8 @@ export const busy: Activity = { idleFromMs: () => undefined };
 const listenersByRoom = new WeakMap<ConnectionRoom, Set<OpenConnections>>();
 
 /**
- * Admits the connections of one listener: first to its reserve, then within the shared limit, and then in place of
- * the connection that has been idle longest.
+ * Admits the connections of one listener. A new connection takes one of the listener's reserved slots, or else a slot
+ * of the shared limit, or else evicts the connection that has been idle longest.
  */
 export class OpenConnections {
   readonly #room: ConnectionRoom;

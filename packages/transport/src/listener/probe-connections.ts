@@ -16,9 +16,10 @@ export type ProbeServices = GrpcServices & {
 const addressesMax = 4096;
 
 /**
- * Serves probes on a port that other gRPC clients are to regard as down. Only a call shows what a connection is for, so
- * an address is accepted until it makes one that is not a probe. That call is refused unprocessed, which gRPC repeats
- * once. The port is down for the address from then on, so the second attempt cannot be refused here too.
+ * Serves health probes on a port that other gRPC clients should consider down. A connection's purpose is unknown
+ * until its first call, so an address is accepted until it makes a call that is not a probe. That call is refused
+ * unprocessed, and gRPC retries it once. Further connections from the address are closed, so the retry cannot be
+ * spent on this port again.
  */
 export class ProbeConnections implements Application {
   readonly #services: ProbeServices;

@@ -24,7 +24,7 @@ export class RecordWriter {
     if (this.#waiting.push({ bytes, written }) === 1) this.#writeNext();
   }
 
-  /** Gives the socket all that waits, before it is ended. */
+  /** Writes all queued bytes to the socket. Call it before ending the socket. */
   flush(): void {
     this.waitingBytes = 0;
     for (const { bytes, written } of this.#waiting.splice(0)) this.#socket.write(bytes, written);

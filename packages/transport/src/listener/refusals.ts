@@ -9,16 +9,20 @@ import type { LimitLog } from "../limit-log.js";
 import type { ConnectionRoom } from "./connection-room.js";
 import { type Protocol, sniff } from "./sniff.js";
 
-/** Connections that are told why at the same time. Each holds a file for a moment; more than these are closed without a word. */
+/**
+ * At most this many refused connections are sent a reason at once, since each holds a file descriptor meanwhile.
+ * Further ones are closed immediately.
+ */
 const toldMax = 32;
-/** How long a client may take to say what it speaks, and what it wants. */
+/** The timeout for protocol detection, and again for the first HTTP/2 call. */
 const patienceMs = 500;
 /** After this long the connection is closed, whatever its client does. */
 const tellMs = 2 * patienceMs;
 
 /**
- * Turns away those for whom there is no room: with the reason, where the protocol has a place for one before a handshake. Over HTTP/2
- * that is the answer to the first call, since most clients of gRPC show nobody what a GOAWAY says.
+ * Refuses connections above the connection limit, and reports the reason to plaintext HTTP clients. TLS connections are
+ * just closed. Over HTTP/2 the reason is the status of the first call, because most gRPC clients do not show the text
+ * of a GOAWAY.
  */
 export class Refusals {
   readonly #room: ConnectionRoom;
@@ -53,10 +57,10 @@ export class Refusals {
     if (protocol === "http2") return this.#answerCall(socket, bytes.subarray(clientPreface.length));
     if (protocol === "http1") socket.end(tooManyConnections(this.#room.refusal));
     else socket.destroy();
-    socket.resume(); // closed with bytes unread, the answer would be lost
+    socket.resume(); // Closing with unread input would reset the connection and lose the response.
   }
 
-  /** Waits for the first call, answers it, and says goodbye. */
+  /** Waits for the first call, fails it with UNAVAILABLE, and sends GOAWAY. */
   #answerCall(socket: Socket, bytes: Buffer): void {
     const { refusal } = this.#room;
     const end = (id: number): void => {
@@ -86,7 +90,7 @@ export class Refusals {
   }
 }
 
-/** What a GOAWAY carries. `last` is the call that was answered; 0: none. */
+/** The payload of a GOAWAY frame. `last` is the ID of the stream that got a response, or 0. */
 function farewell(last: number, reason: string): Buffer {
   const payload = Buffer.alloc(8 + reason.length);
   payload.writeUInt32BE(last, 0);

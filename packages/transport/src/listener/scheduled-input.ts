@@ -1,10 +1,10 @@
 import type { PeerInfo } from "../http2/engine.js";
 
-/** Lets a host that shares its thread among clients decide when a listener works for one of them. */
+/** Lets the embedding program schedule the listener's work for each client, so that clients share the thread fairly. */
 export interface ListenerScheduler {
-  /** Whether so many received bytes may be parsed at once. */
+  /** Whether this many received bytes may be parsed now. If not, they are deferred. */
   mayRead(peer: PeerInfo, bytes: number): boolean;
-  /** The deferred bytes of a connection that one piece of work parses at most, above 0. Default: all. */
+  /** The most deferred bytes of a connection that one step parses. Must be above 0. The default is no limit. */
   readonly stepBytes?: number;
   /** A connection has been accepted. The next one is accepted in the next iteration of the event loop at the earliest. */
   accepted?(): void;
@@ -14,7 +14,7 @@ export interface ListenerScheduler {
   defer(peer: PeerInfo, work: () => void, costMsMin?: number): void;
 }
 
-/** With so many bytes waiting, the socket is not read. */
+/** The socket is paused while this many bytes are deferred. */
 const pauseBytes = 16_384;
 
 type Input = Readonly<{ peer: PeerInfo; parse(chunk: Buffer): void; hold(isHeld: boolean): void }>;

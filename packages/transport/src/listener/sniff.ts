@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import type { Timer } from "@quorate/common";
 import { clientPreface } from "../http2/protocol.js";
 
-/** What the first bytes of a connection say. "unknown": nothing that is spoken here. */
+/** The protocol of a connection, as detected from its first bytes. */
 export type Protocol = "tls" | "http2" | "http1" | "unknown";
 
 const firstLineBytesMax = 4096;
@@ -44,7 +44,7 @@ export function sniff(
   };
   const onGone = (): void => {
     stop();
-    socket.on("error", () => {}); // destroyed on purpose: what the system says about it does not matter
+    socket.on("error", () => {}); // Errors from a deliberately destroyed socket do not matter.
     socket.destroy();
   };
   const onReadable = (): void => {

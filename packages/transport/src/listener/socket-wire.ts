@@ -5,7 +5,7 @@ import type { PeerInfo } from "../http2/engine.js";
 import type { Wire } from "../http2/output.js";
 import { RecordWriter } from "./record-writer.js";
 
-/** A wire over a socket, plain or TLS. */
+/** Implements an HTTP/2 connection's `Wire` on a TCP or TLS socket. */
 export class SocketWire implements Wire {
   private readonly socket: Socket;
   private readonly bare: BareWriter;
@@ -41,7 +41,7 @@ export class SocketWire implements Wire {
     if (!this.isHeld) this.socket.resume();
   }
 
-  /** A second reason not to read, independent of `pause`. */
+  /** Pauses reading on behalf of the scheduler. The socket is read only if neither this nor `pause` is in effect. */
   hold(isHeld: boolean): void {
     // Every hold pauses again: Node resumes a new socket by itself, one tick after its protocol was detected.
     if (!isHeld && !this.isHeld) return;
@@ -60,7 +60,7 @@ export class SocketWire implements Wire {
   }
 }
 
-/** Who is at the other end of a socket. Read once: a socket forgets it when it closes. */
+/** Copies a socket's remote address, which Node no longer reports once the socket has closed. */
 export function peerOf(socket: Socket, tls: { readonly commonName: string | undefined } | undefined): PeerInfo {
   return {
     remoteAddress: unmappedAddress(socket.remoteAddress ?? ""),

@@ -1,7 +1,7 @@
 import { silentLogger, silentMeter, RealClock, RealRandom } from "@quorate/common";
 import type { ListenerPorts } from "./listener.js";
 
-/** The machine's clock and randomness, and nothing that logs or counts: for a server that has no ports of its own. */
+/** Default ports: the real clock and random source, with logging and metrics disabled. */
 export function systemPorts(): ListenerPorts {
   return {
     clock: new RealClock(),

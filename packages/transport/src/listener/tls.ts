@@ -17,21 +17,23 @@ import { verificationErrorOf } from "@quorate/common/internal";
 /** TLS of a listener. */
 export interface TlsOptions {
   /**
-   * Certificate, key and trusted authorities, asked for at each handshake, so that files may change under a running server. Equal answers
-   * (the same object) are turned into a context once. May throw: that handshake then fails.
+   * Returns the certificate, key and trusted CAs. It is called for each handshake, so that the files can change while
+   * the server runs. The TLS context is rebuilt only when it returns a different object. If it throws, the handshake
+   * fails.
    */
   readonly context: () => SecureContextOptions;
   /** "none": no client certificate is asked for; "verify": one is needed and must chain to `ca`; "ifGiven": verified when there. */
   readonly clientCertificate?: "none" | "ifGiven" | "verify";
   /**
-   * A last look at a verified client certificate's names. A text refuses it, for the log. Nothing is read from the client before the answer.
+   * An additional check of a verified client certificate's names. Returning a string rejects the client, and the string
+   * is logged. Nothing is read from the client until the check completes.
    * @param deviates tells whether the chain passed only because OpenSSL accepts it, and Go would not.
    */
   readonly checkClient?: (
     socket: TLSSocket,
     deviates?: () => boolean,
   ) => string | undefined | Promise<string | undefined>;
-  /** Plain connections are served too. False: they are closed without an answer. */
+  /** Whether plaintext connections are served too. Otherwise they are closed without a response. */
   readonly allowsPlain?: boolean;
 }
 
@@ -50,23 +52,23 @@ type AcceptorSettings = Readonly<{
   deadline: (socket: Socket, expired: () => void) => Timer;
   /** Runs the verification of a client, now or later. */
   schedule: (socket: TLSSocket, work: () => void) => void;
-  /** Gets each connection whose handshake is done. */
+  /** Called for each connection whose handshake and verification succeeded. */
   secured: (socket: TLSSocket, plain: Socket) => void;
-  /** Gets the others, with the client's address. */
+  /** Called for each connection whose handshake or verification failed. */
   failed: (socket: Socket, failure: { readonly address: string; readonly reason: string }) => void;
 }>;
 
 /** `initial` begins each connection, and `verifying`, if there is one, then supplies the trusted certificates. */
 type Contexts = Readonly<{ options: SecureContextOptions; initial: SecureContext; verifying?: SecureContext }>;
 
-/** Does the server side of TLS handshakes, on sockets that somebody else has accepted. */
+/** Performs the server side of TLS handshakes on sockets that the listener has accepted. */
 export class TlsAcceptor {
   readonly options: TlsOptions;
   private readonly settings: AcceptorSettings;
   private contexts: Contexts | undefined;
   private authorities: Authorities | undefined;
   private verifier: PeerVerifier | undefined;
-  /** A session holds only the client's own certificate. These are the whole chains, by its fingerprint. */
+  /** The full chains by leaf fingerprint, for resumed sessions. A TLS session stores only the leaf certificate. */
   private readonly resumableChains = new Map<string, readonly X509Certificate[]>();
   /** Connections with the same chain share its objects, and what has been computed from them. Each is still verified. */
   private readonly knownChains = new Map<string, KnownChain>();
@@ -79,7 +81,7 @@ export class TlsAcceptor {
   /** Begins the handshake on a socket whose first bytes are still to be read. @throws what `context` throws, or OpenSSL's error for bad certificates. */
   accept(plain: Socket): void {
     const { settings } = this;
-    const address = addressOf(plain); // A socket that has been closed no longer tells.
+    const address = addressOf(plain); // Read now, because a closed socket no longer reports it.
     const socket = this.wrap(plain);
     const fail = (reason: string): void => settings.failed(socket, { address, reason });
     let isHandshaking = true;
@@ -125,7 +127,7 @@ export class TlsAcceptor {
       isServer: true,
       secureContext: initial,
       requestCert: this.asksForCertificate,
-      rejectUnauthorized: false, // looked at in `refusalOf`, which can say why
+      rejectUnauthorized: false, // Checked in `refusalOf`, which can report the reason.
       ALPNProtocols: this.settings.prefersHttp1 ? ["http/1.1", "h2"] : ["h2", "http/1.1"],
     });
     // Node has passed the list to OpenSSL. Its own copy would keep a whole slab of the buffer pool alive.
@@ -146,7 +148,7 @@ export class TlsAcceptor {
     );
   }
 
-  /** A check that fails lets nobody in. */
+  /** Calls `refusalOf`, and treats an exception as a rejection. */
   private judge(socket: TLSSocket): string | undefined | Promise<string | undefined> {
     try {
       return this.refusalOf(socket);
@@ -225,10 +227,13 @@ function ignoreLeftoverErrors(socket: TLSSocket, isHandshaking: () => boolean): 
   };
 }
 
-/** Node begins with an input buffer of 1 KiB, and adds 16 KiB for good when one piece of input fills that. */
+/** Node starts with an input buffer of 1 KiB, and permanently adds 16 KiB if a single chunk fills it. */
 const helloPieceBytes = 1000;
 
-/** Hands over what has been read before the handshake. Without this undocumented method, Node does so in one piece. */
+/**
+ * Feeds the already buffered ClientHello to TLS in small chunks, through an undocumented method. Otherwise Node would
+ * feed it in one chunk.
+ */
 function passHello(plain: Socket, socket: TLSSocket): void {
   const { ssl } = socket as { ssl?: { receive?(bytes: Buffer): void } | null };
   while (ssl?.receive !== undefined && plain.readableLength > 0 && !socket.destroyed) {
@@ -242,7 +247,7 @@ export function addressOf(socket: Socket): string {
   return joinHostPort(unmappedAddress(socket.remoteAddress ?? ""), socket.remotePort ?? 0);
 }
 
-/** Why a certificate was not accepted, in Go's words, which operators look for. Rare reasons keep OpenSSL's name. */
+/** The verification error with Go's message, which operators search for. Rare errors keep OpenSSL's code. */
 function reasonOfRefusal(socket: TLSSocket): string {
   const code = String(socket.authorizationError);
   return refusals.find(([codes]) => codes.test(code))?.[1] ?? code;
@@ -254,7 +259,7 @@ const refusals: readonly (readonly [RegExp, string])[] = [
   [/^INVALID_PURPOSE$/, "x509: certificate specifies an incompatible key usage"],
 ];
 
-/** OpenSSL's reason without its places in the source; the client's own alert as Go tells it. */
+/** OpenSSL's error reason without source locations. An alert from the client is formatted as Go does. */
 function reasonOf(error: Error): string {
   const { reason } = error as Error & { reason?: string };
   if (reason === undefined) return error.message;

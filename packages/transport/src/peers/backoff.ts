@@ -1,8 +1,8 @@
 import type { Random } from "@quorate/common";
 
 /**
- * The pause before another attempt: it doubles with each round that failed, up to a bound, and up to half of it is left to chance, so
- * that members that lost each other at once do not come back at once.
+ * Exponential backoff with jitter. The delay doubles with each failed round up to `reconnectMaxMs`. The jitter keeps
+ * members that were disconnected together from reconnecting together.
  * @param failedRounds 0 for the first pause.
  */
 export function backoffMs(
@@ -13,7 +13,7 @@ export function backoffMs(
   return partly(Math.min(bounds.reconnectMaxMs, bounds.reconnectMinMs * 2 ** Math.min(failedRounds, 30)), random);
 }
 
-/** Between half and all of a time. */
+/** A random duration between half of `ms` and `ms`. */
 export function partly(ms: number, random: Random): number {
   return random.integer(Math.ceil(ms / 2), Math.ceil(ms));
 }

@@ -1,7 +1,10 @@
+// The wire format of a batch of Raft messages: a CRC-32C, then each message with a 32-bit big-endian length prefix.
 import { crc32c } from "@node-rs/crc32";
 
 const lengthBytes = 4;
-/** In front of each batch: CRC-32C of the rest. Without TLS nothing else would find what TCP's weak sum misses. */
+/**
+ * The header holds the CRC-32C of the rest. Without TLS, nothing else detects corruption that TCP's checksum misses.
+ */
 export const batchHeadBytes = 4;
 
 /** Bytes that a message of `length` bytes takes in a batch. */
@@ -9,7 +12,7 @@ export function framedBytes(length: number): number {
   return lengthBytes + length;
 }
 
-/** Writes a message behind its length. @returns the offset after it. */
+/** Writes a message with its length prefix. @returns the offset after it. */
 export function writeFrame(target: Buffer, at: number, parts: readonly Uint8Array[], length: number): number {
   let end = target.writeUInt32BE(length, at);
   for (const part of parts) {
@@ -19,15 +22,15 @@ export function writeFrame(target: Buffer, at: number, parts: readonly Uint8Arra
   return end;
 }
 
-/** Fills in the head of a batch whose messages have been written. */
+/** Writes the checksum of a batch whose messages are complete. */
 export function sealBatch(batch: Buffer): Buffer {
   batch.writeUInt32BE(crc32c(batch.subarray(batchHeadBytes)), 0);
   return batch;
 }
 
 /**
- * Hands on each message of a batch, as a view into it.
- * @returns false, and hands on nothing, when the checksum is wrong or the lengths do not add up to the batch.
+ * Passes each message of a batch to `run`, as a view of the batch.
+ * @returns false, without passing any message, if the checksum or the lengths are wrong.
  */
 export function readFrames(batch: Uint8Array, run: (message: Uint8Array) => void): boolean {
   const bytes = batch instanceof Buffer ? batch : Buffer.from(batch.buffer, batch.byteOffset, batch.length);

@@ -1,8 +1,11 @@
+// Every call between members carries headers with the cluster ID, both member IDs, the caller's versions and its origin
+// statement (where its data came from). The receiver checks them before it handles the call, so that members of
+// different clusters, incompatible versions or conflicting data never exchange Raft messages.
 import { type ClusterId, joinHostPort, type LogFields, type MemberId, type OriginJudge } from "@quorate/common";
 import type { CallInfo } from "../grpc/call.js";
 import { Code, type Status } from "../grpc/status.js";
 
-/** Who speaks. Versions are `3.7.1`. */
+/** The identity that a member presents to its peers. Versions have the form `3.7.1`. */
 export type PeerIdentity = Readonly<{
   self: MemberId;
   cluster: ClusterId;
@@ -13,10 +16,12 @@ export type PeerIdentity = Readonly<{
   }>;
 }>;
 
-/** Why a member is not spoken to. */
+/**
+ * The reason for rejecting a peer's call. "member" means a wrong member ID, and "origin" a conflict of data origins.
+ */
 export type Refusal = "malformed" | "version" | "cluster" | "member" | "removed" | "origin";
 
-/** What the caller is told, in etcd's words. It finds the reason again by them. */
+/** The status message for each reason, as in etcd. The caller maps it back to the reason, so it must not change. */
 const words: Readonly<Record<Refusal, string>> = {
   malformed: "malformed peer headers",
   version: "incompatible version",
@@ -59,12 +64,12 @@ export function callerHeader(from: MemberId): readonly [string, string] {
   return [name.from, hex(from)];
 }
 
-/** A caller that may go on, or why it may not: what it is told, and what is to be logged. */
+/** The result of checking a caller. A rejection has the status for the caller and the fields for the log. */
 export type Admission =
   | Readonly<{ kind: "admitted"; from: MemberId }>
   | Readonly<{ kind: "refused"; refusal: Refusal; status: Status; fields: LogFields; from: string }>;
 
-/** Looks at the metadata of a call. */
+/** Checks the handshake headers of an incoming call. */
 export function admit(
   call: Pick<CallInfo, "metadata" | "peer">,
   identity: PeerIdentity,
@@ -126,13 +131,13 @@ function refusalOf(
   return given.to === hex(self) && from !== self ? undefined : "member";
 }
 
-/** The reason in a peer's answer, or undefined when it is another failure. */
+/** The rejection reason in a peer's status, or undefined for any other failure. */
 export function refusalIn(status: Status): Refusal | undefined {
   if (status.code !== Code.FailedPrecondition) return undefined;
   return (Object.keys(words) as Refusal[]).find((refusal) => words[refusal] === status.message);
 }
 
-/** An id as people see it. */
+/** Formats an ID in hexadecimal, as etcd does in logs and headers. */
 export function hex(id: bigint): string {
   return id.toString(16);
 }
@@ -141,7 +146,7 @@ function parseId(text: string): MemberId | undefined {
   return /^[0-9a-f]{1,16}$/.test(text) ? (BigInt(`0x${text}`) as MemberId) : undefined;
 }
 
-/** A number that grows with the version. Each part is below a thousand. */
+/** Packs a version into a number that sorts like it. Each part has at most three digits. */
 function parseVersion(text: string): number | undefined {
   const [, major, minor, patch] = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})/.exec(text) ?? [];
   return major === undefined ? undefined : (Number(major) * 1000 + Number(minor)) * 1000 + Number(patch);

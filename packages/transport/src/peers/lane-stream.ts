@@ -5,10 +5,13 @@ import { capabilitiesHeader, decodeDeclaration } from "./declaration.js";
 import { clusterTrailer, type Refusal, refusalIn } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 
-/** An urgent message takes the urgent lane while the ordered one has a backlog. A separate one always does. */
+/**
+ * Selects one of the two channels (connections) to a peer. "urgent" uses the urgent channel only while the ordered one
+ * has a backlog. "separate" always uses it.
+ */
 export type LaneChoice = MessageUrgency | "separate";
 
-/** The methods of peers. */
+/** The gRPC methods of the peer protocol. */
 export const peerMethods = {
   messages: "/quorate.peer.v1.Peer/Messages",
   snapshot: "/quorate.peer.v1.Peer/Snapshot",
@@ -17,24 +20,24 @@ export const peerMethods = {
   reverse: "/quorate.peer.v1.Peer/Reverse",
 } as const;
 
-/** Says which lane a stream is. */
+/** The header that names a stream's channel: "ordered" or "urgent". */
 export const laneHeader = "quorate-lane";
 
-/** Why a stream is over. */
+/** The reason why a stream has ended. `refusal` is set if the peer rejected the handshake. */
 export type StreamEnd = Readonly<{ refusal: Refusal | undefined; reason: string; peerCluster?: string | undefined }>;
 
-/** What happens on a stream. After `ended`, and after `close`, nothing more does. */
+/** The callbacks of a channel's stream. None runs after `ended` or `close`. */
 export interface LaneEvents {
-  /** The peer has taken us in. */
+  /** The peer has accepted the handshake. */
   up(): void;
   ended(end: StreamEnd): void;
-  /** A batch came the other way. */
+  /** The peer has sent a batch back on this stream. */
   batch(bytes: Buffer): void;
-  /** The system has taken a batch: there is room for the next. */
+  /** A batch has been written to the socket, so another may be sent. */
   room(): void;
 }
 
-/** One stream of batches to a peer, with a connection of its own. */
+/** One of the two channels to a peer: a gRPC stream of message batches on a connection of its own. */
 export class LaneStream {
   readonly client: CallChannel;
   isUp = false;
@@ -73,7 +76,7 @@ export class LaneStream {
     );
   }
 
-  /** Whether another batch may be handed over. */
+  /** Whether the stream is up and below its limits on unsent data. */
   get hasRoom(): boolean {
     const { unsentBytesMax, unsentBatchesMax } = this.limits;
     return this.isUp && this.unsentBytes < unsentBytesMax && this.unsentBatches < unsentBatchesMax;

@@ -7,7 +7,7 @@ export class MessageQueue {
   private readonly bounds: Bounds;
   private messages: (readonly Uint8Array[])[] = [];
   private lengths: number[] = [];
-  /** Place of the first message that has not been taken. */
+  /** The index of the first message that is still queued. */
   private first = 0;
   private waitingBytes = 0;
 
@@ -24,7 +24,7 @@ export class MessageQueue {
     return this.messages.length - this.first;
   }
 
-  /** @returns false when there is no room. */
+  /** @returns false, and drops the message, if the queue is full. */
   push(parts: readonly Uint8Array[], length: number): boolean {
     const { queueBytesMax, queueMessagesMax } = this.bounds;
     if (this.length >= queueMessagesMax || this.waitingBytes + length > queueBytesMax) return false;
@@ -34,7 +34,10 @@ export class MessageQueue {
     return true;
   }
 
-  /** The next messages in one piece of at most `batchBytesMax`, or a longer one alone; undefined when none waits. */
+  /**
+   * Removes the next messages as a batch of at most `batchBytesMax`, or one longer message alone. Returns undefined if
+   * the queue is empty.
+   */
   takeBatch(): Buffer | undefined {
     const { messages, lengths, first } = this;
     if (first === messages.length) return undefined;

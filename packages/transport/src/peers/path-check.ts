@@ -8,7 +8,7 @@ const attemptMs = 900;
 type Link = Readonly<{
   /** Opens and closes a TCP connection, without the cost of a handshake. */
   dial(signal: AbortSignal): Promise<void>;
-  /** A new connection has worked after one that did not. */
+  /** Called when a connection attempt succeeds after an earlier one did not. */
   returned(tookMs: number): void;
 }>;
 

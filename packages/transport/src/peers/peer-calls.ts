@@ -5,25 +5,25 @@ import type { CallStream, CallStreamEvents } from "../calls/running-stream.js";
 import type { CallEnd, StreamCall, UnaryCall } from "../grpc/call.js";
 import { Code } from "../grpc/status.js";
 
-/** What peers use of a call, whether it has come on a connection of the caller or on a reverse stream. */
+/** An incoming peer call. It arrives on the caller's connection or on a reverse stream (see `ReverseCalls`). */
 export type IncomingCall = Pick<CallEnd, "metadata" | "peer" | "fail" | "onCancel">;
 export type IncomingUnary = IncomingCall & Pick<UnaryCall, "reply">;
 export type IncomingStream = IncomingCall &
   Pick<StreamCall, "send" | "end" | "onMessage" | "onHalfClose" | "pauseReading" | "resumeReading">;
 export type OutgoingStream = Pick<CallStream, "end" | "cancel"> & { write(message: Uint8Array): void };
 
-/** A way to begin streams. `close` ends its connection, unless that is shared. */
+/** Opens streams to a peer. `close` closes the connection unless it is shared. */
 export type StreamClient = Readonly<{
   stream(request: StreamRequest, events: CallStreamEvents): OutgoingStream;
   close(): void;
 }>;
 
-/** Streams on a connection that belongs to somebody else. */
+/** Wraps a shared connection, so that `close` leaves it open. */
 export function borrowed(client: Pick<StreamClient, "stream">): StreamClient {
   return { stream: (request, events) => client.stream(request, events), close: () => {} };
 }
 
-/** Asks a peer something. @throws PeerError "peer/unreachable", "peer/timeout", "peer/refused" (a rejected promise). */
+/** Makes a unary call to a peer. Rejects with a PeerError "peer/unreachable", "peer/timeout" or "peer/refused". */
 export async function callPeer(
   { client, member }: { client: Pick<CallChannel, "call">; member: MemberId },
   request: Omit<CallRequest, "signal">,
@@ -34,7 +34,7 @@ export async function callPeer(
 }
 
 function faultOf(member: MemberId, { status, message }: CallFailure): PeerFault {
-  // The code for "the other side answered, and the answer is no": all others are about the way there.
+  // ABORTED means that the peer's handler rejected the request. All other codes are transport failures.
   if (status === Code.Aborted) return { code: "peer/refused", member, reason: message };
   if (status === Code.DeadlineExceeded) return { code: "peer/timeout", member };
   return { code: "peer/unreachable", member, reason: message };

@@ -22,13 +22,15 @@ import { tlsProbe } from "../listener/tls-probe.js";
 
 /** How connections to `https` peers are made. */
 export type PeerTls = Readonly<{
-  /** Authorities that may have signed the peers' certificates, and this member's certificate; asked for at each connection. May throw: the attempt has then failed. */
+  /**
+   * Returns the trusted CAs and this member's certificate. It is called for each connection, which fails if it throws.
+   */
   context: () => SecureContextOptions;
-  /** False: any certificate will do (peers with certificates that they made themselves). */
+  /** If false, any server certificate is accepted, for peers with self-signed certificates. */
   verifiesServer?: boolean;
   /** The name that the peers' certificates must have, instead of the host in their URL. */
   serverName?: string | undefined;
-  /** A last look at a peer's certificate, after its chain and its host have been verified. An error refuses it. */
+  /** An additional check of a peer's certificate, after its chain and host were verified. An error rejects it. */
   checkServer?: (certificate: PeerCertificate) => Error | undefined;
 }>;
 
@@ -37,7 +39,7 @@ const http1Cause = "the peer URL responds in HTTP/1.1 instead of HTTP/2, as an H
 /**
  * Makes a client with connections of its own to a base URL; it connects with the first call.
  * `onRejected` runs before the calls fail, when the other end has refused or closed a connection.
- * @throws TypeError for a URL that cannot be spoken to, and what `tls.context` throws.
+ * @throws TypeError for an invalid peer URL, and any error from `tls.context`.
  */
 export function openPeerClient(
   url: string,
@@ -88,7 +90,7 @@ export async function greetPeer(url: string, signal: AbortSignal): Promise<boole
 /**
  * How the peer at a URL is reached. As in etcd, `HTTP_PROXY` and `HTTPS_PROXY` apply to peers, but only when there is no direct
  * connection: variables that were set for other traffic must not take a cluster down.
- * @throws TypeError for a URL that cannot be spoken to, and what `tls.context` throws.
+ * @throws TypeError for an invalid peer URL, and any error from `tls.context`.
  */
 export function peerTarget(url: string, tls: PeerTls | undefined): DialTarget {
   const { place, isTls, route } = peerPlace(url);

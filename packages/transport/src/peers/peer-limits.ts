@@ -1,44 +1,44 @@
 import type { Limits } from "../limits.js";
 
-/** Every bound between members. Bytes, counts and milliseconds as the names say. */
+/** The limits and timeouts of the peer network. A name ending in `Bytes` or `Ms` gives the unit. */
 export interface PeerLimits {
   /** One message. Longer ones are dropped and logged. The listener's `maxReceiveBytes` must be above it. */
   readonly messageBytesMax: number;
-  /** What waits for one peer, in bytes and in messages, in each of its two lanes. Beyond: `send` says false. */
+  /** The size of the send queue of each of a peer's two channels. `send` returns false when it is full. */
   readonly queueBytesMax: number;
   readonly queueMessagesMax: number;
-  /** Messages are put together up to this size; a longer one travels alone. */
+  /** Messages are batched up to this size. A longer message is sent alone. */
   readonly batchBytesMax: number;
-  /** Bytes and batches handed to a connection that the system has not taken yet. More wait in the queue, where they are put together. */
+  /** The bytes and batches that may be in a connection's write backlog. Further messages are queued and batched. */
   readonly unsentBytesMax: number;
   readonly unsentBatchesMax: number;
-  /** From the first packet to the peer's word that it is the right one. */
+  /** The timeout from the start of a connection attempt until the peer has accepted the handshake. */
   readonly connectMs: number;
-  /** Pause before the first and before a late attempt to connect; it doubles in between, and half of it is chance. */
+  /** The bounds of the exponential reconnect backoff. Jitter shortens each delay by up to half. */
   readonly reconnectMinMs: number;
   readonly reconnectMaxMs: number;
-  /** Pause after a refusal: wrong cluster, wrong member, removed. */
+  /** The reconnect delay after a rejected handshake, such as for a wrong cluster, wrong member or removed member. */
   readonly refusedMs: number;
-  /** A connection is asked for a sign of life this often, and cut when none comes for that long. */
+  /** The interval of keep-alive pings, and the time without a response after which the connection is closed. */
   readonly keepAliveIntervalMs: number;
   readonly keepAliveTimeoutMs: number;
   readonly probeIntervalMs: number;
   /** Clocks further apart than this are logged. */
   readonly clockDifferenceMsMax: number;
-  /** Questions to one peer that wait for their answer. Beyond: refused at once. So for questions of one peer to us. */
+  /** The pending requests to one peer, and likewise from one peer. Further ones fail immediately. */
   readonly questionsMax: number;
-  /** Bytes of a snapshot in one checksummed message, and on the way without an answer. */
+  /** The size of one checksummed snapshot chunk, and the unacknowledged snapshot bytes that may be in flight. */
   readonly snapshotChunkBytes: number;
   readonly snapshotWindowBytes: number;
-  /** No faster than this, so that most of a core is left for everything else (a megabyte costs the sender some 4 ms). */
+  /** Limits the transfer rate, to leave CPU time for other work. A megabyte costs the sender about 4 ms. */
   readonly snapshotBytesPerSecondMax: number;
-  /** A snapshot's receiver may be silent for so long. */
+  /** An attempt fails if the snapshot's receiver is silent for this long. */
   readonly snapshotStallMs: number;
-  /** Attempts in a row that bring a snapshot no further. Then it has failed. */
+  /** A snapshot transfer fails after this many consecutive attempts without progress. */
   readonly snapshotAttemptsMax: number;
 }
 
-/** What is used where nothing else is said. */
+/** The default limits. */
 export const defaultPeerLimits: PeerLimits = {
   messageBytesMax: 64 * 1024 * 1024,
   queueBytesMax: 64 * 1024 * 1024,
@@ -55,7 +55,8 @@ export const defaultPeerLimits: PeerLimits = {
   probeIntervalMs: 4000,
   clockDifferenceMsMax: 1000,
   questionsMax: 1024,
-  // Large enough for `free`: left to the garbage collector, these buffers cause constant full collections.
+  // Large enough for `free` to release them explicitly. Left to the garbage collector, these buffers cause constant
+  // full collections.
   snapshotChunkBytes: 128 * 1024,
   snapshotWindowBytes: 2 * 1024 * 1024,
   snapshotBytesPerSecondMax: Number.POSITIVE_INFINITY,
@@ -63,7 +64,7 @@ export const defaultPeerLimits: PeerLimits = {
   snapshotAttemptsMax: 10,
 };
 
-/** Limits of a listener for peers: long messages, signs of life in seconds. */
+/** The listener limits for the peer port: large messages, and keep-alive within seconds. */
 export const peerListenerLimits: Partial<Limits> = {
   maxReceiveBytes: defaultPeerLimits.messageBytesMax + defaultPeerLimits.batchBytesMax,
   heldBytesPerConnection: 2 * defaultPeerLimits.messageBytesMax,
@@ -77,7 +78,7 @@ export const peerListenerLimits: Partial<Limits> = {
   keepAliveWithoutStreams: true,
 };
 
-/** What the network and its listener need in place of their defaults when a log entry may be as large as `entryBytesMax`. */
+/** The limits that the peer network and its listener need to carry log entries of up to `entryBytesMax`. */
 export function peerLimitsFor(
   entryBytesMax: number,
 ): Readonly<{ network: Partial<PeerLimits>; listener: Partial<Limits> }> {

@@ -25,7 +25,7 @@ import type { PeerMetrics } from "./peer-metrics.js";
 import { Prober } from "./prober.js";
 import { ReverseCalls, type ReverseHost } from "./reverse-calls.js";
 
-/** What the links of a network share. */
+/** The settings and callbacks that the peer network provides to its links. */
 export interface LinkHost {
   readonly identity: PeerIdentity;
   readonly limits: PeerLimits;
@@ -35,7 +35,7 @@ export interface LinkHost {
   readonly logger: Logger;
   /** Makes a client with connections of its own. @throws what `openPeerClient` throws. */
   open(url: string, onRejected?: () => void): CallChannel;
-  /** Messages have been queued: flush the link at the end of this turn of the event loop. */
+  /** Schedules a flush of the link for the end of this event loop iteration. */
   flushLater(link: PeerLink): void;
   batch(from: MemberId, bytes: Buffer): void;
   receiver(): PeerReceiver | undefined;
@@ -51,15 +51,19 @@ export interface LinkHost {
  * whether the peer is gone.
  */
 const redialMs = [0, 5, 20];
-/** The least time that an old connection gets to answer once a new one has. */
+/** The minimum time that an existing connection gets to respond to a probe after a new connection has succeeded. */
 const answerMsMin = 150;
 
 type Lane = { readonly name: MessageUrgency; readonly queue: MessageQueue; stream: LaneStream | undefined };
 
-/** The way to one peer: two lanes, each a stream on a connection of its own, that come and go together. */
+/**
+ * The outgoing link to one peer. It has two channels, each a stream on its own connection, so that urgent messages
+ * can bypass a backlog on the ordered channel. The link is up only while both are. If either fails, both are closed,
+ * the queued messages are dropped, and the link reconnects with backoff, trying the peer's URLs round-robin.
+ */
 export class PeerLink {
   readonly member: MemberId;
-  /** It will be flushed at the end of this turn. */
+  /** True while a flush is scheduled. */
   private isDirty = false;
   private urls: readonly string[];
   private readonly host: LinkHost;
@@ -67,24 +71,24 @@ export class PeerLink {
   private readonly urgent: Lane;
   /** Present while the link is up. */
   private reverse: ReverseCalls | undefined;
-  /** Questions that wait for their answer. */
+  /** The number of requests that await a response. */
   private questions = 0;
   private readonly prober: Prober;
   private readonly pathCheck: PathCheck;
   private readonly overflowLog: RefusalLog;
-  /** The peer has answered the last attempt with a refusal. */
+  /** True if the peer rejected the handshake of the last attempt. */
   private isTurnedAway = false;
   private readonly toLabel: Readonly<{ To: string }>;
   /** The URL in use, or tried last. */
   private urlPlace = 0;
   /** Attempts that failed since the link was last up for a while. */
   private failures = 0;
-  /** Consecutive attempts that the other end rejected. */
+  /** Consecutive attempts whose connection the other end refused or closed. */
   private rejections = 0;
-  /** The other end has rejected or closed a connection of the current attempt or link. */
+  /** True if the other end has refused or closed a connection of the current attempt or link. */
   private isRejected = false;
   private attemptAtMs = 0;
-  /** The last attempt has failed for another reason than silence, such as a certificate. */
+  /** True if the last attempt failed with an error, such as a bad certificate, and not by timing out. */
   private hasFailedPromptly = false;
   private greeting: AbortController | undefined;
   private redials: number[] = [];
@@ -118,7 +122,7 @@ export class PeerLink {
     this.connect();
   }
 
-  /** What says who calls. */
+  /** The handshake headers that identify this member in each call. */
   get headers(): ReadonlyMap<string, string> {
     return new Map(callHeaders(this.host.identity, this.member, this.host.receiver()?.origins));
   }
@@ -136,7 +140,7 @@ export class PeerLink {
     return this.ordered.stream?.capabilities;
   }
 
-  /** True when the last attempt at each of the peer's URLs was rejected. */
+  /** True if the last connection attempt at each of the peer's URLs was refused or closed. */
   get isRefusing(): boolean {
     return this.rejections >= Math.max(1, this.urls.length);
   }
@@ -159,13 +163,13 @@ export class PeerLink {
     return isQueued;
   }
 
-  /** Something has waited since the last turn. Else what is urgent goes with the rest, in the same batch: one write, not two. */
+  /** Whether the ordered channel has a backlog. Without one, urgent messages share its batch, which saves a write. */
   private get isBehind(): boolean {
     const { queue, stream } = this.ordered;
     return queue.bytes > this.host.limits.batchBytesMax || stream?.hasRoom !== true;
   }
 
-  /** Hands over what waits, as far as there is room. */
+  /** Sends queued messages as far as the streams allow. Reports the link as lost if a queue has overflowed. */
   flush(): void {
     this.isDirty = false;
     this.pump(this.urgent);
@@ -185,12 +189,12 @@ export class PeerLink {
     }
   }
 
-  /** A client for a call of its own, to where the link is connected to. @throws what `LinkHost.open` throws. */
+  /** Opens a separate client to the link's current URL. Throws any error from `LinkHost.open`. */
   openClient(onRejected?: () => void): CallChannel {
     return this.host.open(this.url, onRejected);
   }
 
-  /** The connection of the ordered lane, for when no new one can be made. Undefined while the link is down. */
+  /** The ordered channel's connection, as a fallback if no new one can be made. Undefined while the link is down. */
   sharedClient(): StreamClient | undefined {
     const { stream } = this.ordered;
     return this.isUp && stream !== undefined ? borrowed(stream.client) : undefined;
@@ -207,7 +211,7 @@ export class PeerLink {
     };
   }
 
-  /** Goes to other URLs, unless they are the same. */
+  /** Reconnects to the new URLs, unless they are unchanged. */
   setUrls(urls: readonly string[]): void {
     if (urls.length === this.urls.length && urls.every((url, place) => url === this.urls[place])) return;
     this.urls = urls;
@@ -223,7 +227,7 @@ export class PeerLink {
     this.connect();
   }
 
-  /** The peer is known to be there: no need to wait for long. */
+  /** Cuts the backoff short, because the peer is known to be reachable. */
   wake(): void {
     if (!this.isWaiting || this.failures === 0) return;
     this.failures = 0;
@@ -286,7 +290,7 @@ export class PeerLink {
       this.open(this.urgent);
       this.open(this.ordered);
     } catch (error) {
-      this.ended({ refusal: undefined, reason: (error as Error).message }); // a URL or a certificate that cannot be used
+      this.ended({ refusal: undefined, reason: (error as Error).message }); // The URL or the certificate is unusable.
       return;
     }
     const reason = `no answer within ${limits.connectMs} ms`;
@@ -342,7 +346,7 @@ export class PeerLink {
     this.down(reason);
     if (refusal !== undefined) this.host.refused(this.member, refusal, peerCluster);
     this.host.disconnected(this.member);
-    if (this.isClosed) return; // closed by whoever heard of it
+    if (this.isClosed) return; // One of the callbacks above has closed the link.
     this.urlPlace = (this.urlPlace + 1) % Math.max(1, this.urls.length);
     const soonMs = this.isRejected ? this.redials.shift() : undefined;
     if (soonMs !== undefined) return this.connectLater(soonMs);
@@ -357,7 +361,7 @@ export class PeerLink {
     this.timer = this.host.clock.after(delayMs, () => this.connect());
   }
 
-  /** Closes both lanes and forgets what waits in them. */
+  /** Closes both channels and drops their queued messages. */
   private down(reason: string): void {
     this.timer?.cancel();
     this.lastReason = reason;
@@ -399,7 +403,7 @@ export class PeerLink {
     });
   }
 
-  /** Ends with the link. */
+  /** Makes a unary call on the urgent channel's connection, so the call fails if the link goes down. */
   private async unary(path: string, message: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const { stream } = this.urgent;
     if (!this.isUp || stream === undefined) throw this.unreachable(this.lastReason);

@@ -1,7 +1,7 @@
 import type { Counter, Gauge, Histogram, MemberId, Meter } from "@quorate/common";
 import { hex } from "./handshake.js";
 
-/** What is counted of each peer. Labels are ids in hex. */
+/** The metrics of the peer network. Their labels are member IDs in hexadecimal. */
 export class PeerMetrics {
   readonly sent: Counter;
   readonly received: Counter;
@@ -57,21 +57,21 @@ export class PeerMetrics {
     });
   }
 
-  /** The link from `local` to `remote` is there, or is not. */
+  /** Records that the link from `local` to `remote` went up or down. */
   linked(local: MemberId, remote: MemberId, isUp: boolean): void {
     const labels = { Local: hex(local), Remote: hex(remote) };
     this.active.set(isUp ? 1 : 0, labels);
     if (!isUp) this.disconnected.add(1, labels);
   }
 
-  /** A snapshot to or from that peer begins. @returns what to call at its end. */
+  /** Records the start of a snapshot transfer. @returns a function that records its end. */
   snapshotBegins(
     direction: "send" | "receive",
     peer: MemberId,
   ): (end: Readonly<{ isGood: boolean; tookMs: number }>) => void {
     const metrics = this.snapshots[direction];
     const labels = direction === "send" ? { To: hex(peer) } : { From: hex(peer) };
-    metrics.running.set(1, labels); // one at a time
+    metrics.running.set(1, labels); // There is at most one transfer per peer.
     return ({ isGood, tookMs }) => {
       metrics.running.set(0, labels);
       (isGood ? metrics.good : metrics.bad).add(1, labels);

@@ -36,39 +36,39 @@ import { logRefused } from "./refusal-lines.js";
 import { SnapshotSender } from "./snapshot-sender.js";
 import { TurnEnd } from "../turn-end.js";
 
-/** Who this member is among its peers, and how it speaks with them. */
+/** This member's identity, and the settings for connections to its peers. */
 export type PeerNetworkOptions = Readonly<{
   self: MemberId;
   cluster: ClusterId;
   /** Like `3.7.1`: of this server, and of the oldest one that it can be in a cluster with. */
   version: Readonly<{ server: string; minCluster: string }>;
-  /** How `https` peers are connected to. Without it: by the authorities that Node trusts, and without a certificate of our own. */
+  /** The TLS settings for `https` peers. The default is Node's trusted CAs and no client certificate. */
   tls?: PeerTls | undefined;
   limits?: Partial<PeerLimits> | undefined;
-  /** Whether that member was in the cluster and is no longer. It is then told so, and not listened to. */
+  /** Whether a member has been removed from the cluster. Its calls are rejected with that reason. */
   isRemoved?: ((member: MemberId) => boolean) | undefined;
   /** A peer says that this member was removed from the cluster. May come more than once. */
   onRemoved?: ((by: MemberId) => void) | undefined;
 }>;
 
-/** The world of a peer network. */
+/** The injected dependencies of a peer network. */
 export type PeerNetworkPorts = Readonly<{ clock: Clock; random: Random; logger: Logger; meter: Meter }>;
 
-/** What is held for peers at this moment. */
+/** The current number of links, and the bytes queued for them. */
 export type PeerNetworkStats = Readonly<{ links: number; linksUp: number; queuedBytes: number }>;
 
-/** The port between members, on gRPC. */
+/** The gRPC implementation of the `PeerNetwork` port. */
 export interface GrpcPeerNetwork extends PeerNetwork {
-  /** Adds what this member answers its peers to the services of its peer listeners. Call it before they listen. */
+  /** Registers the peer protocol's methods with the services of the peer listeners. Call it before they listen. */
   register(services: GrpcServices): void;
-  /** Hands to the connections what has been queued, now instead of at the end of this turn of the event loop. */
+  /** Sends the queued messages now, instead of at the end of this event loop iteration. */
   flush(): void;
   stats(): PeerNetworkStats;
   /** Closes all links. Nothing is received or reported afterwards. */
   stop(): Promise<void>;
 }
 
-/** Connects a member to its peers. It speaks to nobody before `setPeers`. */
+/** Creates the peer network of a member. It opens no connection before `setPeers`. */
 export function createPeerNetwork(options: PeerNetworkOptions, ports: PeerNetworkPorts): GrpcPeerNetwork {
   checkType(options?.self, "options.self", "bigint");
   checkType(options.cluster, "options.cluster", "bigint");
@@ -177,7 +177,10 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     });
   }
 
-  /** A new connection if possible. A firewall may let only those through that exist, so these take every other attempt. */
+  /**
+   * Prefers a new connection for a snapshot. A firewall may pass only established ones, so while attempts get no
+   * response, every second one uses an existing connection.
+   */
   private snapshotClient(to: MemberId, unanswered: number): StreamClient {
     const link = this.links.get(to);
     const reverse = this.service.reverseChannel(to);
@@ -275,7 +278,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   disconnected(member: MemberId): void {
     if (this.links.get(member)?.isRefusing !== true || this.service.hasStreamFrom(member)) return;
     this.receiver()?.connectionRefused?.(member);
-    // Its host is up, so attempts are cheap. If it returns without its data, only a call can tell it so.
+    // The peer's host is up, so retries are cheap. If the peer restarts without its data, it learns of that only from a
+    // call.
     this.redials.get(member)?.cancel();
     const redial = (): void => {
       this.redials.delete(member);

@@ -15,13 +15,13 @@ import type { ServiceHost } from "./service-host.js";
 import { SnapshotReceivers } from "./snapshot-receiver.js";
 
 const logEveryMs = 5000;
-/** Callers whose last refusal is remembered, so that each is logged now and then only. */
+/** The maximum size of the map that rate-limits the log of rejected callers. */
 const refusedMax = 64;
 
-/** What a member answers its peers. */
+/** The server side of the peer protocol: message streams, requests, probes, snapshots and reverse streams. */
 export class PeerService {
   private readonly host: ServiceHost;
-  /** The latest stream of each lane of each member: `from lane`. */
+  /** The latest inbound stream of each channel of each member, keyed by "<member ID> <channel>". */
   private readonly inbound = new Map<string, StreamCall>();
   private readonly declarations = new WeakMap<StreamCall, readonly string[]>();
   private readonly reverse = new Map<MemberId, Readonly<{ call: StreamCall; channel: ReverseChannel }>>();
@@ -44,26 +44,33 @@ export class PeerService {
     });
   }
 
-  /** Takes a call that has come on a reverse stream. Messages and probes belong to a connection, and do not come that way. */
+  /** Serves a call from a reverse stream. Message streams and probes need a real connection and are not accepted. */
   serveReverse(path: string, call: IncomingStream & IncomingUnary): void {
     if (path === peerMethods.snapshot) this.snapshot(call);
     else if (path === peerMethods.ask) call.onMessage((question) => this.ask(call, question));
     else call.fail({ code: Code.Unimplemented, message: "unknown method" });
   }
 
-  /** The way to call a member that has connected to us. Undefined when it has not, or its release has no reverse streams. */
+  /**
+   * The client for calls over a member's inbound connection. Undefined if it has none, or its release has no reverse
+   * streams.
+   */
   reverseChannel(member: MemberId): ReverseChannel | undefined {
     return this.reverse.get(member)?.channel;
   }
 
-  /** Sends a message back on a stream on which that member speaks to us, for when we cannot reach it. @returns false when it was dropped. */
+  /**
+   * Sends a message on the member's inbound stream, for when the outgoing link is down. @returns false if it was
+   * dropped.
+   */
   reply(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: LaneChoice): boolean {
     const ordered = this.inbound.get(`${to} ordered`);
     const isBehind = (ordered?.queuedBytes ?? 0) > this.host.limits.batchBytesMax;
     const overtakes = urgency === "separate" || (urgency === "urgent" && isBehind);
     const call = (overtakes ? this.inbound.get(`${to} urgent`) : undefined) ?? ordered;
     if (call === undefined || call.isOver) return false;
-    // A message of any size may go when little waits. The listener ends a connection that queues much more.
+    // A message of any size is accepted while the backlog is small. The listener would close a connection with a much
+    // larger one.
     if (
       call.queuedBytes > this.host.limits.unsentBytesMax &&
       call.queuedBytes + length > this.host.limits.queueBytesMax / 2
@@ -85,7 +92,7 @@ export class PeerService {
     return call && this.declarations.get(call);
   }
 
-  /** Ends the streams of members that may not speak to us any more. */
+  /** Ends the inbound streams of removed members. */
   dropRemoved(): void {
     for (const [key, call] of this.inbound) {
       const from = BigInt(key.slice(0, key.indexOf(" "))) as MemberId;
@@ -100,7 +107,7 @@ export class PeerService {
     this.snapshots.stop();
   }
 
-  /** The caller's id; undefined when it has been turned away. */
+  /** Checks the call's handshake headers. Returns the caller's ID, or fails the call and returns undefined. */
   admitted(call: IncomingCall): MemberId | undefined {
     const { identity, logger, clock } = this.host;
     const admission = admit(call, identity, (member) => this.host.isRemoved(member), this.host.receiver()?.origins);
@@ -193,8 +200,8 @@ export class PeerService {
       if (left === 0) this.questions.delete(from);
       else this.questions.set(from, left);
     };
-    call.onCancel(() => {}); // the answer is made anyway, and counted until then
-    // The view is only there during the call.
+    call.onCancel(() => {}); // The request runs to completion anyway, and counts in `questions` until then.
+    // Copy the request, because the view is valid only during this callback.
     receiver.answer(from, Uint8Array.prototype.slice.call(question)).then(
       (answer) => {
         done();

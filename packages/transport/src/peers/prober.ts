@@ -3,19 +3,19 @@ import { hex } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 
-/** What the last probe found. */
+/** The measurements of a successful probe. */
 export type ProbeResult = Readonly<{ roundTripMs: number; clockDifferenceMs: number }>;
 
 const tripper = { "round-tripper-name": "ROUND_TRIPPER_RAFT_MESSAGE" };
 
-/** Answer to a probe: the wall clock, in milliseconds since the Unix epoch. */
+/** Encodes the response to a probe: the wall clock time in milliseconds since the Unix epoch. */
 export function probeAnswer(clock: Pick<Clock, "wallMs">): Buffer {
   const answer = Buffer.alloc(8);
   answer.writeDoubleBE(clock.wallMs());
   return answer;
 }
 
-/** Asks a peer for its time again and again, and says in the log when it is silent or its clock is far off. */
+/** Periodically measures the round-trip time and clock difference to a peer, and warns of failures and clock drift. */
 export class Prober {
   last: ProbeResult | undefined;
   private readonly member: MemberId;
@@ -37,7 +37,7 @@ export class Prober {
     this.later();
   }
 
-  /** Probes now, besides the usual times. Never rejects. */
+  /** Probes immediately, in addition to the schedule. Never rejects. */
   async probe(): Promise<void> {
     if (this.isAsking || this.isStopped) return;
     this.isAsking = true;
@@ -53,7 +53,7 @@ export class Prober {
           new DataView(answer.buffer, answer.byteOffset).getFloat64(0) + roundTripMs / 2 - clock.wallMs(),
       });
     } catch (error) {
-      if (!this.isStopped) this.failed(error as Error); // a peer that is down is no error of ours: said in the log, tried again
+      if (!this.isStopped) this.failed(error as Error); // A failure is only logged. The next probe retries.
     } finally {
       this.isAsking = false;
     }

@@ -13,13 +13,13 @@ import { decodeReverseFrame, encodeReverseFrame, type ReverseFrame } from "./rev
 /** A paused call fails after this many snapshot windows, since nothing else makes its caller wait. */
 const pausedWindowsMax = 16;
 
-/** What a reverse stream needs of its link. */
+/** The settings and callbacks that a link provides to its reverse stream. */
 export type ReverseHost = Readonly<{
   member: MemberId;
   limits: PeerLimits;
-  /** Hands a call of that member to the handler of its method. */
+  /** Dispatches a call from the peer to the handler of its method. */
   serve(path: string, call: IncomingStream & IncomingUnary): void;
-  /** The stream cannot go on. Not reported when the peer's release has no reverse streams. */
+  /** Called when the stream fails. Not called if the peer's release does not implement reverse streams. */
   broken(reason: string): void;
 }>;
 
@@ -69,7 +69,7 @@ export class ReverseCalls {
       send: (frame) => this.#send(frame),
       over: () => this.#calls.delete(number),
     });
-    // One more than the questions, for a snapshot.
+    // The limit allows one call more than `questionsMax`, for a snapshot.
     if (this.#calls.size > limits.questionsMax)
       return call.fail({ code: Code.ResourceExhausted, message: "too many calls" });
     this.#calls.set(number, call);
@@ -98,7 +98,7 @@ class ReverseCall implements IncomingStream, IncomingUnary {
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
   #onCancel: (() => void) | undefined;
-  /** What has arrived since the handler paused; undefined while it reads. */
+  /** The bytes received since the handler paused. Undefined while it is reading. */
   #pausedBytes: number | undefined;
   #isOver = false;
 

@@ -7,7 +7,10 @@ import type { OutgoingStream } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import { decodeReverseFrame, encodeReverseFrame, type ReverseFrame } from "./reverse-frames.js";
 
-/** Makes calls to a member on the reverse stream that it has opened to this one. `ReverseCalls` is the other end. */
+/**
+ * The client side of a reverse stream. A peer opens that stream to this member, which multiplexes calls to the peer
+ * over it. Requests and snapshots therefore work even if only the peer can connect. `ReverseCalls` is the other end.
+ */
 export class ReverseChannel {
   /** When the stream was opened, on the monotonic clock. */
   readonly sinceMs: number;
@@ -73,7 +76,7 @@ export class ReverseChannel {
     };
   }
 
-  /** Takes a frame, which is valid only during the call. @returns false when it is malformed. */
+  /** Handles a frame. `bytes` is valid only during the call. @returns false if it is malformed. */
   receive(bytes: Uint8Array): boolean {
     const frame = decodeReverseFrame(bytes);
     if (frame?.kind !== "message" && frame?.kind !== "status") return false;
@@ -83,7 +86,7 @@ export class ReverseChannel {
     return true;
   }
 
-  /** The stream has ended, and all calls with it. */
+  /** Fails all calls, because the stream has ended. */
   lost(message: string): void {
     const calls = [...this.#calls.values()];
     this.#calls.clear();

@@ -1,6 +1,9 @@
 import { Code, type Status } from "../grpc/status.js";
 
-/** One step of a call on a reverse stream. The caller numbers its calls, and only the other side sends `status`. */
+/**
+ * A frame on a reverse stream, which multiplexes calls (see `ReverseChannel`). `call` is an ID that the caller assigns.
+ * Only the serving side sends `status`.
+ */
 export type ReverseFrame = Readonly<
   { call: number } & (
     | { kind: "open"; path: string; metadata: readonly (readonly [string, string])[] }
@@ -12,7 +15,7 @@ export type ReverseFrame = Readonly<
 >;
 
 const Tag = { open: 1, message: 2, "half-close": 3, cancel: 4, status: 5 } as const;
-/** Tag and call. */
+/** A one-byte tag and the 32-bit call ID. */
 const headBytes = 5;
 
 export function encodeReverseFrame(frame: ReverseFrame): Buffer {

@@ -3,7 +3,7 @@ import type { PeerIdentity } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 
-/** What the answering side asks of the network. */
+/** The settings and callbacks that the peer network provides to `PeerService`. */
 export interface ServiceHost {
   readonly identity: PeerIdentity;
   readonly limits: PeerLimits;
@@ -12,7 +12,7 @@ export interface ServiceHost {
   readonly logger: Logger;
   receiver(): PeerReceiver | undefined;
   isRemoved(member: MemberId): boolean;
-  /** That member has just come to us. */
+  /** Called when a member has opened its message stream to this one. */
   heardFrom(member: MemberId): void;
   /** A connection to or from that member has ended or failed. */
   disconnected(member: MemberId): void;

@@ -15,7 +15,7 @@ export interface SnapshotDigest {
   readonly kind: DigestKind;
   update(bytes: Uint8Array): void;
   copy(): SnapshotDigest;
-  /** Ends it. */
+  /** Finalizes the digest. It must not be updated afterwards. */
   digest(): Uint8Array;
 }
 

@@ -1,14 +1,17 @@
 import { crc32c } from "@node-rs/crc32";
 import type { DigestKind } from "./snapshot-digest.js";
 
-/** What a snapshot's sender says: what it is, a piece of it, and that this was all. */
+/** The frames of a snapshot's sender: one "begin", the chunks, and one "end". */
 export type SenderFrame =
   | Readonly<{ kind: "begin"; sizeBytes: number; header: Uint8Array }>
   | Readonly<{ kind: "chunk"; offset: number; data: Uint8Array }>
   /** `digest` covers the bytes from `digestFrom` to the end, and is of the kind that the receiver has chosen. */
   | Readonly<{ kind: "end"; digestFrom: number; digest: Uint8Array }>;
 
-/** What its receiver says: from where to go on and from where its digest counts; or how far it has got. */
+/**
+ * The frames of the receiver. "begun" gives the offset at which to resume and the offset at which its digest starts.
+ * "taken" acknowledges written bytes.
+ */
 export type ReceiverFrame =
   | Readonly<{ kind: "begun"; receivedBytes: number; digestFrom: number; digestKind: DigestKind }>
   | Readonly<{ kind: "taken"; receivedBytes: number }>;
@@ -39,7 +42,7 @@ function encodeChunk(offset: number, data: Uint8Array): Buffer {
   return bytes;
 }
 
-/** Reads a frame of the sender; its bytes are views. @returns why it cannot be read, as text. */
+/** Decodes a sender's frame, whose byte fields are views of `bytes`. Returns an error message if it is invalid. */
 export function decodeSenderFrame(bytes: Uint8Array): SenderFrame | string {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (view.length < 9) return "malformed frame";
@@ -79,7 +82,7 @@ export function decodeReceiverFrame(bytes: Buffer): ReceiverFrame | undefined {
   return digestFrom === undefined ? undefined : { kind: "begun", receivedBytes, digestFrom, digestKind };
 }
 
-/** A count of bytes; undefined above 2^53, where nothing of ours can be. */
+/** Reads a 64-bit byte count. Returns undefined if it is not a safe integer, which no valid count can be. */
 function countAt(bytes: Buffer, at: number): number | undefined {
   const count = Number(bytes.readBigUInt64BE(at));
   return Number.isSafeInteger(count) ? count : undefined;

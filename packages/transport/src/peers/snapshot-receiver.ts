@@ -17,18 +17,18 @@ import { decodeSenderFrame, encodeReceiverFrame, type SenderFrame } from "./snap
 /** A digest of the bytes from `from` to `upTo` of the snapshot with that header. */
 type Digest = { readonly header: Uint8Array; readonly from: number; upTo: number; hash: SnapshotDigest };
 
-/** The snapshots that come in, one from each member at a time. */
+/** Receives snapshots, at most one from each member at a time. */
 export class SnapshotReceivers {
   private readonly host: ServiceHost;
   private readonly active = new Map<MemberId, SnapshotReceive>();
-  /** How far the last attempt of each member had come, so that the next can check the whole. */
+  /** The digest of each member's last attempt, so that a resumed transfer can verify the whole snapshot. */
   private readonly digests = new Map<MemberId, Digest>();
 
   constructor(host: ServiceHost) {
     this.host = host;
   }
 
-  /** Takes a call over. */
+  /** Starts an attempt on an incoming call, and cancels the member's previous attempt. */
   accept(from: MemberId, call: IncomingStream): void {
     const receiver = this.host.receiver();
     const before = this.active.get(from);
@@ -48,7 +48,7 @@ export class SnapshotReceivers {
   }
 }
 
-/** One attempt of a member to send us a snapshot. Frames are worked off one after the other. */
+/** One attempt to receive a snapshot from a member. Frames are processed sequentially. */
 class SnapshotReceive {
   private readonly from: MemberId;
   private readonly call: IncomingStream;
@@ -60,12 +60,12 @@ class SnapshotReceive {
   private waitingBytes = 0;
   private sink: SnapshotSink | undefined;
   private sizeBytes = 0;
-  /** Of the whole, if it is known from the start; and of what this attempt brings. */
+  /** The digest that continues from earlier attempts, if any, and the digest of this attempt's bytes alone. */
   private running: Digest[] = [];
   private takenBytes = 0;
   private isWorking = false;
   private isInputEnded = false;
-  /** The sink has been told that all is there: nothing more is said to it. */
+  /** True once `sink.finish` has been called. The sink must not be aborted after that. */
   private isFinishing = false;
   private isCancelled = false;
   private isOver = false;
@@ -98,7 +98,7 @@ class SnapshotReceive {
     });
   }
 
-  /** The attempt has broken. The sink hears of it when its running call is over. */
+  /** Cancels the attempt. The sink is aborted once its pending write has completed. */
   cancel(): void {
     this.isCancelled = true;
     if (!this.isWorking) this.fail(Code.Canceled, "cancelled");
@@ -106,7 +106,7 @@ class SnapshotReceive {
 
   private take(bytes: Uint8Array): void {
     if (this.isOver || this.isCancelled) return;
-    // The view is only there during the call, and a chunk belongs to the sink.
+    // Copy the bytes, because the view is valid only during this callback. `giveAway` lets the sink free the copy.
     const frame = decodeSenderFrame(giveAway(Buffer.from(bytes)));
     if (typeof frame === "string") {
       this.host.metrics.receiveFailures.add(1, { From: hex(this.from) });
@@ -133,7 +133,7 @@ class SnapshotReceive {
     } catch (error) {
       this.isWorking = false;
       if (error instanceof AssertionError) throw error;
-      this.fail(Code.Internal, (error as Error).message); // the sink could not write: the sender hears why
+      this.fail(Code.Internal, (error as Error).message); // Reports the sink's write error to the sender.
     }
     this.isWorking = false;
     if (this.isCancelled) this.fail(Code.Canceled, "cancelled");
@@ -190,7 +190,7 @@ class SnapshotReceive {
     if (this.waitingBytes > 0 && this.waiting.length === 0) this.resume();
   }
 
-  /** The chunk with those behind it that have come by now: one write for all, since each is a way to a thread and back. */
+  /** Joins a chunk with the queued chunks that follow it, because each write costs a round trip to another thread. */
   private withNext(offset: number, first: Uint8Array): Uint8Array {
     const parts = [first];
     let end = offset + first.length;
@@ -208,7 +208,7 @@ class SnapshotReceive {
   private async finish(digestFrom: number, digest: Uint8Array): Promise<void> {
     const { sink, host } = this;
     const ours = this.running.find((known) => known.from === digestFrom);
-    this.digests.delete(this.from); // a digest that has been read goes on no more
+    this.digests.delete(this.from); // A finalized digest cannot be resumed.
     const isWhole = sink !== undefined && this.takenBytes === this.sizeBytes && ours !== undefined;
     if (!isWhole || !equalBytes(ours.hash.digest(), digest)) {
       this.fail(Code.FailedPrecondition, "the snapshot's checksum is wrong", { isCorrupt: true });

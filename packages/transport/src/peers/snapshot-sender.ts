@@ -19,7 +19,7 @@ import type { PeerMetrics } from "./peer-metrics.js";
 import { crcOffer, createDigest, type DigestKind, type SnapshotDigest } from "./snapshot-digest.js";
 import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
 
-/** How to get to the peer. */
+/** The destination of a snapshot, and the means to connect to it. */
 export interface SnapshotRoute {
   readonly member: MemberId;
   /** A client for one attempt. May throw. @param unanswered attempts in a row that the receiver has not answered. */
@@ -32,7 +32,10 @@ type Outcome = "delivered" | "refused" | "broken" | "unreadable";
 
 const paceStepMs = 2;
 
-/** Sends one snapshot to one peer, in as many attempts as it takes. */
+/**
+ * Sends one snapshot to one peer. After a broken connection it retries with backoff, and resumes at the offset that the
+ * receiver reports. A window of unacknowledged bytes and a rate limit pace the chunks.
+ */
 export class SnapshotSender {
   readonly member: MemberId;
   private readonly route: SnapshotRoute;
@@ -49,7 +52,7 @@ export class SnapshotSender {
   private stallTimer: Timer | undefined;
   private digestFrom = 0;
   private hash = createDigest("crc32c");
-  /** The digest up to each place from which the receiver may have to go on. */
+  /** The digest's state at each offset at which the receiver might resume. */
   private readonly digests = new Map<number, SnapshotDigest>();
 
   constructor(route: SnapshotRoute, source: SnapshotSource, ports: Ports) {
@@ -59,7 +62,7 @@ export class SnapshotSender {
     this.ports = ports;
   }
 
-  /** Runs to the end, and closes the source. Never rejects. @returns whether the peer has it. */
+  /** Runs the transfer and closes the source. Never rejects. @returns whether the peer has stored the snapshot. */
   async run(): Promise<boolean> {
     const { logger, clock } = this.ports;
     const fields = { "remote-peer-id": hex(this.member), bytes: this.source.sizeBytes };
@@ -75,7 +78,7 @@ export class SnapshotSender {
     return isDelivered;
   }
 
-  /** Gives up. */
+  /** Aborts the transfer. */
   cancel(): void {
     this.isCancelled = true;
     this.end("broken", "cancelled");
@@ -105,7 +108,7 @@ export class SnapshotSender {
     try {
       client = this.route.openClient(unanswered);
     } catch (error) {
-      this.lastReason = (error as Error).message; // a URL or a certificate that cannot be used: perhaps later
+      this.lastReason = (error as Error).message; // An unusable URL or certificate may be fixed before a retry.
       return "broken";
     }
     const request = { path: peerMethods.snapshot, metadata: new Map([...this.route.headers, crcOffer]) };
@@ -123,7 +126,7 @@ export class SnapshotSender {
     try {
       if (this.outcome === undefined) await this.sendRest(call);
     } catch (error) {
-      this.end("unreadable", (error as Error).message); // the snapshot itself cannot be read: no attempt will help
+      this.end("unreadable", (error as Error).message); // The source cannot be read, so a retry would not help.
     }
     while (this.outcome === undefined) await this.change();
     this.stallTimer?.cancel();
@@ -156,14 +159,14 @@ export class SnapshotSender {
     call.end();
   }
 
-  /** What to wait for before each chunk: it is ahead of its time when it is over the rate. */
+  /** Returns a function that delays the chunk at an offset as long as the rate limit requires. */
   private startPace(fromByte: number): (offset: number) => Promise<void> | undefined {
     const { clock, limits } = this.ports;
     const startMs = clock.monotonicMs();
     return (offset) => {
       const dueMs = startMs + ((offset - fromByte) * 1000) / limits.snapshotBytesPerSecondMax;
       const aheadMs = dueMs - clock.monotonicMs();
-      // Timers are no finer than that.
+      // Timers cannot resolve a shorter delay.
       return aheadMs < paceStepMs ? undefined : new Promise((resolve) => clock.after(aheadMs, resolve));
     };
   }
@@ -183,7 +186,9 @@ export class SnapshotSender {
     this.changed?.();
   }
 
-  /** The digest goes on where the receiver's does, when we have it up to there; else it counts from there. */
+  /**
+   * Resumes the digest at `offset` if a saved state matches the receiver's digest. Otherwise starts a new one there.
+   */
   private goOnDigesting(offset: number, digestFrom: number, kind: DigestKind): void {
     const known = digestFrom === this.digestFrom && kind === this.hash.kind ? this.digests.get(offset) : undefined;
     if (known === undefined) this.digestFrom = offset;

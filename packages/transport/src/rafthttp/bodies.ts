@@ -1,9 +1,9 @@
 import { type Clock, withCode } from "@quorate/common";
 
-/** A reader's wait for the next chunk. Giving it up has no effect once the chunk has arrived. */
+/** A pending read of the next chunk. `giveUp` fails the read, unless the chunk has already arrived. */
 export type BodyWait = Readonly<{ sinceMs: number; giveUp(): void }>;
 
-/** The chunks of a body. @throws when the sender lets the reader wait for `stallMs`. */
+/** Yields the chunks of a body. @throws if no chunk arrives for `stallMs`. */
 export async function* withoutStalls(
   body: AsyncIterable<Uint8Array> | undefined,
   stallMs: number,
@@ -28,7 +28,10 @@ export async function* withoutStalls(
   }
 }
 
-/** @param admit is told each chunk's size. @throws RangeError beyond `bytesMax`, and what `admit` throws. */
+/**
+ * Reads a body into one buffer. @param admit is called with each chunk's size, and may throw. @throws RangeError above
+ * `bytesMax`.
+ */
 export async function readWhole(
   body: AsyncIterable<Uint8Array>,
   bytesMax: number,

@@ -27,12 +27,12 @@ export type StreamKind = "message" | "msgapp";
 const silenceMsMin = 5000;
 
 /**
- * The way to one peer in etcd's protocol. Members are swapped in place, so whenever there is no
- * connection it asks the peer again which program it runs; it stays idle while that is Quorate.
+ * The link to one peer in etcd's rafthttp protocol. During a migration a member's program is replaced in place, so
+ * while it is disconnected the link polls the peer's `/version`. It stays idle while the peer runs Quorate.
  */
 export class EtcdLink {
   readonly member: MemberId;
-  /** What the peer ran when it was last reached. */
+  /** The program that the peer ran when it was last reached. */
   program: PeerProgram | undefined;
   private readonly host: LinkHost;
   private readonly pipeline: Pipeline;
@@ -41,7 +41,7 @@ export class EtcdLink {
   private urls: readonly string[] = [];
   private clients: readonly HttpClient[] = [];
   private urlPlace = 0;
-  /** What the owner was told last. */
+  /** The program that was last reported to `programFound`. */
   private reported: PeerProgram | undefined;
   private prober: Prober | undefined;
   private timer: Timer | undefined;
@@ -49,7 +49,7 @@ export class EtcdLink {
   private requests = 0;
   private isClosed = false;
 
-  /** @param urls none for a peer that is not listed: it is answered only on the stream that it opens. */
+  /** @param urls empty for a peer that is not in the member list. Messages reach it only on a stream that it opens. */
   constructor(member: MemberId, urls: readonly string[], host: LinkHost) {
     this.member = member;
     this.host = host;
@@ -66,12 +66,12 @@ export class EtcdLink {
     this.clients = urls.map((url) => new HttpClient(url, this.host, this.host.clock));
   }
 
-  /** The peer has made a request that only etcd makes. That counts until its `/version` is known. */
+  /** Assumes that the peer runs etcd, because it made a request that only etcd makes, until its `/version` is known. */
   heardFromEtcd(version: string): void {
     this.program ??= { kind: "etcd", version, clusterVersion: "" };
   }
 
-  /** Answers the peer's request for a stream, which replaces the former one of its kind. */
+  /** Creates the response body for the peer's stream request, and closes the previous stream of that kind. */
   attach(kind: StreamKind): ReadableStream<Uint8Array> {
     this.streams.get(kind)?.close();
     const ended = (): void => {
@@ -158,7 +158,7 @@ export class EtcdLink {
     this.host.warn("failed to dial remote peer", { "remote-peer-id": hex(this.member), error: reason });
   }
 
-  /** Ends only with an error, unless the peer runs Quorate. */
+  /** Detects the peer's program. For etcd, it then reads the peer's streams until they fail, and always throws. */
   private async dial(): Promise<void> {
     const { limits, owner } = this.host;
     const program = programOf(
@@ -185,7 +185,7 @@ export class EtcdLink {
     }
   }
 
-  /** @param opened gets the response, also one that refuses. */
+  /** @param opened collects the response even if it is a rejection, so that the caller can destroy it. */
   private async openStream(kind: StreamKind, opened: IncomingMessage[]): Promise<IncomingMessage> {
     const response = await this.client.open({
       method: "GET",

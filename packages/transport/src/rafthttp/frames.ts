@@ -15,12 +15,14 @@ export function lengthPrefix(length: number): Uint8Array {
   return prefix;
 }
 
-/** Cuts the bytes of a stream into messages. It holds only bytes that have arrived, whatever a length announces. */
+/**
+ * Splits a byte stream into length-prefixed messages. It allocates only for received bytes, never for a claimed length.
+ */
 export class FrameCutter {
   private readonly messageBytesMax: number;
   private chunks: Uint8Array[] = [];
   private bytes = 0;
-  /** Of the message whose prefix has been read. */
+  /** The length of the next message, once its prefix has been read. */
   private length: number | undefined;
 
   constructor(messageBytesMax: number) {
@@ -56,7 +58,7 @@ export class FrameCutter {
     return this.bytes < length ? undefined : this.take(length);
   }
 
-  /** Takes a number in the form of a length, once it has arrived. */
+  /** Reads a 64-bit big-endian integer, or returns undefined until it has arrived. */
   number(): bigint | undefined {
     const bytes = this.exactly(lengthBytes);
     return bytes && new DataView(bytes.buffer).getBigUint64(0);

@@ -87,7 +87,7 @@ export class HttpClient {
       request.on("response", (response) => {
         isAnswered = true;
         timer.cancel();
-        response.on("error", () => {}); // its reader is told
+        response.on("error", () => {}); // The reader of the body gets the error.
         resolve(response);
       });
       if (body === undefined || body instanceof Uint8Array) return void request.end(body);

@@ -4,34 +4,37 @@ import type { PeerLimits } from "../peers/peer-limits.js";
 import type { PeerMetrics } from "../peers/peer-metrics.js";
 import type { AppendFrame } from "./append-frames.js";
 
-/** What a peer's `/version` says. */
+/** The program and versions that a peer's `/version` reports. */
 export type PeerProgram = Readonly<{ kind: "etcd" | "quorate"; version: string; clusterVersion: string }>;
 
-/** How a message has come: on a stream that this member dialed, or in a POST that anybody may have sent. */
+/** How a message arrived: on a stream that this member dialed, or in a POST ("pipeline") that anybody may have sent. */
 export type MessageWay = "stream" | "pipeline";
 
-/** The member whose messages are carried. */
+/** The callbacks through which the rafthttp transport reaches the local member. */
 export interface RafthttpOwner {
-  /** The version that it claims towards etcd, with three parts. */
+  /** The etcd version that this member reports to etcd peers, as major.minor.patch. */
   version(): string;
   isRemoved(member: MemberId): boolean;
   /** A peer says that this member was removed. */
   wasRemoved(by: MemberId): void;
-  /** Whether Quorate's own protocol is connected to that peer, which then need not be asked what it runs. */
+  /** Whether Quorate's own protocol is connected to the peer, which makes polling its `/version` unnecessary. */
   hasOwnLink(member: MemberId): boolean;
   /** A listed peer runs another program or release than before, or is reached for the first time. */
   programFound(member: MemberId, program: PeerProgram): void;
   /** @param message an encoded raftpb.Message, which the owner may keep. @returns why it is refused, if it is. */
   message(from: MemberId, message: Uint8Array, way: MessageWay): string | undefined;
-  /** @returns what turns the frames of a new `msgapp` stream into encoded messages. That throws for a malformed one. */
+  /**
+   * @returns a function that expands the frames of a new `msgapp` stream to encoded messages, and throws for a
+   * malformed frame.
+   */
   appendExpander(from: MemberId): (frame: AppendFrame) => Uint8Array;
-  /** @returns what stores the snapshot's file. @throws when the message is refused. */
+  /** @returns a function that stores the snapshot's database file. @throws if the message is rejected. */
   snapshot(from: MemberId, message: Uint8Array): (file: AsyncIterable<Uint8Array>) => Promise<void>;
   /** Messages to that peer may have been lost. */
   linkLost(member: MemberId): void;
 }
 
-/** What the links and routes of a member share. */
+/** The settings and callbacks that a member's etcd links and routes share. */
 export type LinkHost = Readonly<{
   self: MemberId;
   cluster: ClusterId;

@@ -12,7 +12,7 @@ type Options = Readonly<{
   ended(): void;
 }>;
 
-/** The endless response in which messages flow to the peer that has asked for it. */
+/** A long-lived HTTP response that carries Raft messages to the etcd peer that requested it. */
 export class OutboundStream {
   readonly body: ReadableStream<Uint8Array>;
   private readonly options: Options;
@@ -37,7 +37,7 @@ export class OutboundStream {
       },
       { highWaterMark: 0 },
     );
-    this.beat(); // the response head leaves with the first bytes
+    this.beat(); // The response headers are sent only with the first body bytes.
   }
 
   /** @returns false when the queue is full and the message was dropped. */

@@ -1,8 +1,8 @@
-/** As in etcd. */
+/** The number of concurrent POSTs and of queued messages, as in etcd's pipeline. */
 const postsMax = 4;
 const waitingMax = 64;
 
-/** Posts messages one by one, for a peer that has no stream open. */
+/** Sends each message in a POST of its own, like etcd's pipeline, for a peer that has no stream open. */
 export class Pipeline {
   private readonly post: (message: Uint8Array) => Promise<void>;
   private readonly bytesMax: number;

@@ -32,7 +32,7 @@ class Refusal extends Error {
   }
 }
 
-/** What etcd logs when it refuses a request with these words. */
+/** The lines that etcd logs for each rejection message. */
 const etcdLines: Readonly<Record<string, readonly string[]>> = {
   "incompatible version": refusingLines.version,
   "cluster ID mismatch": refusingLines.cluster,
@@ -48,7 +48,7 @@ const streamPath = /^\/raft\/stream\/(message|msgapp)\/([^/]*)$/;
 export class RaftRoutes {
   private readonly host: LinkHost;
   private readonly links: Links;
-  /** Of all request bodies that are being read into memory. */
+  /** The total size of the request bodies that are being read into memory. */
   private heldBytes = 0;
   private isReceivingSnapshot = false;
   private snapshotWait: BodyWait | undefined;
@@ -121,7 +121,7 @@ export class RaftRoutes {
     const message = await this.read(call, this.host.limits.messageBytesMax);
     const problem = this.host.deliver(from, message, "pipeline");
     if (problem !== undefined) throw new Refusal(400, problem);
-    // A member that lags behind has to answer a leader that it has not heard of yet.
+    // A lagging member must be able to respond to a leader that is not yet in its member list.
     this.links.admit(from).heardFromEtcd(versionOf(call));
     return new Response(null, { status: 204, headers: this.headers() });
   }
@@ -133,7 +133,8 @@ export class RaftRoutes {
     const { limits, clock, metrics, owner } = this.host;
     const startMs = clock.monotonicMs();
     if (this.isReceivingSnapshot) {
-      // An upload whose link was cut leaves its connection open. It makes way for the sender's next attempt.
+      // An upload over a broken link leaves its connection open. Abort it, so that the sender's next attempt is
+      // accepted.
       if (startMs - (this.snapshotWait?.sinceMs ?? startMs) >= limits.keepAliveTimeoutMs) this.snapshotWait?.giveUp();
       throw new Refusal(503, "another snapshot is being received");
     }
@@ -236,7 +237,7 @@ function versionOf({ headers }: RouteCall): string {
   return (headers.get("x-server-version") ?? "").slice(0, 64);
 }
 
-/** Grows with major.minor; NaN for what is no version. */
+/** Packs major.minor into a number that sorts like it. NaN for an invalid version. */
 function rankOf(version: string): number {
   const [, major, minor] = /^(\d{1,3})\.(\d{1,3})\.\d/.exec(version) ?? [];
   return Number(major) * 1000 + Number(minor);

@@ -10,7 +10,7 @@ import type { RafthttpRequest, RafthttpResponse } from "./http-client.js";
 import { type LinkHost, type PeerProgram, quorateHeader, type RafthttpOwner } from "./link-host.js";
 import { RaftRoutes } from "./raft-routes.js";
 
-/** Peers that are answered although they are not listed. A further one replaces the oldest. */
+/** The most links to peers that are not in the member list. A further one evicts the oldest. */
 const unlistedMax = 8;
 const warnEveryMs = 5000;
 
@@ -18,7 +18,7 @@ const warnEveryMs = 5000;
 export type RafthttpOptions = Readonly<{
   self: MemberId;
   cluster: ClusterId;
-  /** Where etcd posts its answers while it does not know this member yet. */
+  /** This member's peer URLs, to which etcd posts its responses while it does not know this member yet. */
   peerUrls: readonly string[];
   tls?: PeerTls | undefined;
   limits?: Partial<PeerLimits> | undefined;
@@ -93,7 +93,7 @@ export class Rafthttp {
     }
   }
 
-  /** What the peer ran when it was last reached. */
+  /** The program that the peer ran when it was last reached. */
   programOf(member: MemberId): PeerProgram | undefined {
     return this.links.get(member)?.program;
   }

@@ -8,7 +8,7 @@ const pacedShare = 1 / 8;
 const pacers = new WeakMap<StreamHost, ResponsePacer>();
 
 /**
- * Makes the handlers of one connection take turns while they produce responses faster than it carries them.
+ * Runs the handlers of one connection round-robin while they produce responses faster than it can send them.
  * It waits only for the socket and the connection's window, so a stream that is not read never blocks another.
  */
 export class ResponsePacer {

@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/common";
 
-/** Counts the handlers of a server that have not ended, including those whose call has. */
+/** Counts a server's running handlers, including those that outlive their call. */
 export class RunningHandlers {
   readonly #counts = new Map<string, number>();
   #onIdle: (() => void) | undefined;

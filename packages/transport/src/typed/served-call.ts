@@ -34,7 +34,7 @@ export class ServedCall<Request, Response> {
   #trailers = emptyMetadata;
   /** The only response, which is held until no interceptor can fail the call. */
   #response: Uint8Array | undefined;
-  /** What the interceptors have started. One that throws early leaves it running. */
+  /** The promises from the interceptors' `next` calls. They may still be pending after an interceptor has thrown. */
   readonly #started: Promise<unknown>[] = [];
   #hasResponded = false;
   #isHandlerDone = false;

@@ -1,6 +1,9 @@
-/** How a field travels and how it is held. */
+/** The category of a field's type. */
 export type FieldKind = "scalar" | "enum" | "message";
-/** "singular" has no presence (proto3 scalar) or a message's; "optional" has (proto2). */
+/**
+ * "singular" is a plain proto3 field, which has presence only as a message or in a oneof. "optional" has presence
+ * (proto2).
+ */
 export type FieldLabel = "singular" | "optional" | "repeated";
 export type ScalarType = "bytes" | "string" | "bool" | "int32" | "uint32" | "int64" | "uint64";
 
@@ -18,7 +21,7 @@ export type FieldDescriptor = Readonly<{
   packed: boolean;
   /** Name of the oneof as in the .proto file. */
   oneof: string | undefined;
-  /** The etcd version that brought it, for example "3.4". */
+  /** The etcd version that introduced the field, for example "3.4". */
   since: string | undefined;
 }>;
 

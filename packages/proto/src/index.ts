@@ -1,4 +1,4 @@
-// The one door of the package. Packages whose names are too general to stand alone carry the package's name in front.
+// The package's only entry point. Messages whose names would be ambiguous are prefixed with their protobuf package.
 export type {
   EnumDescriptor,
   FieldDescriptor,

@@ -1,5 +1,5 @@
-// A bigint is built from, and taken apart into, two 32-bit halves by way of one 8-byte cell. That is one allocation at most;
-// shifting and adding bigints makes three. The halves lie in the machine's byte order.
+// Converts between a bigint and two 32-bit halves through one shared 8-byte cell. That takes at most one allocation,
+// where shifting and adding bigints takes three. The halves are in the machine's byte order.
 const cell = new ArrayBuffer(8);
 
 /** The cell as two 32-bit halves: `halves[lowHalf]` and `halves[highHalf]`. */
@@ -15,5 +15,5 @@ export const lowHalf: 0 | 1 = halves[0] === 1 ? 0 : 1;
 /** Index of the more significant half in `halves`. */
 export const highHalf: 0 | 1 = lowHalf === 0 ? 1 : 0;
 
-/** The bigints from 0 on that need no allocation: small counters, versions, TTLs. */
+/** Preallocated bigints from 0 to 1023, so that decoding small counters, versions and TTLs allocates nothing. */
 export const smallBigints: readonly bigint[] = Array.from({ length: 1024 }, (_, value) => BigInt(value));

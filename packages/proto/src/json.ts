@@ -40,7 +40,7 @@ export function toJson(name: string, message: object, options: ToJsonOptions): {
  * The message that `toJson` wrote, under either kind of field names. Strict: an unknown field, a wrong type or a number that does
  * not fit is refused. `null` means absent. Integers may be JSON numbers where those are exact.
  * @returns a message with all fields set
- * @throws ProtoError "proto/json" with the path of what is wrong
+ * @throws ProtoError "proto/json" with the path of the invalid value
  */
 export function fromJson(name: string, json: JsonValue): unknown {
   return messageFromJson(name, json, "$", 0);

@@ -18,8 +18,8 @@ export interface MessageCodec<T> {
   /** Appends the encoded fields, without length or tag. */
   write(message: Partial<T>, writer: Writer): void;
   /**
-   * Decodes `bytes` from `start` (default 0) to `end` (default: all). Bytes fields are views of `bytes`: who keeps one for long
-   * keeps all of it, and sees later changes. Unknown fields, and known ones with an unexpected wire type, are passed over.
+   * Decodes `bytes` from `start` (default 0) to `end` (default: all). Bytes fields are views of `bytes`, so they keep
+   * all of it alive and reflect later changes. Unknown fields, and those with an unexpected wire type, are skipped.
    * @param messagesMax how many nested messages it may contain in all. Each takes far more memory than its encoding.
    * @param depthMax how deep messages may be nested; by default 300, unless the message type sets another limit.
    * @throws ProtoError "proto/malformed"
@@ -27,7 +27,7 @@ export interface MessageCodec<T> {
   decode(bytes: Uint8Array, start?: number, end?: number, messagesMax?: number, depthMax?: number): T;
 }
 
-/** What the generator makes for each message; everything else is the same for all. */
+/** The generated functions of one message type. `makeCodec` supplies the rest. */
 type Parts<T> = Readonly<{
   name: string;
   make: () => T;
@@ -41,12 +41,13 @@ type Parts<T> = Readonly<{
 const keptBytesMax = 1_048_576;
 const poolChunkBytes = 16_384;
 
-// Taken while in use: an encode inside an encode (a getter of a strange message) makes its own, and a throw loses one.
+// Reusable instances. Each is removed from its variable while in use, so a reentrant call (from a getter of the
+// message) creates its own, and an exception discards the instance.
 let idleWriter: Writer | undefined;
 let idlePool: Writer | undefined;
 let idleReader: Reader | undefined;
 
-/** Puts the generated parts together. */
+/** Builds a codec from the generated functions. */
 export function makeCodec<T extends object>(parts: Parts<T>): MessageCodec<T> {
   const { name, make, create, read, write, depthMax = depthMaxDefault } = parts;
   return {
@@ -66,7 +67,7 @@ export function makeCodec<T extends object>(parts: Parts<T>): MessageCodec<T> {
       const writer = idlePool ?? new Writer({ chunkBytes: poolChunkBytes });
       idlePool = undefined;
       write(message, writer);
-      // A chunk that had to become bigger is no longer shared, so that a small result never keeps more than a normal one alive.
+      // A chunk that has grown is not reused, so that a small result never keeps an oversized chunk alive.
       if (writer.capacity !== poolChunkBytes) return writer.finish();
       idlePool = writer;
       return writer.take();

@@ -1,4 +1,4 @@
-/** Things by their names. They are made when the first of them is asked for. */
+/** A read-only map of items by their `name`. The items are created on first access. */
 export class NamedList<T extends { readonly name: string }> implements ReadonlyMap<string, T> {
   readonly #make: () => readonly T[];
   #made: ReadonlyMap<string, T> | undefined;

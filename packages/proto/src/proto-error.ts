@@ -1,11 +1,11 @@
-/** Why bytes could not be read. `offset` counts from the start of the array that was passed to `decode`. */
+/** Describes why input could not be decoded. `offset` counts from the start of the array passed to `decode`. */
 export type ProtoFault =
   | { readonly code: "proto/malformed"; readonly offset: number; readonly reason: string }
   | { readonly code: "proto/json"; readonly path: string; readonly reason: string };
 
 /**
- * The one error of this package. Look at `code`: "proto/malformed" for bytes that are not a message of the asked
- * type, "proto/json" for JSON that is not one. Built like the coded errors of the other packages, which this one may not import.
+ * The error for invalid input. `code` is "proto/malformed" for invalid wire format, and "proto/json" for invalid JSON.
+ * It has the shape of the other packages' coded errors, which this package may not import.
  */
 export class ProtoError extends Error {
   readonly code: ProtoFault["code"];

@@ -2,21 +2,21 @@ import { asInt64, asUint64, halves, highHalf, lowHalf, smallBigints } from "./in
 import { ProtoError } from "./proto-error.js";
 
 /**
- * How many messages (or unknown groups) may lie inside each other, unless a message type says otherwise. A transaction and the operation around it are
- * two, and etcd's bound on operations lets 128 of them lie inside each other.
+ * The default maximum nesting depth of messages and unknown groups. A nested transaction takes two levels (itself and
+ * its operation), and etcd's limit on operations allows 128 nested transactions.
  */
 export const depthMaxDefault = 300;
 
-/** The `reason` of the fault when the input has more nested messages than the caller's `messagesMax`. */
+/** The error's `reason` when the input has more nested messages than the caller's `messagesMax`. */
 export const tooManyMessages = "too many messages";
 /** The default of `messagesMax`: more than any input can hold, and still a small integer for V8. */
 export const anyNumberOfMessages = 2 ** 30 - 1;
 
-/** The value of every absent or empty bytes field. Has no bytes, so that nobody can change it for another. */
+/** The value of every absent or empty bytes field. Sharing it is safe, because it has no bytes to modify. */
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
 const textDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** Up to here adding characters one by one beats a call of the decoder, and V8 makes flat strings of them. */
+/** Up to this length, appending characters is faster than `TextDecoder`, and V8 still creates flat strings. */
 const shortTextMax = 12;
 
 /**
@@ -53,7 +53,7 @@ export class Reader {
     this.depthMax = depthMax;
   }
 
-  /** Lets go of the bytes, which would otherwise live until the next message is read. */
+  /** Releases the input, which would otherwise stay alive until the next message is read. */
   finish(): void {
     this.bytes = emptyBytes;
     this.buffer = emptyBytes.buffer;
@@ -137,7 +137,7 @@ export class Reader {
     }
   }
 
-  /** Goes into a message: narrows `limit` to it and returns the limit to be given back to `leave`. */
+  /** Enters a nested message by narrowing `limit` to it. Returns the previous limit, to be passed to `leave`. */
   enter(): number {
     const end = this.end();
     const outer = this.limit;
@@ -147,7 +147,7 @@ export class Reader {
     return outer;
   }
 
-  /** Goes into a packed list, which is not one deeper; its end is given by setting `limit` back to what is returned. */
+  /** Enters a packed list, which does not count as nesting. The caller restores `limit` to the returned value. */
   enterPacked(): number {
     const end = this.end();
     const outer = this.limit;
@@ -160,7 +160,7 @@ export class Reader {
     this.limit = outer;
   }
 
-  /** Passes over a field that the message does not know, or knows with another wire type. */
+  /** Skips an unknown field, or a known one with an unexpected wire type. */
   skip(tag: number): void {
     if (tag >>> 3 === 0) throw this.malformed("field number 0");
     switch (tag & 7) {
@@ -205,7 +205,7 @@ export class Reader {
     this.pos += length;
   }
 
-  /** Reads a length and returns where what it measures ends. */
+  /** Reads a length prefix, and returns the offset at which the field's content ends. */
   private end(): number {
     const pos = this.pos;
     let length: number;

@@ -8,9 +8,9 @@ const twoTo32 = 4294967296;
 /**
  * A buffer that grows while messages are appended to it in the protobuf wire format.
  *
- * Two ways to get at the bytes: `finish` copies them into an array of their own, `take` hands out a view and lets the writer go
- * on behind it in the same chunk. The view costs a tenth, because an array of its own above 64 bytes means a call of malloc; but
- * it keeps its whole chunk alive and must not be transferred to another thread.
+ * There are two ways to get the result. `finish` copies the bytes into a new array. `take` returns a view, and the
+ * writer continues after it in the same chunk. A view costs a tenth as much, because a new array above 64 bytes needs
+ * a malloc. However, it keeps its whole chunk alive and must not be transferred to another thread.
  */
 export class Writer {
   private readonly chunkBytes: number;
@@ -44,7 +44,7 @@ export class Writer {
     return this.buffer.slice(this.from, this.pos);
   }
 
-  /** A view of what was written. It stays as it is: the writer goes on behind it. */
+  /** Returns a view of the written bytes. They never change, because the writer continues after them. */
   take(): Uint8Array {
     const view = new Uint8Array(this.buffer.buffer, this.buffer.byteOffset + this.from, this.pos - this.from);
     this.from = this.pos;
@@ -192,7 +192,7 @@ export class Writer {
     return true;
   }
 
-  /** Leaves room for a length of `size` bytes. The mark holds where the room begins (relative) and its size. */
+  /** Reserves `size` bytes for a length prefix. Returns a mark that packs their offset in the message with `size`. */
   private open(size: number): number {
     const mark = (this.pos - this.from) * 8 + size;
     this.pos += size;
@@ -268,7 +268,7 @@ export class Writer {
   }
 }
 
-/** A string would be copied as zeros. */
+/** The error for a value that is not a byte array. Without the check, a string would be copied as zeros. */
 export function notBytes(value: unknown): TypeError {
   return Object.assign(new TypeError(`bytes must be a Uint8Array, but are of type ${typeof value}`), {
     code: "argument/invalid",

@@ -1,4 +1,4 @@
-/** One series of a counter. Hold on to it where it is counted: adding is one addition. */
+/** The value of one counter series. Hot paths keep a reference to the cell, so that counting is a single addition. */
 export class CounterCell {
   #value = 0;
 
@@ -11,7 +11,7 @@ export class CounterCell {
     this.#value += amount;
   }
 
-  /** Hands over what was counted, and begins again at zero. */
+  /** Returns the value and resets it to zero. */
   take(): number {
     const value = this.#value;
     this.#value = 0;
@@ -37,7 +37,7 @@ export class GaugeCell {
   }
 }
 
-/** What a histogram has observed, as plain data. */
+/** A histogram's observations as plain data. The bucket `counts` are not cumulative. */
 export type Observed = Readonly<{ counts: Float64Array; sum: number; count: number }>;
 
 /** One series of a histogram. */
@@ -47,7 +47,7 @@ export class HistogramCell {
   #sum = 0;
   #count = 0;
 
-  /** @param bounds upper bounds of the buckets, ascending, without the one that takes everything. */
+  /** @param bounds the upper bounds of the buckets, ascending and without +Inf. */
   constructor(bounds: readonly number[]) {
     this.#bounds = bounds;
     this.#counts = new Float64Array(bounds.length);
@@ -61,7 +61,7 @@ export class HistogramCell {
     return this.#count;
   }
 
-  /** Small values come first in the search: most durations fall into the lowest buckets. */
+  /** Searches linearly, because most durations fall into the lowest buckets. */
   observe(value: number): void {
     this.#sum += value;
     this.#count += 1;
@@ -74,7 +74,7 @@ export class HistogramCell {
     }
   }
 
-  /** Hands over what was observed, and begins again at zero. */
+  /** Returns the observations and resets the histogram. */
   take(): Observed {
     const observed = { counts: this.#counts.slice(), sum: this.#sum, count: this.#count };
     this.#counts.fill(0);

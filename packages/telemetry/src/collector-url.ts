@@ -4,10 +4,11 @@ import { authorityOf, joinHostPort, parseServerAddress, proxyFor } from "@quorat
 const defaultPort = 4317;
 
 /**
- * The URL that the OTLP exporters take for a collector's address, which may have any form that Go's gRPC accepts.
+ * Converts a collector's address, in any form that Go's gRPC accepts, to a URL for the OTLP exporters.
  *
- * Their gRPC library has its own rules for proxies: it sends even `localhost` to `http_proxy`, and ignores `HTTPS_PROXY`. The
- * exporters pass it no options, so Go's choice is handed over in the two variables that it reads first.
+ * It also sets proxy variables in `environment`. The exporters' gRPC library sends even `localhost` to `http_proxy`,
+ * ignores `HTTPS_PROXY`, and cannot be given options. So the proxy that Go would choose is passed in `grpc_proxy` and
+ * `no_grpc_proxy`, which the library reads first.
  */
 export function prepareCollectorUrl(address: string, environment: Record<string, string | undefined>): string {
   const parsed = parseServerAddress(address.trim(), defaultPort);

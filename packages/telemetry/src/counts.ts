@@ -3,14 +3,16 @@ import type { Family } from "./family.js";
 
 type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
 
-/** What counters and histograms have counted, as plain data that another thread can be sent. */
+/** The increments of counters and histograms, as plain data that can be posted to another thread. */
 export type Counts = readonly Readonly<{
   family: string;
   labelValues: readonly string[];
   counted: number | Observed;
 }>[];
 
-/** Takes out what was counted. Gauges stay: a sum of them means nothing. */
+/**
+ * Returns and resets all counters and histograms. Gauges are left out, because their sum across threads is meaningless.
+ */
 export function countsOf(families: Iterable<AnyFamily>): Counts {
   return [...families].flatMap((family) =>
     family.series().flatMap(({ labelValues, cell }) => {

@@ -23,7 +23,10 @@ function histogram<const Labels extends readonly string[] = []>(
   return { type: "histogram", help, buckets, labels: labels ?? ([] as unknown as Labels) };
 }
 
-/** `count` bounds from `start`, each `factor` times the one before. Multiplied in turn, as etcd does, so that the last bits are equal. */
+/**
+ * `count` bucket bounds from `start`, each `factor` times the previous. It multiplies repeatedly, as etcd does, to get
+ * the same rounding.
+ */
 export function exponential(start: number, factor: number, count: number): readonly number[] {
   const bounds: number[] = [];
   for (let bound = start; bounds.length < count; bound *= factor) bounds.push(bound);
@@ -31,7 +34,7 @@ export function exponential(start: number, factor: number, count: number): reado
 }
 
 /**
- * Every family that etcd 3.7.1 shows, the ones of its gRPC server apart. A family with labels appears with its first series.
+ * All metric families of etcd 3.7.1 except those of its gRPC server. One with labels appears with its first series.
  * @see etcd 3.7.1, `/metrics`.
  */
 export const etcdFamilies = {

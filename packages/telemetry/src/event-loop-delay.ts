@@ -1,12 +1,14 @@
 import type { Registry } from "prom-client";
 
-/** How often prom-client looks at the event loop, in milliseconds. The time between two looks is part of the delays that it tells. */
+/** prom-client's default interval for sampling the event loop. The interval is included in the lag that it reports. */
 const usualLookMs = 10;
 
-/** How often it is to look here: each look wakes the process, and every 10 ms they were half of what an idle member did. */
+/** The interval used here. Each sample wakes the process, and at 10 ms that was half of an idle member's work. */
 export const eventLoopLookMs = 100;
 
-/** Has delays told as with the usual time between two looks, so that dashboards and alerts mean what they meant. */
+/**
+ * Subtracts the extra interval from the reported lag, so that dashboards and alerts made for the default still apply.
+ */
 export function tellUsualDelays(registry: Registry): void {
   const surplusSeconds = (eventLoopLookMs - usualLookMs) / 1000;
   for (const name of ["min", "max", "mean", "p50", "p90", "p99"]) {

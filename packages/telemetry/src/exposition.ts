@@ -4,10 +4,10 @@ import type { Family } from "./family.js";
 
 export type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
 
-/** What the text is, for the `Content-Type` header. */
+/** The `Content-Type` of the Prometheus text format. */
 export const expositionContentType = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
-/** A number as Go prints it, so that bounds of buckets are the strings that existing rules and dashboards look for. */
+/** Formats a number as Go does, so that bucket bounds match the label values in existing rules and dashboards. */
 export function goNumber(value: number): string {
   if (Number.isNaN(value)) return "NaN";
   if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
@@ -27,7 +27,7 @@ export function familyText(family: AnyFamily): string {
   );
 }
 
-/** The lines of a family's samples. @param afterBucket what follows the count of a bucket, by its series and its bounds. */
+/** Formats a family's samples. @param afterBucket returns a suffix for a bucket's line, such as an exemplar. */
 export function samplesText(
   family: AnyFamily,
   afterBucket?: (labelValues: readonly string[], above: number, upTo: number) => string,

@@ -4,7 +4,7 @@ import { CounterCell, GaugeCell, HistogramCell } from "./cells.js";
 /** The kinds of metrics that etcd has. */
 export type FamilyType = "counter" | "gauge" | "histogram";
 
-/** What a family of series is called and holds. */
+/** The definition of a metric family. */
 export type FamilySpec = Readonly<{
   type: FamilyType;
   help: string;
@@ -14,7 +14,7 @@ export type FamilySpec = Readonly<{
   buckets?: readonly number[];
 }>;
 
-/** The cell that a family of this type has for each series. */
+/** The type of cell, which holds the value of one series, for each metric type. */
 export type CellOf<Type extends FamilyType> = Type extends "counter"
   ? CounterCell
   : Type extends "gauge"
@@ -29,8 +29,9 @@ type Sample = Readonly<{ labels: Readonly<Record<string, string | number>>; valu
 const separator = "\u0000";
 
 /**
- * All series of one name. A family without labels has its one series from the start; one with labels has none until they are asked for, and then is
- * not shown, as in etcd. Each can be registered with a prom-client `Registry`: it answers `get` in the form of that library.
+ * A metric family: all series with one name. Without labels, its single series exists from the start. With labels, it
+ * has no series and is not exposed until `with` creates one, as in etcd. It implements `get` and `reset`, so it can be
+ * registered with a prom-client `Registry`.
  */
 export class Family<Cell extends CounterCell | GaugeCell | HistogramCell> {
   readonly name: string;
@@ -52,7 +53,7 @@ export class Family<Cell extends CounterCell | GaugeCell | HistogramCell> {
   }
 
   /**
-   * The cell of one series, made when it is asked for first. It walks a map: on a hot path keep what it gives.
+   * Returns the cell of one series, and creates it on first use. This is a map lookup, so hot paths keep the cell.
    * @param labelValues one value for each label, in the order of `spec.labels`.
    */
   with(...labelValues: readonly string[]): Cell {
@@ -80,13 +81,13 @@ export class Family<Cell extends CounterCell | GaugeCell | HistogramCell> {
     return [...this.#series.values()];
   }
 
-  /** What prom-client asks of a metric. */
+  /** Returns the samples in prom-client's format. */
   get(): Promise<{ name: string; help: string; type: FamilyType; aggregator: "sum"; values: readonly Sample[] }> {
     const { name, help, type } = this;
     return Promise.resolve({ name, help, type, aggregator: "sum", values: this.#samples() });
   }
 
-  /** What prom-client calls to forget all values. */
+  /** Discards all values. prom-client calls this. */
   reset(): void {
     this.#series.clear();
     if (this.spec.labels.length === 0) this.with();

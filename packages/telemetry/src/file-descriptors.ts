@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** File descriptors of this process: open ones, and how many it may open. Both 0 where the system does not tell. */
+/** The number of open file descriptors of this process, and their limit. Both are 0 without `/proc`. */
 export function readFileDescriptors(): { used: number; limit: number } {
   return { used: countOpen(), limit: readLimit() };
 }

@@ -14,13 +14,12 @@ const noCounterpart = (type: Entry["type"], what: string): Entry => ({
   value: () => 0,
 });
 
-/** What Prometheus's client for Go shows when nothing bounds the address space. */
+/** The value that Prometheus's Go client reports for an unlimited address space. */
 const unlimited = 2 ** 64;
 
 /**
- * The families that every Go program shows and that dashboards for etcd draw, each with what comes
- * nearest to it in Node.js. The help texts say what that is. Numbers of the heap are those of the
- * main thread.
+ * The Go runtime metrics that etcd's dashboards use, each mapped to its closest equivalent in Node.js, as described in
+ * its help text. Heap figures are those of the main thread.
  */
 const entries: Readonly<Record<string, Entry>> = {
   go_goroutines: gauge(
@@ -73,10 +72,10 @@ const entries: Readonly<Record<string, Entry>> = {
   process_network_transmit_bytes_total: counter("Number of bytes sent over the network.", (facts) => facts.networkOut),
 };
 
-/** Go shows its last 256 collections; here they are those of the last ten minutes. */
+/** Go's GC summary covers its last 256 collections. This one covers the last ten minutes. */
 const gcWindow = { maxAgeSeconds: 600, ageBuckets: 5 };
 
-/** The families of Go's runtime. Measures the garbage collector from the moment it is made. */
+/** Emulates the metrics of Go's runtime. The constructor starts observing the garbage collector. */
 export class GoFamilies {
   readonly families: readonly Family<CounterCell | GaugeCell | HistogramCell>[];
   readonly #families = new Map<string, Family<CounterCell | GaugeCell>>();
@@ -102,7 +101,7 @@ export class GoFamilies {
     this.#observeGc(registry);
   }
 
-  /** Asks the process for all values. */
+  /** Refreshes all values from the process. */
   collect(): void {
     const facts = readRuntimeFacts();
     for (const [name, family] of this.#families) {

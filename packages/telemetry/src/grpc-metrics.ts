@@ -8,7 +8,7 @@ export type GrpcMethod = Readonly<{
   service: string;
   method: string;
   type: "unary" | "client_stream" | "server_stream" | "bidi_stream";
-  /** Its series appear when they are first asked for, and not at 0 from the start. */
+  /** If true, its series are created on first use instead of at startup. */
   isLazy?: boolean;
 }>;
 

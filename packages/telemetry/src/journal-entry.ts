@@ -1,6 +1,6 @@
 import type { LogLevel } from "./log-level.js";
 
-/** What the journal wants to know of a line besides its text. */
+/** The fields that the systemd journal stores beside a line's text. */
 export type LineFacts = Readonly<{ level: LogLevel /** `<folder>/<file>:<line>`. */; caller: string }>;
 
 /** The priorities of syslog. */

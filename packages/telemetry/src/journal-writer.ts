@@ -1,12 +1,12 @@
 import { journalEntry, type LineFacts } from "./journal-entry.js";
 import { SteadyWriter } from "./steady-writer.js";
 
-/** A connection with the systemd journal. Node opens no sockets of its kind, so it comes from outside. */
+/** A connection to the systemd journal. It is injected, because Node cannot open Unix datagram sockets. */
 export interface JournalSocket {
   /**
-   * Hands over one entry in the journal's native format, without waiting.
-   * @returns false when the journal has no room for it now.
-   * @throws when the journal does not take it.
+   * Sends one entry in the journal's native format, without blocking.
+   * @returns false if the journal's queue is full.
+   * @throws if the journal rejects the entry.
    */
   send(entry: Uint8Array): boolean;
   close(): void;
@@ -17,12 +17,15 @@ type Waiting = Readonly<{ line: string; entry: Uint8Array }>;
 
 /** Bytes that may wait for a journal that does not keep up. */
 const waitingBytesMax = 1_048_576;
-/** The journal's queue holds a few lines, which it reads in less time. */
+/** The journal's queue holds only a few lines, and drains in less time than this. */
 const retryMs = 5;
-/** How long the end of a log waits for the journal. */
+/** How long `close` waits for the journal. */
 const flushMsMax = 1000;
 
-/** Writes lines to the journal. What it does not take goes to stderr, as in etcd: under systemd that ends in the journal, too. */
+/**
+ * Writes lines to the systemd journal. Lines that it does not accept go to stderr, as in etcd. Under systemd, stderr
+ * ends up in the journal too.
+ */
 export class JournalWriter {
   readonly #socket: JournalSocket;
   readonly #identifier: string;
@@ -54,7 +57,7 @@ export class JournalWriter {
     return this.#stderr.takeLostLines();
   }
 
-  /** Gives a slow journal a second, and stderr the rest. */
+  /** Waits up to a second for the journal, and writes the remaining lines to stderr. */
   close(): void {
     const endMs = performance.now() + flushMsMax;
     const pause = new Int32Array(new SharedArrayBuffer(4));
@@ -88,7 +91,7 @@ export class JournalWriter {
     try {
       return this.#socket.send(entry) ? "taken" : "later";
     } catch {
-      return "refused"; // the journal has ended, say; the next line may fare better
+      return "refused"; // For example, journald has stopped. The next line tries again.
     }
   }
 }

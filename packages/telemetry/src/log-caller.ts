@@ -5,15 +5,15 @@ const frame = /^\s*at (?:(?:async )?(.*?) \()?(?:(file:\/\/[^)]+|[^()\s]+)):(\d+
 
 /** Where a log line comes from. */
 export type LogCaller = Readonly<{
-  /** `<package directory>/<file>:<line>`, empty when it cannot be told. */
+  /** `<package directory>/<file>:<line>`, or empty if it is unknown. */
   place: string;
-  /** One line for the function, one for the place, for each frame, as Go prints a stack. Empty unless asked for. */
+  /** The stack in Go's format, with a function line and a location line per frame. Empty unless `withStack` is set. */
   stack: string;
 }>;
 
 /**
- * Looks at the stack.
- * @param below the function whose caller is meant.
+ * Finds the source location of a log call from the stack.
+ * @param below the logging function. Its frame, and those of the functions that it called, are omitted.
  */
 export function callerOf(below: (...values: never[]) => void, options: { withStack: boolean }): LogCaller {
   const limit = Error.stackTraceLimit;

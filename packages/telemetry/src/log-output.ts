@@ -5,7 +5,7 @@ import { openLogFile } from "./log-file.js";
 import { type LogRotation, RotatingFile } from "./rotating-file.js";
 import { SteadyWriter } from "./steady-writer.js";
 
-/** Where log lines cannot go. */
+/** Describes a log output that cannot be opened. */
 export type LogOutputFault =
   | { code: "telemetry/log-sink"; path: string; reason: string }
   | { code: "telemetry/log-output"; output: string; reason: string };
@@ -14,8 +14,8 @@ export type LogOutputFault =
 export class LogOutputError extends CodedError<LogOutputFault> {}
 
 /**
- * Takes whole lines. Each is handed to the system before `write` returns, unless `isDeferred` says otherwise, so that a line said just before the end is not lost. What cannot be written is lost, and never
- * an error.
+ * A destination for complete log lines. Unless `isDeferred` is in effect, each line is written before `write` returns,
+ * so that the last lines before an exit are not lost. A line that cannot be written is dropped without an error.
  */
 export interface LogOutput {
   write(line: string, facts?: LineFacts): void;
@@ -24,7 +24,7 @@ export interface LogOutput {
   close(): void;
 }
 
-/** What outputs need of the world. */
+/** The injected dependencies of log outputs. */
 export type LogOutputPorts = Readonly<{
   clock?: Readonly<{ wallMs(): number }>;
   /**

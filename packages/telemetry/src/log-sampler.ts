@@ -1,7 +1,7 @@
 const windowMs = 1000;
 const firstKept = 100;
 const thenEvery = 100;
-/** Messages are constant, so there are few. Beyond this many the counts start anew. */
+/** Bounds the map, which is cleared at this size. Messages are constant strings, so there are normally few. */
 const messagesMax = 4096;
 
 /** Lets the first hundred lines with one level and message through in each second, then every hundredth. */

@@ -1,5 +1,5 @@
 /**
- * A moment as etcd's log lines have it: local time with microseconds, then `Z` for UTC or `+hhmm`.
+ * Formats a timestamp as in etcd's log: local time with microseconds, then `Z` for UTC or `+hhmm`.
  * @param wallMs milliseconds since the epoch, with fractions where the clock has them.
  */
 export function logTime(wallMs: number): string {

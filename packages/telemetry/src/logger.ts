@@ -11,13 +11,13 @@ import type { LogRotation } from "./rotating-file.js";
 
 export type LogFormat = "json" | "console";
 
-/** What is written and where. */
+/** The level, format and destinations of a log. */
 export type LoggerOptions = Readonly<{
   level: LogLevel;
   format: LogFormat;
   /** As in `--log-outputs`; or an open output, which the logger then does not close. */
   outputs: readonly string[] | LogOutput;
-  /** Files among the outputs are followed by new ones when they are full. Absent: they grow for ever. */
+  /** The rotation of log files. Without it they grow without limit. */
   rotation?: LogRotation | undefined;
 }>;
 
@@ -25,7 +25,9 @@ export type LoggerOptions = Readonly<{
 export interface AppLogger extends Logger {
   /** A broken invariant: the process is about to end with exit code 2. */
   panic(message: string, fields?: LogFields): void;
-  /** Any level by name, for lines that are decided elsewhere. A function for the fields is called only if the line is written. */
+  /**
+   * Logs at a level that is chosen at run time. If `fields` is a function, it is called only if the line is written.
+   */
   write(level: LogLevel, message: string, fields?: LogFields | (() => LogFields)): void;
   /** Writes a line that a logger of another thread has made with the same options. */
   relay(line: string, facts: LineFacts | undefined): void;
@@ -54,7 +56,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   const { outputs } = options;
   const output = "write" in outputs ? outputs : openLogOutputs(outputs, options.rotation, { ...ports, clock });
   const isOwn = !("write" in outputs);
-  /** Of the line that is being written: the stream is called before `say` goes on. */
+  /** The metadata of the line being written. pino calls `stream.write` synchronously, so one variable suffices. */
   let facts: LineFacts | undefined;
   const shown = options.format === "console" ? consoleLine : (line: string) => line;
   const stream = { write: (line: string) => output.write(shown(hideUrlPasswords(line)), facts) };
@@ -115,7 +117,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   return named(undefined);
 }
 
-/** Fields that JSON can hold: errors as their text, identities in hexadecimal, bytes by their number. */
+/** Converts fields for JSON: an error to its message, a bigint ID to hexadecimal, and bytes to their length. */
 function plainFields(fields: LogFields): LogFields {
   const plain: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(fields)) {
@@ -129,7 +131,7 @@ function plainFields(fields: LogFields): LogFields {
 
 const leading = ["ts", "level", "logger", "caller", "msg"];
 
-/** A JSON line in the `console` format: tabs between what every line has, then the fields as an object, then the stack. */
+/** Converts a JSON line to the `console` format: tab-separated standard columns, the fields as an object, the stack. */
 function consoleLine(line: string): string {
   const record = parseJsonText(line) as Readonly<Record<string, unknown>>;
   const columns = leading.filter((key) => record[key] !== undefined).map((key) => String(record[key]));

@@ -4,7 +4,7 @@ import { etcdFamilies } from "./etcd-families.js";
 import type { Family, FamilyType } from "./family.js";
 import type { EtcdFamilyName, Metrics } from "./metrics.js";
 
-/** Names of our packages' metrics that have a family of etcd's, and which. */
+/** Maps the packages' metric names to the etcd metric families under which they are exposed. */
 export const etcdFamilyOf: Readonly<Record<string, EtcdFamilyName>> = {
   "wal.sync.duration": "etcd_disk_wal_fsync_duration_seconds",
   "wal.write.duration": "etcd_disk_wal_write_duration_seconds",
@@ -32,7 +32,10 @@ export const etcdFamilyOf: Readonly<Record<string, EtcdFamilyName>> = {
   "transport.snapshot.send.success": "etcd_network_snapshot_send_success",
 };
 
-/** A checkpoint is what syncs the database, as etcd's commit does, and what lets the log be cut, as its Raft snapshot does. */
+/**
+ * A checkpoint is also recorded in these families. It syncs the database like etcd's backend commit, and allows log
+ * truncation like its Raft snapshot.
+ */
 const checkpointFamilies = [
   "etcd_disk_backend_commit_duration_seconds",
   "etcd_debugging_snap_save_total_duration_seconds",
@@ -46,9 +49,10 @@ const usualBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.
 const noLabels: MetricLabels = {};
 
 /**
- * The meter that packages get. What they call `wal.sync.duration` becomes etcd's family where there is one of the same labels (its buckets count then), else
- * a family of our own: `quorate_`, the name with `_` for `.`, the unit, and `_total` for counters.
- * @param names more names that stand for a family of etcd's.
+ * Creates the `Meter` through which packages report metrics. A name such as `wal.sync.duration` is exposed as the
+ * matching etcd family, with etcd's buckets, if one with the same labels exists. Otherwise it gets a family of its own:
+ * `quorate_`, the name with `_` for `.`, the unit, and `_total` for a counter.
+ * @param names further mappings to etcd's families.
  */
 export function createMeter(metrics: Metrics, names: Readonly<Record<string, EtcdFamilyName>> = {}): Meter {
   const known: Readonly<Record<string, EtcdFamilyName>> = { ...etcdFamilyOf, ...names };
@@ -89,14 +93,16 @@ function factorOf(name: EtcdFamilyName | undefined, { unit }: MetricDefinition):
   return unit === "s" && name?.endsWith("_milliseconds") === true ? 1000 : 1;
 }
 
-/** A counter may stand behind a gauge of etcd's (bytes written, for one), a histogram only behind a histogram. */
+/**
+ * The labels must match. A counter may feed an etcd gauge (such as bytes written), but a histogram only a histogram.
+ */
 function fits(name: EtcdFamilyName, type: FamilyType, { labels = [] }: MetricDefinition): boolean {
   const spec: { readonly type: FamilyType; readonly labels: readonly string[] } = etcdFamilies[name];
   const isSame = spec.labels.length === labels.length && spec.labels.every((label, place) => label === labels[place]);
   return isSame && (spec.type === "histogram") === (type === "histogram");
 }
 
-/** The cells of a family of our own. Without labels it is looked up once. */
+/** Returns the cell lookup for a `quorate_` family. Without labels, the cell is resolved once. */
 function ownCells(
   metrics: Metrics,
   definition: MetricDefinition,

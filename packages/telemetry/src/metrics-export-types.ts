@@ -1,6 +1,6 @@
 import type { Metrics } from "./metrics.js";
 
-/** Which metrics go where. */
+/** The settings of the periodic OTLP export of metrics. */
 export type MetricsExportOptions = Readonly<{
   /** `host:port` of an OTLP collector that speaks gRPC in the clear. */
   address: string;
@@ -15,7 +15,7 @@ export type MetricsExportOptions = Readonly<{
   wallMs: () => number;
 }>;
 
-/** An export that runs. */
+/** A running export. */
 export interface MetricsExport {
   /** Sends the last values, then stops. Resolves also when the collector cannot be reached. */
   shutdown(): Promise<void>;

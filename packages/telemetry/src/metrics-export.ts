@@ -18,7 +18,7 @@ import { serviceResource } from "./service-resource.js";
 const exportTimeoutMs = 5000;
 
 type Value = MetricValue<string> & { readonly metricName?: string };
-/** What the values of one moment have in common. */
+/** The timestamps that all data points of one collection share. */
 type Times = Readonly<{ startTime: HrTime; endTime: HrTime }>;
 
 /** The part of the export that needs the exporter; `startMetricsExport` loads it. */
@@ -52,7 +52,7 @@ function timeOf(ms: number): HrTime {
   return [Math.floor(ms / 1000), Math.round((ms % 1000) * 1_000_000)];
 }
 
-/** A family as OpenTelemetry has it, under the name that it has for Prometheus. Summaries have no such form. */
+/** Converts a family to OpenTelemetry's data model, keeping its Prometheus name. Summaries are skipped. */
 function dataOf(family: MetricObjectWithValues<MetricValue<string>>, times: Times): MetricData[] {
   const { name, help, values } = family;
   const type = String(family.type);
@@ -69,7 +69,7 @@ function dataOf(family: MetricObjectWithValues<MetricValue<string>>, times: Time
   return [{ ...common, dataPointType: DataPointType.SUM, isMonotonic: true, dataPoints }];
 }
 
-/** Prometheus counts each value in all buckets above it, OpenTelemetry in one. */
+/** Converts Prometheus's cumulative buckets to OpenTelemetry's per-bucket counts. */
 function histogramsOf(name: string, values: readonly Value[], times: Times): DataPoint<Histogram>[] {
   const found = new Map<
     string,

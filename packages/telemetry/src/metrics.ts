@@ -20,9 +20,7 @@ type Strings<Labels extends readonly string[]> = { -readonly [Index in keyof Lab
 
 /** A family whose series are found by the values of its labels, as many as the family has. */
 export interface LabelledFamily<Type extends FamilyType, Labels extends readonly string[]> {
-  /**
-   * The cell of one series, made when it is asked for first. Keep it where counting must be cheap.
-   */
+  /** Returns the cell of one series, and creates it on first use. Hot paths should keep the cell. */
   with(...labelValues: Strings<Labels>): CellOf<Type>;
   remove(...labelValues: Strings<Labels>): void;
 }
@@ -39,15 +37,15 @@ export type EtcdMetrics = {
     : LabelledFamily<(typeof etcdFamilies)[Name]["type"], (typeof etcdFamilies)[Name]["labels"]>;
 };
 
-/** What is measured. */
+/** Selects the metrics to create. */
 export type MetricsOptions = Readonly<{
   /** Methods whose series exist at 0 from the start. */
   grpcMethods: readonly GrpcMethod[];
   /** With the latency histogram of gRPC calls (`--metrics=extensive`). */
   isExtensive?: boolean;
   /**
-   * With `process_*`, `go_*` and Node's own metrics. They watch the event loop and the collector,
-   * so one process wants them once.
+   * Adds `process_*`, `go_*` and Node's own metrics. They monitor the event loop and the garbage collector, so enable
+   * them only once per process.
    */
   hasProcessMetrics?: boolean;
 }>;
@@ -61,27 +59,26 @@ export interface Metrics {
   readonly registry: Registry;
   readonly contentType: string;
   /**
-   * Runs `run` before each exposition, and waits for it: for gauges that are cheaper to ask for than
-   * to keep.
+   * Registers a collector, which is awaited before each scrape. It suits gauges that are cheaper to compute on demand.
    */
   onCollect(run: () => void | Promise<void>): void;
   /**
-   * Runs the collectors and hands over what counters and histograms have counted since the last
-   * call: a thread counts for itself, and its owner adds that up.
+   * Runs the collectors, then returns and resets the counters and histograms. A worker thread counts locally, and its
+   * parent merges the result with `addCounts`.
    */
   takeCounts(): Promise<Counts>;
   /** Adds what the metrics of another thread have counted, for the families that are here as well. */
   addCounts(counts: Counts): void;
-  /** All values of this moment, in the form of prom-client. */
+  /** Collects all current values in prom-client's format. */
   read(): Promise<readonly MetricObjectWithValues<MetricValue<string>>[]>;
-  /** Says who knows of requests that stand for the buckets of histograms. */
+  /** Sets the source of the exemplars for histogram buckets. */
   exemplarsFrom(find: () => readonly Exemplar[]): void;
-  /** Adds a family of our own. Asking twice for one name gives the same family. */
+  /** Adds a family that etcd does not have, or returns the existing one of that name. */
   own(name: string, spec: FamilySpec): AnyFamily;
   /**
    * The text for Prometheus: families sorted by name.
    * @param options.withOwn also the families that etcd does not have (`quorate_*`, `nodejs_*`).
-   * @param options.isOpenMetrics in the format OpenMetrics, which has room for exemplars.
+   * @param options.isOpenMetrics use the OpenMetrics format, which supports exemplars.
    */
   expose(options?: { withOwn?: boolean; isOpenMetrics?: boolean }): Promise<string>;
 }
@@ -195,7 +192,7 @@ async function libraryTexts(
   return texts;
 }
 
-/** How busy the event loop is: its rate comes to 1 when requests have to wait for the processor. */
+/** Counts the event loop's busy time. Its rate approaches 1 when the main thread is saturated. */
 function countBusyTime(own: Metrics["own"]): () => void {
   const help = "Total time that the event loop of the main thread was busy.";
   const family = own("quorate_event_loop_active_seconds_total", {
@@ -217,7 +214,7 @@ function collectFileDescriptors(etcd: EtcdMetrics): void {
   etcd.os_fd_limit.set(limit);
 }
 
-/** How often the metrics were asked for, under the names of Go's Prometheus handler. */
+/** Counts scrapes, under the metric names of Go's Prometheus handler. */
 class ScrapeMetrics {
   readonly #inFlight: Family<GaugeCell>;
   readonly #total: Family<CounterCell>;

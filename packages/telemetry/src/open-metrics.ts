@@ -1,19 +1,22 @@
 import { type AnyFamily, escapeLabel, samplesText } from "./exposition.js";
 
-/** A request that stands for a bucket of a histogram, so that a dashboard can lead from there to its trace. */
+/** A sample request for a histogram bucket, which lets a dashboard link from the bucket to a trace. */
 export type Exemplar = Readonly<{
   /** The name of the histogram. */
   family: string;
   labels: Readonly<Record<string, string>>;
   value: number;
   traceId: string;
-  /** No collector has this ID. It gets the label `request_id`, and is shown only in a bucket without a trace. */
+  /**
+   * True if `traceId` is a request ID that no collector knows. It is labelled `request_id`, and is used only for a
+   * bucket without a trace.
+   */
   isRequestId?: boolean;
   /** Milliseconds since the Unix epoch. */
   atMs: number;
 }>;
 
-/** What the text is, for the `Content-Type` header. */
+/** The `Content-Type` of the OpenMetrics text format. */
 export const openMetricsContentType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /**

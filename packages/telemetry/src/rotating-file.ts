@@ -8,7 +8,7 @@ import type { LineFacts } from "./journal-entry.js";
 import { createLogFileInBackground, logFileMode, openLogFile } from "./log-file.js";
 import { SteadyWriter } from "./steady-writer.js";
 
-/** When a log file is followed by a new one, and what becomes of the old ones. */
+/** The size at which a log file is rotated, and the retention of rotated files. */
 export type LogRotation = Readonly<{
   bytesMax: number;
   /** Old files are removed after this many days, and beyond this number; 0 keeps them. */
@@ -16,7 +16,7 @@ export type LogRotation = Readonly<{
   filesMax: number;
   /** Their names have the local time instead of UTC. */
   isLocalTime: boolean;
-  /** They are packed with gzip. */
+  /** Whether rotated files are compressed with gzip. */
   isCompressed: boolean;
 }>;
 
@@ -25,8 +25,8 @@ type RotatingPorts = Readonly<{ clock: { wallMs(): number }; isDeferred?: (() =>
 const dayMs = 24 * 3600 * 1000;
 
 /**
- * A log file that is set aside when it is full: `etcd.log` becomes `etcd-2026-01-02T03-04-05.678.log`, the
- * names that etcd gives. What goes wrong with old files is no error: the log goes on in the file it has.
+ * A log file that is rotated when it is full. As in etcd, `etcd.log` becomes `etcd-2026-01-02T03-04-05.678.log`.
+ * Failures of rotation and cleanup are ignored, and logging continues in the open file.
  */
 export class RotatingFile {
   readonly #path: string;
@@ -64,14 +64,14 @@ export class RotatingFile {
     this.#writer.close();
   }
 
-  /** Resolves when the old files are as they should be. */
+  /** Resolves when the pending rotation, deletion and compression of files have finished. */
   get tidied(): Promise<void> {
     return this.#tidying;
   }
 
   #rotate(): void {
     if (this.#isRotating) return;
-    this.#bytes = 0; // also when it fails: the next attempt comes after as many bytes again
+    this.#bytes = 0; // Reset even if rotation fails, so that the next attempt follows after another `bytesMax`.
     if (this.#isDeferred?.() === true) {
       this.#isRotating = true;
       this.#tidying = this.#tidying.then(() => this.#rotateDeferred()).catch(() => {});
@@ -84,7 +84,7 @@ export class RotatingFile {
       this.#writer.close();
       this.#writer = next;
     } catch {
-      return; // the open descriptor still leads to the file, whatever it is called
+      return; // Keep writing to the open descriptor, even if its file was renamed.
     }
     this.#tidying = this.#tidying.then(() => this.#tidy()).catch(() => {});
   }
@@ -130,7 +130,7 @@ export class RotatingFile {
   }
 }
 
-/** The files that were set aside, the newest first. Their stamps are ordered as the moments are. */
+/** The rotated files, newest first. Their timestamps sort chronologically as strings. */
 function oldFiles(names: readonly string[], current: string): readonly { name: string; stamp: string }[] {
   const extension = extname(current);
   const stem = `${current.slice(0, current.length - extension.length)}-`;
@@ -144,7 +144,7 @@ function oldFiles(names: readonly string[], current: string): readonly { name: s
     .sort((a, b) => (a.stamp > b.stamp ? -1 : 1));
 }
 
-/** Under its last name the packed file is whole, also when the process ends meanwhile. */
+/** Compresses to a temporary file and renames it, so that a `.gz` file is complete even if the process exits midway. */
 async function pack(path: string): Promise<void> {
   const unfinished = `${path}.gz.tmp`;
   await pipeline(createReadStream(path), createGzip(), createWriteStream(unfinished, { mode: logFileMode }));

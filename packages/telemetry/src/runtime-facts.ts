@@ -3,10 +3,7 @@ import { availableParallelism } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { readMemoryUsage } from "./memory-usage.js";
 
-/**
- * What the process can tell of itself at one moment. Sizes are in bytes; 0 stands for what the
- * system does not tell.
- */
+/** A snapshot of the process's resource usage. Sizes are in bytes. A value that the system does not report is 0. */
 export type RuntimeFacts = Readonly<{
   heapUsed: number;
   heapTotal: number;
@@ -58,8 +55,8 @@ function numberIn(text: string, pattern: RegExp): number {
 }
 
 /**
- * Bytes that came in and went out, of the whole network namespace: a line of names, then one of
- * numbers.
+ * Parses the bytes received and sent by the whole network namespace from `/proc/self/net/netstat`, which has a line of
+ * names followed by a line of values.
  */
 export function readNetwork(netstat: string): readonly [number, number] {
   const [names = [], numbers = []] = netstat

@@ -6,7 +6,7 @@ import { prepareCollectorUrl } from "./collector-url.js";
 
 const defaultTimeoutMs = 5000;
 
-/** The variable for traces, or else the one for all signals. */
+/** Reads an OTLP environment variable, preferring its trace-specific form. */
 const variable = (name: string): string | undefined =>
   (getStringFromEnv(`OTEL_EXPORTER_OTLP_TRACES_${name}`) ?? getStringFromEnv(`OTEL_EXPORTER_OTLP_${name}`))?.trim();
 

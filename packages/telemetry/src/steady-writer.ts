@@ -1,18 +1,19 @@
 import { close, closeSync, constants, fstatSync, openSync, write, writeSync } from "node:fs";
 import type { LineFacts } from "./journal-entry.js";
 
-/** Bytes that may wait for a reader who does not keep up; what comes beyond them is lost. */
+/** The bytes that may be queued for a slow reader. Further lines are dropped. */
 const waitingBytesMax = 1_048_576;
 const retryMs = 50;
-/** How long the end of a log waits for its reader. */
+/** How long `close` waits for a slow reader. */
 const flushMsMax = 1000;
-/** How long the end of a log waits for a write in the thread pool, whose callback it cannot wait for. */
+/** How long `close` sleeps for a write in the thread pool. It is synchronous, so it cannot await the callback. */
 const deferredWriteMs = 100;
 const newline = Buffer.from("\n");
 
 /**
- * Writes lines to a descriptor that may refuse them: a full disk, a reader that has gone or stands still, a terminal that was closed. It never throws, and does not wait: what a
- * program has to say about itself is worth less than what it does.
+ * Writes log lines to a descriptor that may fail or stall, as with a full disk, a closed terminal, or a pipe whose
+ * reader has exited or stopped. `write` never throws and never waits for a reader, because serving matters more than
+ * logging. Lines that cannot be written are dropped and counted.
  */
 export class SteadyWriter {
   readonly #descriptor: number;
@@ -23,7 +24,9 @@ export class SteadyWriter {
   #whenDrained: (() => void) | undefined;
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
-  /** How far the line at the front has come out. */
+  /**
+   * The state of the first queued line. After a partly written line was dropped, the next one needs a newline first.
+   */
   #front: "unwritten" | "begun" | "behind a torn line" = "unwritten";
   #isRefused = false;
   #lostLines = 0;
@@ -49,16 +52,16 @@ export class SteadyWriter {
     this.#flush({ isLast: facts?.level === "panic" || facts?.level === "fatal" });
   }
 
-  /** Lines that were lost since the last call; none as long as the next one would be lost as well. */
+  /** Returns the number of lines dropped since the last call, or 0 while a report of them would be dropped too. */
   takeLostLines(): number {
-    // A deferred write has always just begun when the logger asks.
+    // With deferred writes, one is always in progress when the logger calls this, so some backlog is normal.
     if (this.#isRefused || this.#waitingBytes > (this.#isWriting ? waitingBytesMax / 2 : 0)) return 0;
     const lost = this.#lostLines;
     this.#lostLines = 0;
     return lost;
   }
 
-  /** Gives a slow reader a second. */
+  /** Flushes the queue, waiting up to a second for a slow reader. */
   close(): void {
     const endMs = performance.now() + flushMsMax;
     const pause = new Int32Array(new SharedArrayBuffer(4));
@@ -93,7 +96,7 @@ export class SteadyWriter {
     this.#whenDrained?.();
   }
 
-  /** All that waits goes out with one write. */
+  /** Writes the whole queue with one call in the thread pool. */
   #writeDeferred(): void {
     this.#waiting = [Buffer.concat(this.#waiting)];
     this.#isWriting = true;
@@ -110,7 +113,7 @@ export class SteadyWriter {
     return this.#front === "behind a torn line" ? Buffer.concat([newline, line]) : line;
   }
 
-  /** Takes the outcome of a write of `#nextBytes`. */
+  /** Updates the queue with the result of writing `#nextBytes`. */
   #take(written: number | "refused"): void {
     const line = this.#waiting[0] as Buffer;
     this.#isRefused = written === "refused";
@@ -156,12 +159,13 @@ function isFile(descriptor: number): boolean {
   try {
     return fstatSync(descriptor).isFile();
   } catch {
-    return false; // a closed descriptor: writes say what is wrong
+    return false; // The descriptor is closed. Writes will fail and be counted.
   }
 }
 
 /**
- * Opens a pipe or a terminal once more, so that a write to it never waits. Switching that on for the descriptor itself would change it for every process that shares it.
+ * Reopens a pipe or terminal in non-blocking mode. Setting O_NONBLOCK on the original descriptor would affect every
+ * process that shares it.
  * @returns undefined where that is not possible, or makes no difference.
  */
 function reopen(descriptor: number): number | undefined {
@@ -170,6 +174,6 @@ function reopen(descriptor: number): number | undefined {
     if (!found.isFIFO() && !found.isCharacterDevice()) return undefined;
     return openSync(`/proc/self/fd/${descriptor}`, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
   } catch {
-    return undefined; // a closed descriptor, a pipe whose reader has gone, another system: writes say what is wrong
+    return undefined; // A closed descriptor, a pipe without a reader, or no `/proc`.
   }
 }

@@ -54,7 +54,7 @@ export class TraceSampler implements Sampler {
     const [context, , name, kind, , links] = span;
     // Elections and repairs are rare, and needed when no request gets through.
     const isRare = (name === "raft.election" || name === "core.repair") && (this.#isParentBased || this.#ratio > 0);
-    // A renewal is a trace of its own, but follows the decision about the stream that it links to.
+    // A lease renewal is a trace of its own, but follows the sampling decision of the stream that it links to.
     const isKeptRenewal = name === "core.keep-alive" && links.some((link) => isSampled(link.context));
     if (isRare || isKeptRenewal || context.getValue(chosenKey) === true) return always.shouldSample();
     return (kind === SpanKind.SERVER && !this.#isParentBased ? this.#byRatio : this.#byParent).shouldSample(...span);

@@ -41,7 +41,7 @@ export async function startExport(options: TracingOptions, logger: Logger): Prom
     propagator,
     contextOf: (get) => propagator.extract(ROOT_CONTEXT, get, headers),
     flush: () => provider.forceFlush(),
-    // A collector that is gone must not keep a member from stopping: its spans are lost, which tracing may.
+    // An unreachable collector must not keep a member from stopping. Losing its spans is acceptable.
     shutdown: () => provider.shutdown().catch(() => {}),
   };
 }

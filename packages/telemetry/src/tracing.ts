@@ -1,7 +1,7 @@
 import type { Context, TextMapPropagator } from "@opentelemetry/api";
 import type { SamplingTracer } from "@quorate/common";
 
-/** Where spans go and which. What is given here takes precedence over the standard `OTEL_*` variables. */
+/** The destination and sampling rate of spans. These options take precedence over the `OTEL_*` variables. */
 export type TracingOptions = Readonly<{
   /** `host:port` or URL of an OTLP collector. Absent: `OTEL_EXPORTER_OTLP_ENDPOINT`, or the protocol's port on localhost. */
   address?: string | undefined;
@@ -11,13 +11,13 @@ export type TracingOptions = Readonly<{
   instanceId: string;
   defaultInstanceId?: string | undefined;
   /**
-   * Traces begun here that are kept, of each million; a request that comes with a trace context follows the decision made there.
+   * The sampling rate of traces that begin here. A request with a trace context follows its caller's decision.
    * With 0, `OTEL_TRACES_SAMPLER` decides if it is set.
    */
   samplingPerMillion: number;
 }>;
 
-/** Tracing while an app runs. */
+/** The running trace export of an app. */
 export interface Tracing {
   /** @param name of the package that makes the spans. */
   readonly tracer: (name: string) => SamplingTracer;
@@ -28,7 +28,7 @@ export interface Tracing {
    * @param get gives a header by its lower-case name.
    */
   contextOf(get: (name: string) => string | undefined): Context;
-  /** Sends what has been finished so far. */
+  /** Exports the spans that have ended so far. */
   flush(): Promise<void>;
   /** Sends what is left, then stops. Resolves also when the collector cannot be reached. */
   shutdown(): Promise<void>;

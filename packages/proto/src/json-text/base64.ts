@@ -1,9 +1,6 @@
 import { emptyBytes } from "../reader.js";
 
-/**
- * The part of Node's Buffer that is used here. A browser has none, and gets along with `atob`,
- * `btoa` and loops.
- */
+/** The subset of Node's Buffer that is used here. Browsers have no Buffer, and use the slower fallbacks. */
 type NodeBuffer = Readonly<{
   from(text: string, encoding: "base64"): Uint8Array<ArrayBuffer>;
   from(buffer: ArrayBufferLike, offset: number, length: number): { toString(encoding: "base64"): string };
@@ -11,7 +8,7 @@ type NodeBuffer = Readonly<{
 const nodeBuffer = (globalThis as { Buffer?: NodeBuffer }).Buffer;
 
 const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-/** Values of the letters of one alphabet by character code; `notALetter` for all others. */
+/** Marks the entries of a decoding table that are not in the alphabet. */
 const notALetter = 255;
 function decodeTable(alphabet: string): Uint8Array {
   const table = new Uint8Array(256).fill(notALetter);
@@ -30,9 +27,9 @@ export function encodeBase64(bytes: Uint8Array): string {
 }
 
 /**
- * Reads base64 as Go's JSON mapping does: the standard or the URL alphabet but not both, padded
- * whole or not at all, line breaks passed over, spare bits of the last letter ignored.
- * @returns undefined when it is anything else
+ * Decodes base64 as Go's protobuf JSON mapping does. It accepts the standard or the URL alphabet but not a mix, and
+ * complete padding or none. Line breaks and the unused bits of the last character are ignored.
+ * @returns undefined for invalid input.
  */
 export function decodeBase64(text: string): Uint8Array | undefined {
   if (text === "") return emptyBytes;
@@ -40,8 +37,8 @@ export function decodeBase64(text: string): Uint8Array | undefined {
 }
 
 /**
- * The usual form, at a third of the cost. Node passes over what it does not know, so a result of
- * the right length is a right one.
+ * The fast path for padded, standard base64, at a third of the cost. Node skips invalid characters, so a result of the
+ * expected length proves that the input was valid.
  */
 function decodePlain(text: string, buffer: NodeBuffer): Uint8Array | undefined {
   if (text.length % 4 !== 0 || text.includes("-") || text.includes("_")) return undefined;
@@ -51,7 +48,7 @@ function decodePlain(text: string, buffer: NodeBuffer): Uint8Array | undefined {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** Every form, letter by letter. */
+/** The slow path, which decodes every accepted form character by character. */
 export function decodeAny(text: string): Uint8Array | undefined {
   const table = text.includes("-") || text.includes("_") ? urlTable : standardTable;
   const bytes = new Uint8Array((text.length * 3) >>> 2);

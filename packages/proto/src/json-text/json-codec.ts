@@ -7,12 +7,12 @@ export interface JsonCodec {
   /** Full name of the message. */
   readonly name: string;
   /**
-   * Reads the first value in `text`; what follows it is not looked at. Forgiving where the gateway
-   * is: unknown fields and unknown names of enums count as not given, base64 may be of either
-   * alphabet and without padding, integers may be strings or have an exponent.
+   * Parses the first value in `text` and ignores the rest. It is as lenient as the gateway: unknown fields and enum
+   * names are ignored, base64 may use either alphabet and omit padding, and integers may be strings or have an
+   * exponent.
    * @param messagesMax how many nested messages it may contain in all
    * @returns a message with all fields set
-   * @throws ProtoError "proto/json" with the path of what is wrong
+   * @throws ProtoError "proto/json" with the path of the invalid value
    */
   parse(text: string, messagesMax?: number): object;
   /**

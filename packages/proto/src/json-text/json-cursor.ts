@@ -1,6 +1,6 @@
 import { ProtoError } from "../proto-error.js";
 
-/** How deep lists and objects may lie inside each other where nobody looks at what is in them. */
+/** The maximum nesting depth of arrays and objects in a value that is skipped. */
 const nestingMax = 10_000;
 
 const quote = 0x22;
@@ -15,28 +15,20 @@ const simpleEscapes: Readonly<Record<string, string>> = {
   r: "\r",
   t: "\t",
 };
-/**
- * Up to here a loop over characters beats the start of a pattern, which then is several times
- * faster.
- */
+/** Up to this length a loop is faster than starting a regular expression, which is several times faster afterwards. */
 const shortTextMax = 24;
-/**
- * Characters that stand for themselves: no control characters, quotes, backslashes and halves of
- * characters.
- */
+/** Matches characters that need no special handling: all but control characters, quotes, backslashes and surrogates. */
 const plainText = /[ !#-[\]-\ud7ff\ue000-\uffff]*/y;
 const numberPattern = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
 
 /**
- * A place in the text of JSON (RFC 8259). JSON.parse would lose what the mapping has to know:
- * integers of 64 bits, and members that are given twice.
+ * A tokenizer for JSON text (RFC 8259). `JSON.parse` would lose two things that the protobuf mapping needs: the
+ * precision of 64-bit integers, and duplicate keys.
  */
 export class JsonCursor {
   readonly text: string;
   pos = 0;
-  /**
-   * Names of the fields that the cursor is in, outermost first. Only read when something is wrong.
-   */
+  /** The names of the enclosing fields, outermost first, for error messages. */
   readonly trail: string[] = [];
   depth = 0;
   /** How many more messages may be read. */
@@ -46,7 +38,7 @@ export class JsonCursor {
     this.text = text;
   }
 
-  /** Passes over white space. @returns the code of the next character, or NaN at the end. */
+  /** Skips white space. @returns the code of the next character, or NaN at the end. */
   next(): number {
     const { text } = this;
     let code = text.charCodeAt(this.pos);
@@ -54,7 +46,7 @@ export class JsonCursor {
     return code;
   }
 
-  /** Takes one character that has to be there. */
+  /** Consumes the expected character, or throws. */
   expect(character: string): void {
     if (this.next() !== character.charCodeAt(0)) throw this.unexpected(`${JSON.stringify(character)} expected`);
     this.pos++;
@@ -97,10 +89,7 @@ export class JsonCursor {
     return text.slice(from, end);
   }
 
-  /**
-   * A string with escapes, or with characters outside of the basic plane. Halves of such characters
-   * are no text.
-   */
+  /** Reads a string with escapes or surrogate pairs. A lone surrogate is an error. */
   private strangeString(from: number): string {
     const { text } = this;
     let parts = "";
@@ -138,15 +127,13 @@ export class JsonCursor {
     const found = numberPattern.exec(this.text)?.[0];
     if (found === undefined) return undefined;
     const next = this.text.charCodeAt(this.pos + found.length);
-    // What goes on behind a number was none: `01`, `0x10`, `1a`.
+    // Reject tokens that only begin like a number: `01`, `0x10`, `1a`.
     if (next === 0x2e || next === 0x2b || next === 0x2d || isWordCharacter(next)) return undefined;
     this.pos += found.length;
     return found;
   }
 
-  /**
-   * Passes over any value. A loop and not a recursion, so that deep nesting cannot fill the stack.
-   */
+  /** Skips any value. It is iterative, so that deep nesting cannot overflow the stack. */
   skip(): void {
     const closers: number[] = [];
     for (;;) {
@@ -180,13 +167,13 @@ export class JsonCursor {
       throw this.unexpected("a value expected");
   }
 
-  /** The text is no JSON here. */
+  /** Creates the error for invalid JSON syntax at the cursor. */
   unexpected(reason: string): ProtoError {
     const at = this.pos >= this.text.length ? "at the end" : `at character ${this.pos + 1}`;
     return this.wrong(`${reason} ${at}`);
   }
 
-  /** The text is JSON, but not what the field can hold. */
+  /** Creates an error with the path of the current field. */
   wrong(reason: string): ProtoError {
     return new ProtoError({ code: "proto/json", path: ["$", ...this.trail.slice(0, this.depth)].join("."), reason });
   }

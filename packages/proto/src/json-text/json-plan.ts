@@ -2,31 +2,27 @@ import type { FieldDescriptor } from "../descriptor.js";
 import type { MessageCodec } from "../message-codec.js";
 import { codecOf, enums, messages } from "../registry.js";
 
-/** What reading and writing one field as JSON takes, worked out once. */
+/** The precomputed information for reading and writing one field as JSON. */
 export type FieldPlan = Readonly<{
   /** Position among the message's fields: one bit of the set of fields already seen. */
   index: number;
   type: FieldDescriptor["type"] | "enum" | "message";
   isRepeated: boolean;
-  /** The value is written although it is the default: something can tell it from an absent one. */
+  /** Whether the field has explicit presence, so that a default value is written too. */
   hasPresence: boolean;
   /** Property of the message, or of its oneof's object. */
   property: string;
   /** Property that holds the oneof, when the field belongs to one. */
   oneof: string | undefined;
   /**
-   * What stands before the value: `{"range_end":` for the first one of a message, `,"range_end":`
-   * for the others.
+   * The text before the value: `{"range_end":` for the first field that is written, and `,"range_end":` for later ones.
    */
   firstKey: string;
   laterKey: string;
   /** Numbers of an enum by name, and back. */
   numbers: ReadonlyMap<string, number>;
   names: ReadonlyMap<number, string>;
-  /**
-   * Plan of the field's own message. Asked for when it is needed, because messages contain each
-   * other.
-   */
+  /** The plan of the field's message type. It is resolved lazily, because message types can be recursive. */
   message(): MessagePlan;
 }>;
 
@@ -58,7 +54,7 @@ function makePlan(name: string): MessagePlan {
   const fields = descriptors.map((field, index) => makeField(field, index));
   const named = (key: "name" | "jsonName"): [string, FieldPlan][] =>
     descriptors.map((field, index) => [field[key], fields[index] as FieldPlan]);
-  // Where two fields could be meant, the name of the JSON mapping wins.
+  // If two fields' names collide, the JSON name takes precedence.
   const byName = new Map([...named("name"), ...named("jsonName")]);
   return { codec, fields, byName };
 }

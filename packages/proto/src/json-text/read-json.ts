@@ -10,17 +10,14 @@ const comma = 0x2c;
 const listEnd = 0x5d;
 const objectEnd = 0x7d;
 
-/** Fields of one message that are looked at for being given twice; one bit each in two numbers. */
+/** Duplicate fields are detected with a bit set of two numbers, each with this many bits. */
 const bitsPerNumber = 31;
 
 const int64Least = -(2n ** 63n);
 const int64Most = 2n ** 63n - 1n;
 const uint64Most = 2n ** 64n - 1n;
 
-/**
- * Reads the first value of `text` as a message. What follows it is not looked at. @throws
- * ProtoError "proto/json"
- */
+/** Parses the first value of `text` as a message, and ignores the rest. @throws ProtoError "proto/json" */
 export function readJson(plan: MessagePlan, text: string, messagesMax = anyNumberOfMessages): object {
   const cursor = new JsonCursor(text);
   cursor.messagesLeft = messagesMax + 1; // the outermost message is not nested
@@ -92,7 +89,7 @@ function readList(cursor: JsonCursor, field: FieldPlan): unknown[] {
   return values;
 }
 
-/** @returns undefined for an enum's name that nobody knows: it counts as not given. */
+/** @returns undefined for an unknown enum name, which is treated as an absent value. */
 function readValue(cursor: JsonCursor, field: FieldPlan): unknown {
   const code = cursor.next();
   switch (field.type) {
@@ -142,8 +139,8 @@ function numberIn(text: string): string | undefined {
 }
 
 /**
- * The value of a JSON number that is whole, however it is written: `2`, `2.0`, `20e-1`. Undefined
- * when it has a fraction or is huge.
+ * The value of an integral JSON number in any notation, such as `2`, `2.0` or `20e-1`. Undefined if it has a fraction
+ * or more than 20 digits.
  */
 function exactInteger(text: string): bigint | undefined {
   if (text.length <= 15 && /^-?[0-9]+$/.test(text)) return BigInt(Number(text));
@@ -153,8 +150,7 @@ function exactInteger(text: string): bigint | undefined {
   if (digits === "") return 0n;
   const significant = digits.replace(/0+$/, "");
   const zeros = digits.length - significant.length - fraction.length + Number(exponent);
-  // Twenty digits hold every integer of 64 bits; more must not be made, however large the exponent
-  // says it is.
+  // Every 64-bit integer fits in 20 digits. The check keeps a huge exponent from creating a huge string.
   if (zeros < 0 || significant.length + zeros > 20) return undefined;
   return BigInt(sign + significant + "0".repeat(zeros));
 }

@@ -4,10 +4,7 @@ import type { FieldPlan, MessagePlan } from "./json-plan.js";
 type Fields = Readonly<Record<string, unknown>>;
 type Chosen = Readonly<{ kind: string; value: unknown }>;
 
-/**
- * Writes a message as JSON. Adding to one string is what V8 does fastest: it is put together once,
- * when somebody reads it.
- */
+/** Writes a message as JSON. Concatenation is fastest in V8, which flattens the string only once, when it is read. */
 export function writeJson(plan: MessagePlan, message: object): string {
   const { fields } = plan;
   let json = "";

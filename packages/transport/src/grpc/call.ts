@@ -67,8 +67,8 @@ export interface UnaryCall extends CallEnd {
 /** A call with a stream of messages on at least one side. */
 export interface StreamCall extends CallEnd {
   /**
-   * Sends one message, which must not change afterwards. @returns false if the unsent bytes exceed the high-water mark.
-   * The handler must then wait for `onDrain`.
+   * Sends one message, which must not change afterwards.
+   * @returns false if the unsent bytes exceed the high-water mark. The handler must then wait for `onDrain`.
    */
   send(message: Uint8Array): boolean;
   /** The same with the message in several parts. */

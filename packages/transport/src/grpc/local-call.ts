@@ -42,8 +42,8 @@ export interface LocalReplies {
 /** The caller's side of a call. */
 export interface LocalCall {
   /**
-   * Sends one message; it may change afterwards. @returns false when the handler wants no more
-   * until `onReading` runs.
+   * Sends one message; it may change afterwards.
+   * @returns false when the handler wants no more until `onReading` runs.
    */
   request(message: Uint8Array): boolean;
   /** Registers a callback for when the handler resumes reading after `request` returned false. */

@@ -44,8 +44,8 @@ export class GrpcServices {
   }
 
   /**
-   * @param path `/package.Service/Method`. @throws TypeError if the path is malformed or already registered, as do the
-   * three methods below.
+   * @param path `/package.Service/Method`.
+   * @throws TypeError if the path is malformed or already registered, as do the three methods below.
    */
   unary(path: string, handler: UnaryHandler): void {
     this.add(path, "unary", handler);

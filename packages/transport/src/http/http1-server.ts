@@ -244,8 +244,8 @@ function refusalOf(request: IncomingMessage): string | undefined {
 }
 
 /**
- * Go accepts any token as a method, but Node's parser only a fixed list. @returns the bytes with `substituteMethod` in
- * place of such a method, and the original method if it was replaced.
+ * Go accepts any token as a method, but Node's parser only a fixed list.
+ * @returns the bytes with `substituteMethod` in place of such a method, and the original method if it was replaced.
  */
 function knownMethod(bytes: Buffer): readonly [Buffer, string | undefined] {
   const end = bytes.indexOf(0x20);

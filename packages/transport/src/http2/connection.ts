@@ -309,8 +309,8 @@ export class Connection implements WheelEntry, StreamHost {
   }
 
   /**
-   * Accounts for buffered request bytes, or releases them if `bytes` is negative. @returns false if a limit is
-   * exceeded. The bytes are counted even then, so the caller must release them.
+   * Accounts for buffered request bytes, or releases them if `bytes` is negative.
+   * @returns false if a limit is exceeded. The bytes are counted even then, so the caller must release them.
    */
   hold(bytes: number): boolean {
     const { counts, limits } = this.engine;

@@ -337,8 +337,8 @@ export function endOfBody(stream: Stream): void {
 }
 
 /**
- * Resets a stream for a client's error. That counts as a client reset (CVE-2025-8671). @throws ConnectionError if the
- * reset rate limit is exceeded.
+ * Resets a stream for a client's error. That counts as a client reset (CVE-2025-8671).
+ * @throws ConnectionError if the reset rate limit is exceeded.
  */
 export function resetFor(stream: Stream, code: number): void {
   stream.connection.guard.countReset(stream.connection.nowMs);

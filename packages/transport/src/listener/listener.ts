@@ -120,8 +120,9 @@ export interface Listener {
   /** Memory that unsent responses occupy. Cheap enough to be asked for each request. */
   unsentBytes(): number;
   /**
-   * Closes the connection whose responses have waited longest, if its client has taken nothing for
-   * `stalledMs`. For a host that is short of memory. @returns false when there is none.
+   * Closes the connection whose responses have waited longest, if its client has taken nothing for `stalledMs`. For a
+   * host that is short of memory.
+   * @returns false when there is none.
    */
   dropStalled(stalledMs: number): boolean;
   /** Changes the limits on bytes in memory, also for open connections. */

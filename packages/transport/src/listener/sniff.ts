@@ -9,8 +9,9 @@ const firstLineBytesMax = 4096;
 const lineFeed = 10;
 
 /**
- * Tells what a connection speaks: a TLS handshake record, the HTTP/2 preface, or a line `METHOD target HTTP/1.x` of at most 4096 bytes
- * (what Go's cmux takes for HTTP/1). @returns undefined while more bytes are needed.
+ * Tells what a connection speaks: a TLS handshake record, the HTTP/2 preface, or a line `METHOD target HTTP/1.x` of at
+ * most 4096 bytes (what Go's cmux takes for HTTP/1).
+ * @returns undefined while more bytes are needed.
  */
 export function protocolOf(bytes: Buffer): Protocol | undefined {
   if (bytes.length === 0) return undefined;

@@ -60,8 +60,8 @@ export class PeerService {
   }
 
   /**
-   * Sends a message on the member's inbound stream, for when the outgoing link is down. @returns false if it was
-   * dropped.
+   * Sends a message on the member's inbound stream, for when the outgoing link is down.
+   * @returns false if it was dropped.
    */
   reply(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: LaneChoice): boolean {
     const ordered = this.inbound.get(`${to} ordered`);

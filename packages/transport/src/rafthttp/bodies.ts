@@ -29,8 +29,9 @@ export async function* withoutStalls(
 }
 
 /**
- * Reads a body into one buffer. @param admit is called with each chunk's size, and may throw. @throws RangeError above
- * `bytesMax`.
+ * Reads a body into one buffer.
+ * @param admit is called with each chunk's size, and may throw.
+ * @throws RangeError above `bytesMax`.
  */
 export async function readWhole(
   body: AsyncIterable<Uint8Array>,

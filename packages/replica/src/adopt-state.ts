@@ -9,7 +9,10 @@ import { currentMembers, votersIn } from "./roster.js";
 type Parts = Readonly<{ context: Context; driver: Driver; requests: Requests }>;
 type Signal = AbortSignal | undefined;
 
-/** The caller's side of an adoption: it checks the members, proposes the first entry and waits for the last. */
+/**
+ * Implements `Replica.adoptState`: checks the members, proposes the entry that begins an `Adoption`, and waits for its
+ * end.
+ */
 export async function adoptState(parts: Parts, name: string, signal: Signal): Promise<void> {
   const { driver } = parts;
   const payload = jsonCodec.encode(await findSource(driver, name, signal));
@@ -51,7 +54,7 @@ async function findSource(driver: Driver, name: string, signal: Signal): Promise
     if (role === "voter") voters++;
   }
   if (source === undefined) throw failed(`"${name}" is not reachable, or has no data`);
-  // The silent members might run an older version, which stops at the first entry.
+  // Unreachable members might run an older version, which would stop at the adoption's first entry.
   if (2 * voters <= votersIn(members).length) throw failed("this member cannot reach a majority of the voters");
   return source;
 }

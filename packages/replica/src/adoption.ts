@@ -6,7 +6,10 @@ import { messageOf } from "./replica-error.js";
 import type { SnapshotFile } from "./snapshot-files.js";
 import { StateSummarizer, type StateSummary } from "./state-summary.js";
 
-/** The run of the member whose state is adopted. Another run might encode the same state differently. */
+/**
+ * The member whose state is adopted. `epoch` identifies its incarnation, since another one might encode the state
+ * differently.
+ */
 export type AdoptionSource = Readonly<{ id: string; name: string; epoch: number }>;
 
 type End = Readonly<{ kind: "finish"; summary: StateSummary } | { kind: "cancel"; reason: string }>;
@@ -19,9 +22,10 @@ const firstRetryTicks = electionTicks / 2;
 const stallTicksMin = 5 * electionTicks;
 
 /**
- * One member's state on its way through the log. From the entry that begins the adoption until the
- * one that finishes or cancels it, members ignore all other proposals and take no snapshots. Their
- * states change only at the finishing entry, when a majority has stored all chunks.
+ * An adoption repairs diverged members by replacing every member's state with that of one source member. The source
+ * sends its state through the Raft log in chunks. From the entry that begins the adoption to the one that finishes or
+ * cancels it, members ignore all other proposals and take no snapshots. Their states change only at the finishing
+ * entry, when a majority has stored all chunks.
  */
 export class Adoption {
   readonly source: AdoptionSource;
@@ -44,7 +48,7 @@ export class Adoption {
     this.#propose = propose;
   }
 
-  /** The source sends its state once the machine has finished the snapshot that it may be `saving`. */
+  /** On the source member, starts sending the state after `saving`, the snapshot in progress, has finished. */
   start(saving: Promise<void> | undefined): void {
     const { id, epoch } = this.#context.storage;
     if (this.source.id !== String(id)) return;

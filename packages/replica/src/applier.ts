@@ -17,34 +17,39 @@ import type { SnapshotHead, StoredSnapshot } from "./storage.js";
 
 export type ApplierHost = Readonly<{
   proposals: Pick<Proposals, "applied" | "covered" | "resend">;
-  /** Hands a step of an adoption to Raft, which may lose it. */
+  /** Proposes a step of an `Adoption`. The proposal can be lost. */
   propose(data: Uint8Array): void;
-  /** Without it no snapshots are taken. */
+  /** Serializes snapshots among the members. Without it, no snapshots are taken. */
   turn: SnapshotTurn | undefined;
   /** Entries up to here were committed before this start. */
   replayIndex: number;
-  /** @param change absent when a snapshot has replaced the roster. */
+  /** @param change absent when a snapshot has replaced the member list. */
   rosterChanged(change?: MemberChange): void;
   /** `applied` has moved, and the machine can be read. */
   advanced(): void;
   snapshotTaken(snapshot: StoredSnapshot): void;
 }>;
 
-/** The event loop runs after this much work. */
+/** The applier yields to the event loop after this much work. */
 const sliceMs = 5;
 /** About what an entry takes in memory beyond its data. */
 const entryOverheadBytes = 128;
 const snapshotRetryTicks = 5 * electionTicks;
-/** A snapshot waits for its turn until the log has grown by this much more, or has doubled if that is more. */
+/**
+ * A snapshot stops waiting for the `SnapshotTurn` once the log has grown by this much more, or has doubled if that is
+ * more.
+ */
 const overdueBytes = 64 * mebibyte;
 
-/** The only caller of the user's machine. It applies entries, takes snapshots and restores them, one at a time. */
+/**
+ * The only caller of the user's state machine. It applies entries, takes snapshots and restores them, one at a time.
+ */
 export class Applier {
   roster: Roster = [];
   readonly outcomes: Outcomes;
   adoption: Adoption | undefined;
   applied: EntryId = { index: 0 as LogIndex, term: 0 as Term };
-  /** Committed entries that wait. */
+  /** The size of the committed entries that wait to be applied. */
   queuedBytes = 0;
   /** True while the machine's state is incomplete. */
   isRestoring = false;
@@ -179,12 +184,13 @@ export class Applier {
       this.requestSnapshot();
     }
     if (proposal.isAdoption && sequence === 0) return this.#applyAdoptionStep(entry, proposal);
-    // The proposer sends it again after the adoption.
+    // Proposals are ignored during an adoption. Their proposers resend them afterwards.
     if (this.adoption !== undefined) return;
     const record = this.roster[proposal.proposer];
     assert(record !== undefined, "a proposer is in the roster");
     const last = epoch === record.epoch ? record.sequence : 0;
-    // It is from an earlier run, is a duplicate, or has overtaken its predecessor and will be sent again.
+    // Skip a proposal that is from an earlier incarnation, is a duplicate, or has overtaken its predecessor and will be
+    // resent.
     if (epoch < record.epoch || sequence <= last || previous > last) return;
     record.epoch = epoch;
     record.sequence = sequence;
@@ -200,7 +206,7 @@ export class Applier {
     try {
       command = settings.codec.decode(payload);
     } catch (cause) {
-      // The proposer could decode it. Skipping it would make this member differ from that one.
+      // The proposer could decode the command, so skipping it would make this member diverge.
       throw new ReplicaError("replica/failed", `the codec cannot decode the command at index ${index}`, { cause });
     }
     const span =
@@ -266,7 +272,10 @@ export class Applier {
     this.#host.proposals.resend();
   }
 
-  /** Whether the record's `sequence` counts the proposals of this run. */
+  /**
+   * Whether the record belongs to this member's current incarnation, so that its `sequence` counts this process's
+   * proposals.
+   */
   #isOwnRun(record: MemberRecord): boolean {
     const { storage, settings } = this.#context;
     if (record.id !== this.#id) return false;

@@ -6,7 +6,10 @@ import type { MemberReport } from "./peers.js";
 import { ReplicaError } from "./replica-error.js";
 import type { RosterChange } from "./roster.js";
 
-/** Compares this member's outcomes with those of the others, and reports a difference. It never decides who is right. */
+/**
+ * Detects a nondeterministic state machine by comparing this member's hash of command outcomes (see `Outcomes`) with
+ * those of the other members. It reports a divergence, but never decides which member is right.
+ */
 export class Comparison {
   /** The latest comparison with each member, by ID. */
   readonly #results = new Map<string, { index: number; agrees: boolean | undefined; agreedUpTo: number }>();
@@ -25,7 +28,7 @@ export class Comparison {
     return result !== undefined && result.index >= this.#driver.applier.outcomes.resolvedAt ? result.agrees : undefined;
   }
 
-  /** @param reports their digests are for the index of `own`. */
+  /** @param reports the other members' reports, with digests for the same index as `own`. */
   compare(own: OutcomeDigest | undefined, reports: readonly MemberReport[]): void {
     const { outcomes } = this.#driver.applier;
     const found = own && this.#findDifference(own, reports);
@@ -35,7 +38,7 @@ export class Comparison {
     if (own?.since === outcomes.save().since) this.#align(own, reports);
   }
 
-  /** Warns of each difference once in each run. */
+  /** Emits a warning for an unresolved divergence, once per process. */
   report(): void {
     const { difference, applier } = this.#driver;
     if (difference === undefined || applier.outcomes.unresolved(this.#reported)) return;
@@ -44,7 +47,10 @@ export class Comparison {
     this.#context.warn(new ReplicaError("replica/members-differ", `${difference.description}; ${advice}`));
   }
 
-  /** Makes all members start a new hash at the same entry. To version 0.2 the entry adds an existing member. */
+  /**
+   * Makes all members start a new hash at the same entry. Version 0.2 sees that entry as adding an existing member, a
+   * no-op.
+   */
   async reset({
     signal,
     keepsDifference,
@@ -78,10 +84,12 @@ export class Comparison {
     return { index, description: `machine.apply had other outcomes ${where}` };
   }
 
-  /** A member cannot continue the hash of a snapshot from version 0.2, or from a program with another `comparedValue`. */
+  /**
+   * Restarts the hashes if they cannot be compared, as after a snapshot of version 0.2 or a change of `comparedValue`.
+   */
   #align(own: OutcomeDigest, reports: readonly MemberReport[]): void {
     const isApart = reports.some(({ digest }) => digest && (own.method === null || digest.since < own.since));
-    // While a difference is open, the hashes show the operator which members agree.
+    // Keep the hashes while a divergence is unresolved, because they show the operator which members agree.
     if (!isApart || this.#isAligning || this.#driver.difference !== undefined) return;
     this.#isAligning = true;
     // After a failure, the next comparison tries again.

@@ -8,7 +8,7 @@ export type Context = Readonly<{
   settings: Settings;
   ports: Ports;
   storage: Storage;
-  /** Reports a problem that the replica outlives. */
+  /** Reports a problem that does not stop the replica. */
   warn(error: ReplicaError): void;
   /** Stops the replica. */
   fail(cause: unknown): void;

@@ -9,14 +9,14 @@ import { takeSnapshot } from "./snapshots.js";
 
 type Reports = ReadonlyMap<string, PeerReport>;
 
-/** How often a member without a leader asks. One without data asks at every tick. */
+/** The polling interval of a member without a leader. A member without data polls at every tick. */
 const surveyTicks = electionTicks / 2;
-/** How often a member asks the processes that are in its `members` option, but not in its cluster. */
+/** The polling interval for processes that are in the `members` option but not in this cluster. */
 const outsiderTicks = 3 * electionTicks;
 
 /**
- * Asks the other processes what is going on while this one has no data or no leader. From their reports it creates the
- * cluster, learns that it was removed, or finds the explanation that timeouts give.
+ * Polls the other processes while this one has no data or no leader. Their reports let it bootstrap the cluster, learn
+ * that it was removed, and explain in timeout errors why requests do not complete.
  */
 export class Discovery {
   readonly #context: Context;
@@ -24,7 +24,7 @@ export class Discovery {
   readonly #removed: (mayStop: boolean) => void;
   readonly #id: string;
   readonly #stopping = new AbortController();
-  /** The outsiders that have been reported. */
+  /** The peers that were already reported as belonging to another cluster. */
   readonly #foreign = new Set<string>();
   #ticks = 0;
   #problems: string[] = [];
@@ -112,7 +112,7 @@ export class Discovery {
     this.#driver.createCluster(await takeSnapshot(this.#context, head, { signal: this.#stopping.signal }));
   }
 
-  /** This process has no data, and a cluster exists. */
+  /** Explains why this process, which has no data, has not been able to join the existing cluster. */
   #explainWait(roster: Roster): void {
     const { name, directory } = this.#context.settings;
     const record = currentMembers(roster).find((member) => member.name === name);

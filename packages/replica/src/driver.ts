@@ -31,11 +31,11 @@ import { confStateOf, currentMembers, idOf, peerOf } from "./roster.js";
 import { SnapshotTurn } from "./snapshot-turn.js";
 import { decodeSnapshot, type Restart, type StoredSnapshot, toRaftSnapshot } from "./storage.js";
 
-/** A member with this many committed bytes to apply takes no more entries. The leader sends them again. */
+/** A member with this many unapplied committed bytes drops further appends. The leader resends them. */
 const backlogBytesMax = 32 * mebibyte;
 /** A leader that has finished none of its writes for this long lets another member lead. */
 const stallTicks = 3 * electionTicks;
-/** How often the outcomes are recorded for the check after a crash. */
+/** How often the outcome digest is persisted, so that replay after a crash can be checked against it. */
 const digestTicks = 5 * electionTicks;
 
 /** Connects a Raft node to the storage, the peers, the machine and the user's requests. */
@@ -57,7 +57,7 @@ export class Driver {
   readonly #spans: RaftSpans;
   readonly #events: RaftEventLog;
   readonly #replayed = Promise.withResolvers<void>();
-  /** This member's position in the roster, or -1. */
+  /** This member's position in the member list, or -1. */
   #proposer = -1;
   #role: RoleKind = "follower";
   #term: Term;
@@ -72,7 +72,7 @@ export class Driver {
   #isScheduled = false;
   #isStopped = false;
 
-  /** @param changed called when the leader or the roster may have changed. */
+  /** @param changed called when the leader or the member list may have changed. */
   constructor(context: Context, parts: { restart: Restart; requests: Requests; changed: () => void }) {
     const { storage, ports } = context;
     const { hardState, entries } = parts.restart;
@@ -122,7 +122,7 @@ export class Driver {
         if (this.isReplayed) this.#replayed.resolve();
       },
       snapshotTaken: (taken) => {
-        // The entries since the snapshot before stay in memory, for followers that lag or are still receiving it.
+        // Keep the entries since the previous snapshot in memory, for followers that lag or are still receiving it.
         const before = storage.snapshot as StoredSnapshot;
         storage.save(taken);
         if (before.index >= this.#log.firstIndex) this.#log.compact(before.index);
@@ -153,7 +153,7 @@ export class Driver {
     });
   }
 
-  /** A difference between members that the operator has not resolved yet. */
+  /** A divergence between members that the operator has not resolved yet. */
   get difference(): Difference | undefined {
     return this.isReplayed ? this.applier.outcomes.unresolved(this.#context.storage.difference) : undefined;
   }
@@ -205,7 +205,7 @@ export class Driver {
     const { node } = this;
     this.leaderlessTicks = node.isLeader ? 0 : this.leaderlessTicks + 1;
     if (node.leader !== undefined) this.#eagerTicks = 0;
-    // The coin keeps members that lost their leader at the same moment from splitting the vote.
+    // Campaign with probability 1/2, so that members that lost their leader at the same moment do not split the vote.
     const isEager = this.#eagerTicks-- > 0 && this.#context.ports.random.integer(0, 1) === 1;
     if ((isEager || node.confState.voters.length === 1) && node.leader === undefined && this.#role !== "candidate") {
       if (isVoter(node.confState, node.id)) this.#step({ kind: "campaign" });
@@ -214,7 +214,7 @@ export class Driver {
     const isUnfit = !isVoter(node.confState, node.id) || this.#stalledTicks >= stallTicks || this.#isBackedUp();
     if (node.isLeader && isUnfit) this.#handOver();
     else this.#handOvers = 0;
-    // While the applier is held up, its silence does not mean that proposals were lost.
+    // While the applier is paused, a lack of progress does not mean that proposals were lost.
     if (!this.applier.isPaused) this.#proposals.tick();
     this.applier.adoption?.tick(node.isLeader);
     this.#reads.tick();
@@ -362,7 +362,7 @@ export class Driver {
     }
     if (storage.snapshot?.file.name !== snapshot.file.name) storage.files.remove(snapshot.file.name);
     else if (storage.difference !== undefined && storage.difference.index >= resolvedAtOf(snapshot.outcomes)) {
-      // The report may name this member for a state that it no longer has.
+      // The divergence report may name this member for a state that the snapshot has just replaced.
       const sender = snapshot.roster.find((record) => idOf(record) === from)?.name ?? "the leader";
       const message = `"${settings.name}" was behind while members differ, and now has a copy of the state of "${sender}"`;
       warn(new ReplicaError("replica/members-differ", message));
@@ -395,8 +395,8 @@ export class Driver {
   }
 
   /**
-   * A removed, stalled or paused leader tries the other voters in turn, from the longest log on, because any of them may be
-   * down or too busy to campaign.
+   * Transfers leadership away from a removed, stalled or paused leader. It tries the other voters one after another,
+   * longest log first, because any of them may be down or too busy to campaign.
    */
   #handOver(): void {
     const { transferee, progress } = this.node.status();

@@ -5,17 +5,19 @@ import { ReplicaError } from "./replica-error.js";
 import type { Request, Requests } from "./requests.js";
 import { idOf, votersIn } from "./roster.js";
 
-/** An attempt that fails holds up commands for an election timeout, so they get time before the next. */
+/**
+ * The pause between attempts. A failed attempt blocks commands for an election timeout, so they need time to proceed.
+ */
 const retryTicks = 3 * electionTicks;
 
 type Transfer = { readonly request: Request; readonly to: string | undefined; waitTicks: number };
 
-/** The steps of `transferLeadership`. */
+/** Implements `Replica.transferLeadership`. */
 export class Leadership {
   readonly #context: Context;
   readonly #driver: Driver;
   readonly #requests: Requests;
-  /** Only the first is attempted, because a second attempt would cancel it. */
+  /** The requested transfers. Only the first is attempted, because a second attempt would cancel it. */
   readonly #transfers = new Set<Transfer>();
 
   constructor(context: Context, driver: Driver, requests: Requests) {

@@ -8,10 +8,13 @@ import { currentMembers, type MemberRecord, type RosterChange, votersIn } from "
 
 type Signal = AbortSignal | undefined;
 
-/** How long a new member that answers may take to catch up. */
+/** How long a reachable new member may take to catch up. */
 const catchUpMs = 3_600_000;
 
-/** The steps of `addMember` and `removeMember`. The checks here protect availability; `changeRoster` has the last word. */
+/**
+ * Implements `addMember` and `removeMember`. The checks here protect availability; `changeRoster` validates each change
+ * again at apply.
+ */
 export class Membership {
   readonly #context: Context;
   readonly #driver: Driver;
@@ -68,7 +71,7 @@ export class Membership {
     try {
       await this.#change({ kind: "remove", id: record.id }, signal);
     } catch (error) {
-      // A member can hear of its removal from the others before it has applied it.
+      // A member can learn of its removal from its peers before it has applied the entry.
       const isSelf = name === this.#context.settings.name;
       if (!(isSelf && error instanceof ReplicaError && error.code === "replica/removed")) throw error;
     }
@@ -82,7 +85,7 @@ export class Membership {
 
   async #change(change: RosterChange, signal: Signal): Promise<void> {
     await this.#driver.propose({ payload: jsonCodec.encode(change), isRosterChange: true, trace: undefined }, signal);
-    // A snapshot that covered the entry has not said whether it was refused.
+    // If this member caught up from a snapshot, it never saw the entry's result, so check the member list.
     const role = this.#driver.applier.roster.find(({ id }) => id === change.id)?.role ?? "removed";
     if ((role === "removed") !== (change.kind === "remove")) throw refused("another membership change came first");
   }
@@ -101,7 +104,7 @@ export class Membership {
     throw new ReplicaError("replica/timeout", "it has not caught up within an hour");
   }
 
-  /** Asks the process once a tick until it answers, or the request ends. */
+  /** Requests the process's report at every tick, until it responds or the request ends. */
   #reach(name: string, signal: Signal): Promise<PeerReport> {
     const { ports, settings } = this.#context;
     return this.#requests.open(0, signal, (request) => {

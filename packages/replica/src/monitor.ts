@@ -8,7 +8,7 @@ import { currentMembers, idOf } from "./roster.js";
 
 const pollTicks = electionTicks / 2;
 
-/** Polls the other members for their progress and their outcomes, and builds the status from that. */
+/** Polls the other members for their applied index and outcome digest, for `status` and for divergence detection. */
 export class Monitor {
   readonly #context: Context;
   readonly #driver: Driver;

@@ -34,7 +34,7 @@ type Resources = Readonly<{
   onFatal(handler: (error: Error) => void): void;
 }>;
 
-/** Opens a member's directory and port. They are released if `use` fails, and otherwise belong to it. */
+/** Opens a member's directory and listener. They are released if `use` fails; otherwise `use` owns them. */
 export async function withResources<Value>(
   operation: Operation,
   options: ReplicaOptions<unknown, unknown, unknown>,
@@ -72,7 +72,7 @@ async function openResources<Value>(
     const fatal = (error: Error): void => handleFatal(error);
     const { storage, restart } = await Storage.open(settings, { ...all, fatal }, system.disk === undefined);
     opened.push(() => storage.close());
-    // Nothing may be sent before this run's epoch is on disk.
+    // Nothing may be sent before this incarnation's epoch is on disk.
     await Promise.race([storage.sync(), failed.promise]);
     const onFatal: Resources["onFatal"] = (handler) => {
       handleFatal = handler;
@@ -85,7 +85,7 @@ async function openResources<Value>(
   }
 }
 
-/** Finds a state that cannot be encoded now, and not at the first snapshot. */
+/** Fails at startup, instead of at the first snapshot, if the state cannot be encoded. */
 async function checkInitialState({ machine }: Settings): Promise<void> {
   try {
     for await (const _ of machine.records()) break;

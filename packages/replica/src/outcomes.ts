@@ -1,3 +1,6 @@
+// Members that apply the same commands must get the same outcomes (results or exceptions). Each member keeps a running
+// hash of its outcomes, and members compare the hashes at the same index to detect divergence. The types here are
+// stored and sent as JSON, so their property names are part of the format.
 import { mix, ValueHasher } from "./value-hash.js";
 
 type Hashes = Readonly<{
@@ -13,19 +16,25 @@ type Hashes = Readonly<{
 /** The hashes as of `index`. */
 export type OutcomeDigest = Hashes & Readonly<{ index: number }>;
 
-/** What a snapshot keeps, so that a restored member continues the same hashes. Only version 0.3 sets `isDiverged`. */
+/**
+ * The hash state in a snapshot, from which a restored member continues. See `Outcomes.#debt`. Only version 0.3 sets
+ * `isDiverged`.
+ */
 export type SavedOutcomes = Hashes & Readonly<{ debt: number; resolvedAt?: number; isDiverged: boolean }>;
 
-/** What is recorded between snapshots. */
+/** The digest that is written to the WAL between snapshots. */
 export type RecordedDigest = OutcomeDigest & Readonly<{ isDiverged?: boolean }>;
 
-/** The finding that members differed at `index`. All members store it and pass it on, until a later entry resolves it. */
+/** A divergence that was detected at `index`. All members store and propagate it until a later entry resolves it. */
 export type Difference = Readonly<{ index: number; description: string }>;
 
 /** The digest is known for this many of the latest entries. */
 export const digestsKept = 65_536;
+/** At most this many values within one result are hashed. */
 const partsMax = 100;
-/** Listing the properties of wide results may take this many for each command, and the second number in advance. */
+/**
+ * Limits the cost of listing the properties of very large results: `perCommand` on average, with a burst of `debtMax`.
+ */
 const listing = { perCommand: 10, debtMax: 100_000 };
 
 /** The running hash of what `apply` has returned, and of where it has thrown. */
@@ -41,7 +50,10 @@ export class Outcomes {
   #first = 1;
   #last = 0;
   #hash = 0;
-  /** Properties of wide results, such as the whole state, that later commands have not paid for yet. */
+  /**
+   * Properties listed in excess of the budget. Each command reduces it, and above `debtMax` object results are not
+   * hashed.
+   */
   #debt = 0;
 
   constructor(method = 0) {

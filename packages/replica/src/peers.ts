@@ -9,24 +9,31 @@ import { currentMembers, peerIdOf, peerOf, type Roster } from "./roster.js";
 import type { SnapshotReader, SnapshotWriter } from "./snapshot-files.js";
 import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
 
-/** A member's wish to take a snapshot. The member whose `last` snapshot is oldest goes first. */
+/**
+ * A pending request for the `SnapshotTurn`. The member with the lowest `last` snapshot index goes first. `isClaimed` is
+ * its intent flag.
+ */
 export type TurnRequest = Readonly<{ last: number; isClaimed: boolean }>;
 
-/** What a process tells anyone who asks. It need not be a member. */
+/**
+ * The status that a process returns to any peer, member or not. It is sent as JSON, so the property names are fixed.
+ */
 export type PeerReport = Readonly<{
   id: string;
-  /** Absent while it has no data. */
+  /** The cluster ID. Absent while the process has no data. */
   cluster?: string | undefined;
   /** The sorted names in its `members` option. */
   configured: readonly string[];
   applied: number;
+  /** The member list. */
   roster: Roster;
   /** The end of its log. Version 0.2 reports neither this nor the following fields. */
   last?: EntryId;
-  /** Its outcomes up to the index in the question, if it knows them. */
+  /** Its outcome digest at the requested index, if it has one. */
   digest?: OutcomeDigest | undefined;
+  /** Present while it waits to take a snapshot, or takes one. */
   turn?: TurnRequest | undefined;
-  /** Identifies its run. Version 0.3 reports neither this nor the following fields. */
+  /** Identifies its incarnation. Version 0.3 reports neither this nor the following fields. */
   epoch?: number;
   difference?: Difference | undefined;
   isRecovering?: boolean;
@@ -49,12 +56,12 @@ export type SnapshotResult = "delivered" | "failed" | "unreadable";
 
 /** A frame begins with the IDs of the cluster (0 while the sender has none), the sender and the receiver. */
 const headBytes = 24;
-/** A question is the index of the wanted digest. That of version 0.2 is a single byte. */
+/** A report request contains the index of the wanted digest. Version 0.2 sends a single byte instead. */
 const questionBytes = 6;
 
 /**
- * Raft's messages and snapshots on the peer network. The network finds a process by its name, while frames carry Raft
- * IDs. A process that has lost its directory has a new ID, and so drops whatever was meant for its predecessor.
+ * Sends and receives Raft messages and snapshots. The network addresses a process by its name, whereas frames carry
+ * Raft IDs. A process that has lost its directory has a new ID, and so drops messages meant for its predecessor.
  */
 export class Peers {
   readonly #context: Context;
@@ -88,7 +95,7 @@ export class Peers {
     return [...this.#context.settings.addresses].filter(([name]) => !roster.some((record) => record.name === name));
   }
 
-  /** Links to the current members, and to those that may become members. */
+  /** Connects to the current members, and to processes that may become members. */
   connect(): void {
     const { settings, ports } = this.#context;
     const members = currentMembers(this.#host.roster()).map(({ name, address }) => [name, address] as const);
@@ -116,7 +123,7 @@ export class Peers {
     }
   }
 
-  /** @returns the process's report, or why there is none. */
+  /** Requests a process's status report. @returns the report, or a message that says why there is none. */
   async ask(name: string, digestIndex = 0): Promise<PeerReport | string> {
     const { settings, ports } = this.#context;
     if (name === settings.name) return this.#report(digestIndex);

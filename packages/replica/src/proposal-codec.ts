@@ -2,11 +2,12 @@ import { type SpanContext, TraceFlags } from "@opentelemetry/api";
 import type { ProposedEntry } from "@quorate/raft";
 
 /**
- * A command or membership change as it stands in the log: a flags byte, the proposer's position in the roster
- * (4 bytes), `epoch`, `sequence` and `previous` (6 bytes each), a trace and span ID if it is sampled, and the payload.
+ * A command or membership change as encoded in the log: a flags byte, the proposer's position in the member list (4
+ * bytes), `epoch`, `sequence` and `previous` (6 bytes each), a trace and span ID if it is sampled, and the payload.
+ * `epoch` identifies the proposer's incarnation and `sequence` numbers its proposals, which allows deduplication.
  */
 export type Proposal = Readonly<{
-  /** It begins an adoption or, with a `sequence` of 0, is a later step of one. */
+  /** The entry begins an `Adoption` or, with a `sequence` of 0, is a later step of one. */
   isAdoption?: boolean | undefined;
   proposer: number;
   epoch: number;
@@ -21,7 +22,7 @@ const headBytes = 23;
 const spanIdAt = headBytes + 16;
 const tracedHeadBytes = spanIdAt + 8;
 const isTraced = 1;
-/** Part of the proposer's position, so that older versions stop at such an entry instead of taking it for a command. */
+/** Set in the proposer field, so that older versions stop at an adoption entry instead of applying it as a command. */
 const adoptionBit = 2 ** 31;
 
 export function encodeProposal(proposal: Proposal): Uint8Array {

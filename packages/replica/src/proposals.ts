@@ -5,7 +5,7 @@ import { encodeProposal } from "./proposal-codec.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Request, Requests } from "./requests.js";
 
-/** What the user has asked to put into the log. */
+/** A command, membership change or adoption that the user wants to commit. */
 export type Submission = Readonly<{
   payload: Uint8Array;
   isRosterChange: boolean;
@@ -15,14 +15,14 @@ export type Submission = Readonly<{
 
 type Pending = Submission & Readonly<{ sequence: number; request: Request }>;
 
-/** Proposals on their way to the log; further ones wait here. One may always go. */
+/** Further proposals are held back once this many bytes are in flight. One proposal of any size can always be sent. */
 const windowBytes = 4 * mebibyte;
 const firstRetryTicks = electionTicks / 2;
 const lastRetryTicks = 4 * electionTicks;
 
 /**
- * This member's unfinished proposals. They are numbered, and each names its unfinished predecessor. The applier takes
- * them only in that order and only once, so after any doubt all of them can be sent again.
+ * This member's unfinished proposals. Each has a sequence number and names its unfinished predecessor. The applier
+ * accepts them only in that order and only once, so it is safe to resend all of them whenever some may have been lost.
  */
 export class Proposals {
   readonly #requests: Requests;
@@ -51,7 +51,7 @@ export class Proposals {
     };
   }
 
-  /** Hands waiting proposals to Raft. @param proposer this member's position in the roster. */
+  /** Passes unsent proposals to Raft. @param proposer this member's position in the member list. */
   send(proposer: number, step: (input: RaftInput) => void): void {
     const { id, epoch } = this.#author;
     let proposals: { data: Uint8Array }[] = [];
@@ -69,7 +69,7 @@ export class Proposals {
       }
       step({ kind: "propose-batch", proposals });
       proposals = [];
-      // Raft only has to admit one change at a time. What changes is decided when the entry is applied.
+      // An "update" suffices for Raft to admit one change at a time. The actual change is determined at apply.
       step({
         kind: "propose-conf-change",
         change: { version: 1, change: { kind: "update", member: id }, context: data },
@@ -78,7 +78,7 @@ export class Proposals {
     if (proposals.length > 0) step({ kind: "propose-batch", proposals });
   }
 
-  /** Everything that was sent may be lost. */
+  /** Marks all unfinished proposals as unsent, because they may have been lost. */
   resend(): void {
     this.#unsent = new Set(this.#pending.values());
     this.#lastSent = 0;
@@ -94,7 +94,7 @@ export class Proposals {
     this.#retryTicks = retryTicks;
   }
 
-  /** A proposal of this run has been applied. */
+  /** Completes the request of a proposal of this incarnation that has been applied. */
   applied(sequence: number, result: unknown, error: ReplicaError | undefined): void {
     this.#resetTimer();
     const request = this.#pending.get(sequence)?.request;
@@ -103,12 +103,14 @@ export class Proposals {
     else this.#requests.reject(request, error);
   }
 
-  /** A snapshot includes this run's proposals up to `last`. None that is unfinished can have been skipped. */
+  /**
+   * Completes the proposals up to `last`, which a restored snapshot includes. They apply in order, so none was skipped.
+   */
   covered(last: number): void {
     for (const { sequence, request, isRosterChange, isAdoption } of this.#pending.values()) {
       if (sequence > last) return;
       const message = "the command was applied, but this member caught up from a snapshot and never saw its result";
-      // The caller of a membership change finds its result in the roster.
+      // The caller of a membership change finds its result in the member list.
       if (isRosterChange || isAdoption) this.#requests.resolve(request, undefined);
       else this.#requests.reject(request, new ReplicaError("replica/result-lost", message, { outcome: "applied" }));
     }

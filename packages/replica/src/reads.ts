@@ -6,7 +6,9 @@ type Read = {
   readonly request: Request;
   readonly query: () => unknown;
   readonly trace: SpanContext | undefined;
-  /** The first ReadIndex request that is made after the read began. It and all later ones can answer the read. */
+  /**
+   * The number of the first ReadIndex request after the read began. That request or any later one can serve the read.
+   */
   readonly round: number;
   index: LogIndex | undefined;
 };
@@ -44,7 +46,7 @@ export class Reads {
     const round = ++this.#round;
     const traces: SpanContext[] = [];
     for (const read of this.#unanswered) if (read.trace !== undefined && read.round === round) traces.push(read.trace);
-    // The epoch keeps a late answer to an earlier run from being accepted.
+    // The epoch keeps a late response to an earlier incarnation from being accepted.
     return { context: Buffer.from(`${this.#epoch} ${round}`), traces };
   }
 

@@ -19,7 +19,8 @@ const indexGap = 2 ** 32;
  * Makes a closed member the only member of a new cluster, after a majority has been lost for good.
  * The state includes every command in its log. Commands that it never received are lost.
  * The log index jumps by 2^32, so it stays valid as a fencing token. A counter in the state can repeat its values.
- * @throws ReplicaError "replica/membership-refused" if a majority, a member with a newer log or a recovered one answers.
+ * @throws ReplicaError "replica/membership-refused" if a majority, a member with a newer log or a recovered one
+ * responds.
  */
 export function recoverReplica<Command, Result, State>(
   options: ReplicaOptions<Command, Result, State>,
@@ -78,7 +79,7 @@ async function recover(context: Context, { hardState, entries }: Restart): Promi
   );
 }
 
-/** Refuses a recovery that would split a working cluster, or lose commands that another member has. */
+/** Rejects a recovery that would split a working cluster, or lose commands that another member has. */
 async function checkSurvivors(context: Context, roster: Roster, last: EntryId): Promise<void> {
   const { settings, storage, ports } = context;
   const peers = new Peers(context, {
@@ -86,7 +87,7 @@ async function checkSurvivors(context: Context, roster: Roster, last: EntryId): 
     snapshot: ignore,
     linkLost: ignore,
     connectionRefused: ignore,
-    // It reports no more than is known to be committed.
+    // Report the snapshot's index and members, because later entries may be uncommitted.
     state: () => ({
       applied: storage.snapshot?.index ?? 0,
       roster: storage.snapshot?.roster ?? [],
@@ -104,7 +105,7 @@ async function checkSurvivors(context: Context, roster: Roster, last: EntryId): 
     const report = await peers.ask(name);
     if (typeof report !== "string") reports.set(name, { ...report, name });
   };
-  // It asks throughout the wait, because a survivor is silent between its own recovery and its start.
+  // Poll throughout the wait, because a survivor is unreachable between its own recovery and its start.
   const questions: Promise<void>[] = [];
   for (let tick = 0; tick < electionTicks; tick++) {
     await new Promise<void>((resolve) => ports.clock.after(settings.tickMs, resolve));
@@ -123,7 +124,8 @@ function findObjection(
   const ownId = String(storage.id);
   const ownCluster = storage.snapshot?.cluster;
   for (const { name, cluster, roster: theirs } of reports) {
-    // A cluster that was never recovered has the ID of its first member. One that knows this member is a predecessor.
+    // Skip clusters that were never recovered, whose ID is that of their first member, and those that list this member,
+    // which precede its own.
     if ([undefined, ownCluster, theirs[0]?.id].includes(cluster) || theirs.some(({ id }) => id === ownId)) continue;
     return `"${name}" is in a cluster that was already recovered; add "${settings.name}" to it with an empty directory`;
   }

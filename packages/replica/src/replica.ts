@@ -44,7 +44,7 @@ export type ReplicaEvents = {
   /** This member has learned of a new leader, or knows none. */
   leader: [name: string | undefined];
   members: [members: readonly Member[]];
-  /** A problem that the replica outlives. Without a listener it becomes a process warning. */
+  /** A problem that does not stop the replica. Without a listener it becomes a process warning. */
   warning: [error: ReplicaError];
   /** The replica cannot continue and has closed. Without a listener this is an uncaught exception. */
   error: [error: ReplicaError];

@@ -2,7 +2,7 @@ import type { Clock } from "@quorate/common";
 import type { Settings } from "./options.js";
 import { ReplicaError, type ReplicaErrorCode } from "./replica-error.js";
 
-/** An unfinished call of the user. */
+/** A pending call of the public API. */
 export type Request = {
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -13,11 +13,11 @@ export type Request = {
   isSent: boolean;
   /** Called when it ends in any way. */
   onEnd?: () => void;
-  /** What it is waiting for, if it knows better than the replica. */
+  /** The reason to give in a timeout error, if the request knows a more specific one than the replica. */
   problem?: string | undefined;
 };
 
-/** About what a request's promise and bookkeeping take. */
+/** The approximate memory of a request's promise and bookkeeping. */
 const overheadBytes = 512;
 const aborted = "the request was aborted";
 

@@ -8,12 +8,15 @@ export type MemberRecord = {
   readonly name: string;
   readonly address: string;
   role: "voter" | "learner" | "removed";
-  /** The run of the member and the number of its last applied proposal. They make duplicates recognizable. */
+  /** The member's incarnation, and the sequence number of its last applied proposal. Used to detect duplicates. */
   epoch: number;
   sequence: number;
 };
 
-/** The replicated membership. Records are never deleted, so entries name their proposer by position. */
+/**
+ * The replicated member list, stored as `roster`. Records are never deleted, so entries name their proposer by
+ * position.
+ */
 export type Roster = MemberRecord[];
 
 export type RosterChange = Readonly<
@@ -52,7 +55,7 @@ export function confStateOf(roster: Roster): ConfState {
   return { ...emptyConfState, voters: ascending(votersIn(roster).map(idOf)), learners: ascending(learners.map(idOf)) };
 }
 
-/** Applies a committed change. @returns what Raft must do, or why the change is refused. */
+/** Applies a committed change. @returns the change to pass to Raft, or the reason for rejecting it. */
 export function changeRoster(roster: Roster, change: RosterChange): MemberChange | string {
   const member = idOf(change);
   const record = roster.find(({ id }) => id === change.id);

@@ -3,12 +3,12 @@ import type { DiskFile } from "@quorate/common";
 import { nextTurn, type Ports } from "./ports.js";
 import { ReplicaError } from "./replica-error.js";
 
-/** A synced file of records, each after its length in four bytes. */
+/** A synced file of records, each preceded by its length in four bytes. */
 export type SnapshotFile = Readonly<{ name: string; sizeBytes: number; checksum: number }>;
 
 type FilePorts = Pick<Ports, "disk" | "random" | "turn">;
 
-/** The event loop runs after each chunk. */
+/** Reading and writing yield to the event loop after each chunk. */
 const chunkBytes = 256 * 1024;
 const namePattern = /^[0-9a-f]{16}\.snapshot$/;
 

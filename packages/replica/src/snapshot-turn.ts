@@ -6,9 +6,9 @@ import type { MemberReport, TurnRequest } from "./peers.js";
 const waitTicksMax = 600 * electionTicks;
 
 /**
- * Lets members take their snapshots one at a time, because a snapshot can pause its member.
- * A member publishes a claim, and proceeds once it has seen no other. It withdraws the claim while
- * a member ahead of it is waiting. Members that do not answer are ignored: only availability is at stake.
+ * A best-effort distributed mutex that lets members take snapshots one at a time, because a snapshot can pause its
+ * member. A member sets its intent flag (`isClaimed`), and proceeds once a poll shows no other flag. It clears the flag
+ * while a member with higher priority is waiting. Unreachable members are ignored, since only availability is at stake.
  * @see Lamport, The Mutual Exclusion Problem, part II: the one-bit algorithm.
  */
 export class SnapshotTurn {
@@ -26,7 +26,7 @@ export class SnapshotTurn {
     this.#granted = host.granted;
   }
 
-  /** @returns whether it is this member's turn. If not, `granted` is called when it is. */
+  /** @returns whether this member holds the mutex. If not, `granted` is called once it does. */
   acquire(): boolean {
     if (this.request === undefined) {
       this.request = { last: this.#context.storage.snapshot?.index ?? 0, isClaimed: true };

@@ -29,7 +29,7 @@ export function takeSnapshot(
   });
 }
 
-/** Replaces the machine's state. The file is verified first, so that the machine never sees damaged records. */
+/** Replaces the machine's state. The file is verified first, so that the machine never sees corrupt records. */
 export async function restoreSnapshot(context: Context, snapshot: StoredSnapshot, signal: AbortSignal): Promise<void> {
   await traced(context, "replica.restore", async () => {
     const reader = context.storage.files.open(snapshot.file);

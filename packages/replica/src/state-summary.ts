@@ -1,6 +1,9 @@
 import { ValueHasher } from "./value-hash.js";
 
-/** Describes the records of a snapshot before they are encoded, including what codecs tend to lose. */
+/**
+ * A fingerprint of a state, taken before a snapshot is encoded and again after it is restored, to detect a lossy codec.
+ * It counts class `instances`, `bare` objects without a prototype, and `shared` references, which codecs tend to lose.
+ */
 export type StateSummary = { hash: number; instances: number; bare: number; shared: number };
 
 const partsMax = 100_000;
@@ -29,7 +32,7 @@ export class StateSummarizer {
     const prototype = Object.getPrototypeOf(object);
     if (prototype === null) this.summary.bare++;
     else if (!Array.isArray(object) && Object.getPrototypeOf(prototype) !== null) this.summary.instances++;
-    // Copies of a frozen object cannot drift apart.
+    // Duplicating a frozen object is harmless, because its copies cannot diverge.
     if (this.#seen.has(object) && !Object.isFrozen(object)) this.summary.shared++;
     this.#seen.add(object);
   }

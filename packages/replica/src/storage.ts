@@ -19,7 +19,10 @@ import { check, ReplicaError } from "./replica-error.js";
 import { confStateOf, drawMemberId, idOf, type Roster } from "./roster.js";
 import { type SnapshotFile, SnapshotFiles } from "./snapshot-files.js";
 
-/** A snapshot without its file. `cluster` is drawn when the cluster is created or recovered. */
+/**
+ * A snapshot's metadata, stored as JSON. `cluster` is the ID chosen at bootstrap or recovery, and `roster` the member
+ * list.
+ */
 export type SnapshotHead = Readonly<{
   index: LogIndex;
   term: Term;
@@ -35,7 +38,7 @@ export type StoredSnapshot = SnapshotHead &
     file: SnapshotFile;
     /** Absent in snapshots of version 0.2. */
     summary?: StateSummary;
-    /** Added when the snapshot is recorded or sent, because a difference can be found after it was taken. */
+    /** Added when the snapshot is recorded or sent, because a divergence can be detected after it was taken. */
     difference?: Difference | undefined;
   }>;
 
@@ -59,14 +62,14 @@ export type Restart = Readonly<{ hardState: HardState | undefined; entries: read
 /** A member's directory: its identity, its write-ahead log and its latest snapshot. */
 export class Storage {
   readonly id: MemberId;
-  /** Grows with each start, so that no two runs of this member number their requests alike. */
+  /** The incarnation number. It grows with each start, so that proposal IDs are unique across restarts. */
   readonly epoch: number;
   readonly files: SnapshotFiles;
   /** Undefined until this member has created a cluster or received a snapshot. */
   snapshot: StoredSnapshot | undefined;
-  /** The latest recorded outcomes. Applying the same entries after a restart must reproduce them. */
+  /** The latest persisted outcome digest. Replaying the same entries after a restart must reproduce it. */
   digest: RecordedDigest | undefined;
-  /** The latest known difference between members. It may have been resolved. */
+  /** The latest known divergence between members. It may have been resolved. */
   difference: Difference | undefined;
   readonly #wal: Wal;
   readonly #syncs = new Set<() => void>();
@@ -182,7 +185,7 @@ export class Storage {
     return jsonCodec.encode({ ...this.snapshot, digest, difference: this.difference });
   }
 
-  /** @returns what to run once the new record is durable. */
+  /** @returns a function that deletes the old snapshot and WAL segments. Call it once the new record is durable. */
   #replaceSnapshot(snapshot: StoredSnapshot): () => void {
     const before = this.snapshot;
     this.snapshot = snapshot;

@@ -14,7 +14,7 @@ import type { ReplicaPorts } from "./ports.js";
 import { ReplicaError } from "./replica-error.js";
 import { peerIdOf } from "./roster.js";
 
-/** The same for all replicas, and unlike any Quorate server's. Clusters are told apart by the IDs in their frames. */
+/** The handshake values of all replicas, distinct from any Quorate server's. The real cluster ID is in each frame. */
 const protocol = { cluster: 0x7265706c696361n as ClusterId, version: { server: "1.0.0", minCluster: "1.0.0" } };
 
 /** The machine's disk, except that syncing a new file does not block the event loop. */

@@ -14,8 +14,8 @@ export function mix(hash: number, word: number): number {
 }
 
 /**
- * Hashes the contents of arbitrary values, up to a number of parts. The order of properties, undefined
- * properties and the sign of zero do not count, because a snapshot need not preserve them.
+ * Hashes arbitrary values, visiting at most `partsMax` nested values. The order of properties, undefined properties and
+ * the sign of zero are ignored, because a snapshot need not preserve them.
  * Hashes are stored and compared between members, so the algorithm is part of the data format.
  */
 export class ValueHasher {

@@ -1,6 +1,6 @@
 /**
- * The keys attached to one lease. Most leases have none or one, some have hundreds of thousands, so the form follows the number:
- * nothing, one string, a set. Keys are kept as latin1 strings, one byte a character, whose order is that of their bytes.
+ * The keys attached to one lease. Most leases have none or one and some have hundreds of thousands, so to save memory
+ * this is undefined, a string or a set. Keys are stored as latin1 strings, which sort in the order of their bytes.
  */
 export type AttachedKeys = undefined | string | Set<string>;
 
@@ -39,7 +39,7 @@ function textOf(key: Uint8Array): string {
 }
 
 function bytesOf(text: string): Uint8Array {
-  // Its own memory: a slice of Buffer's pool would keep 8 KiB alive for as long as the key is kept.
+  // Allocate separately, because a slice of Buffer's pool would keep 8 KiB alive for as long as the key.
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
   return bytes;

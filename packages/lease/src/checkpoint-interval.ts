@@ -7,9 +7,8 @@ const checkpointsPerTtl = 20;
 const checkpointsPerSecond = 200;
 
 /**
- * How much a lease may age after its last renewal or checkpoint before it gets a checkpoint. The
- * renewal after a checkpoint costs a log entry, so the first one waits until the holder is silent
- * for longer than it has been before.
+ * How much a lease may age after its last renewal or checkpoint before it gets a checkpoint. A renewal after a
+ * checkpoint costs a log entry, so the first checkpoint is delayed by the longest gap between renewals so far.
  */
 export function checkpointIntervalMs(lease: Lease, leaseCount: number, options: LessorOptions): number {
   const { checkpointIntervalSeconds: maxSeconds, checkpointIntervalMinSeconds: minSeconds = maxSeconds } = options;

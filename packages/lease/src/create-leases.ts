@@ -186,7 +186,9 @@ class LocalLeases implements Leases {
     return false;
   }
 
-  /** Inside `onEnd` this is left to the timer, or a lookup there would recurse once for each overdue lease. */
+  /**
+   * Inside `onEnd`, expiry is left to the timer. Otherwise a lookup there would recurse once for each overdue lease.
+   */
   #expireNow(id: LeaseId): void {
     if (this.#notifications === 0) this.#end(id, "expired");
   }

@@ -16,9 +16,9 @@ import { ProposalsInFlight } from "./proposals-in-flight.js";
 const scanIntervalMs = 500;
 /** A coarse timer may be about 100 ms late. If that counted as a pause, leases would never age. */
 const pauseMinMs = 200;
-/** A request that has waited this long for apply is refused, because a stalled leader is about to be replaced. */
+/** A request that has waited this long for apply is rejected, because a stalled leader is about to be replaced. */
 const applyWaitMs = 1000;
-/** A transfer must not wait for more checkpoints than this, nor the next leader for their apply. */
+/** Limits the checkpoints before a leadership transfer, because the transfer and the next leader must wait for them. */
 const transferCheckpointsMax = 50_000;
 /** Checkpoints that one entry clears. */
 const clearedPerEntryMax = 1000;
@@ -27,11 +27,11 @@ const clearedPerEntryMax = 1000;
 export type LeaseExpiryOptions = Readonly<{
   /** A new leader extends every lease by this time, in which its holder could not renew it. */
   electionTimeoutMs: number;
-  /** A renewal that has waited this long for its entry is refused. Default 7000. */
+  /** A renewal that has waited this long for its entry is rejected. Default 7000. */
   requestTimeoutMs?: number | undefined;
 }>;
 
-/** What a `LeaseExpiry` is given besides the lease table. */
+/** The injected dependencies of a `LeaseExpiry`. */
 export type LeaseExpiryPorts = Readonly<{
   log: LeaseLog;
   clock: Pick<Clock, "monotonicMs" | "after">;
@@ -114,7 +114,7 @@ export class LeaseExpiry {
     this.#scheduleScan();
   }
 
-  /** This member does not lead. No lease expires by its clock, and waiting requests are refused. */
+  /** Call this when the member is not the leader. It stops expiring leases and rejects waiting requests. */
   follow(): void {
     if (!this.isLeading) return;
     this.#term = undefined;
@@ -127,7 +127,7 @@ export class LeaseExpiry {
     for (const { done } of this.#applyWaits.splice(0)) done(false);
   }
 
-  /** Cancels the timer and refuses waiting requests. */
+  /** Cancels the timer and rejects waiting requests. */
   stop(): void {
     this.follow();
   }
@@ -284,7 +284,7 @@ export class LeaseExpiry {
     this.#refuseTimedOut();
     this.#recoverDroppedProposals();
     if (!this.#lessor.hasWork(this.#clock.monotonicMs())) return;
-    // A leader that cannot confirm its leadership refuses renewals, so it must not expire leases either.
+    // A leader that cannot confirm its leadership rejects renewals, so it must not expire leases either.
     this.#confirm((isConfirmed) => {
       if (isConfirmed) this.#proposeDue();
     });
@@ -300,8 +300,8 @@ export class LeaseExpiry {
   }
 
   /**
-   * A log may drop a checkpoint or the entry that clears it, for example when it has too much uncommitted data.
-   * Renewals that wait for it would wait until the next election.
+   * Proposes again to clear the checkpoints that renewals have been waiting for. The log may drop such an entry, for
+   * example when it has too much uncommitted data, and the renewals would then wait until the next election.
    */
   #recoverDroppedProposals(): void {
     if (this.#waiting.size === 0 || this.#barrier !== undefined) return;
@@ -342,7 +342,7 @@ export class LeaseExpiry {
     const { expired: overdue, checkpoints } = this.#lessor.takeWork(this.#clock.monotonicMs());
     const expired = overdue.length === 0 ? overdue : (this.#log.revocable?.(overdue) ?? overdue);
     if (this.#log.acceptsCheckpoints?.() === false) {
-      // Only these are lost. One that was proposed earlier may still be applied.
+      // Count only these checkpoints as lost. One that was proposed earlier may still be applied.
       for (const { id } of checkpoints) this.#lessor.settleCheckpoints(id, 1);
       this.#propose({ expired, checkpoints: [] });
     } else this.#propose({ expired, checkpoints });

@@ -1,15 +1,18 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
 
-/** What of a lease is replicated and kept on disk: the fields of etcd's `leasepb.Lease`, and `grantedAt`. Never a deadline. */
+/**
+ * The replicated and persisted part of a lease: the fields of etcd's `leasepb.Lease`, and `grantedAt`. It has no
+ * deadline.
+ */
 export type LeaseRecord = Readonly<{
   id: LeaseId;
   /** The TTL granted, in whole seconds. */
   ttlSeconds: number;
   /** The last checkpoint, in whole seconds; `undefined` (0 on the wire) when there is none and the whole TTL counts. */
   remainingTtlSeconds: number | undefined;
-  /** The entry that granted it: tells it from an earlier lease with the same id. */
+  /** The index of the granting entry, which distinguishes the lease from an earlier one with the same ID. */
   grantedAt: LogIndex;
 }>;
 
-/** Proposed by the leader: from now on, count `remainingTtlSeconds` for this lease when the leader changes. */
+/** A lease's remaining TTL, as proposed by the leader. A new leader counts from it instead of from the full TTL. */
 export type LeaseCheckpoint = Readonly<{ id: LeaseId; remainingTtlSeconds: number }>;

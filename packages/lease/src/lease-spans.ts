@@ -7,12 +7,12 @@ import type { LeaseRecord } from "./lease-record.js";
 /** Traced grants that are remembered for their expiry. With more, the oldest are forgotten. */
 const grantsMax = 10_000;
 
-/** The span of a request that may have to wait, or to travel to the primary. */
+/** The span of a request that may have to wait, or be forwarded to the primary. */
 export interface LeaseRequestSpan {
-  /** Starts `lease.forward`, one attempt to ask the primary, whose spans belong below its context. */
+  /** Starts a `lease.forward` span for one attempt to forward the request. It is the parent of the primary's spans. */
   forward(primary: MemberId): LeaseRequestSpan;
   readonly context: SpanContext;
-  /** @param outcome `ttlSeconds` is 0 for a lease that is unknown or over; `fault` is the code of a refusal. */
+  /** @param outcome `ttlSeconds` is 0 for an unknown or expired lease. `fault` is the error code of a rejection. */
   end(outcome?: Readonly<{ ttlSeconds?: number; fault?: string }>): void;
 }
 

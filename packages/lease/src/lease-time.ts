@@ -1,6 +1,6 @@
 /**
- * The time by which leases age: the caller's monotonic time, minus the periods in which no lease
- * could be renewed. It never runs faster than the caller's, so a lease never ends early by it.
+ * The clock by which leases age: the caller's monotonic time, minus the periods in which no lease could be renewed. It
+ * never runs faster than the caller's clock, so it never expires a lease early.
  */
 export class LeaseTime {
   #gapMaxMs: number;
@@ -21,7 +21,7 @@ export class LeaseTime {
     this.#gapMaxMs = Math.min(this.#gapMaxMs, gapMaxMs);
   }
 
-  /** Converts the caller's present time. */
+  /** Converts the caller's current time to lease time. */
   at(nowMs: number): number {
     const gapMs = nowMs - this.#seenMs;
     if (gapMs > 0 && (this.#isSuspended || gapMs > this.#gapMaxMs)) this.#skippedMs += gapMs;

@@ -5,7 +5,7 @@ import type { Appointment } from "./schedule.js";
 
 type LeaseAppointment = Appointment & { readonly lease: Lease };
 
-/** One lease in the table. What follows `keys` exists on the primary only and is never replicated. */
+/** One lease in the table. The fields after `keys` are used only on the primary, and are not replicated. */
 export class Lease {
   readonly id: LeaseId;
   readonly ttlSeconds: number;
@@ -14,13 +14,13 @@ export class Lease {
   keys: AttachedKeys = undefined;
   /** Infinite on a member that is not primary. */
   deadlineMs = Number.POSITIVE_INFINITY;
-  /** True once it was handed out to be revoked. */
+  /** True once the lease has been returned as expired, for the caller to propose its revocation. */
   isRevokeProposed = false;
-  /** Checkpoints handed out and not applied yet. One that got lost keeps this too high until `settleCheckpoints`. */
+  /** Checkpoints that were proposed and are not applied yet. A lost one stays counted until `settleCheckpoints`. */
   checkpointsInFlight = 0;
   /** The least remaining time in those checkpoints. */
   leastInFlightSeconds = 0;
-  /** The most that the lease had aged when it was renewed here. */
+  /** The longest time between two renewals on this primary. */
   longestSilenceMs = 0;
   readonly expiry: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
   readonly checkpoint: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
@@ -38,12 +38,12 @@ export function recordOf({ id, ttlSeconds, remainingTtlSeconds, grantedAt }: Lea
   return { id, ttlSeconds, remainingTtlSeconds, grantedAt };
 }
 
-/** What a leader that knows nothing but the record gives the lease, in seconds. */
+/** The TTL that a new leader would give the lease: that of its checkpoint, or else the full TTL. */
 export function secondsLeft(lease: LeaseRecord): number {
   return lease.remainingTtlSeconds ?? lease.ttlSeconds;
 }
 
-/** As `secondsLeft`, if the checkpoints in flight may be applied too. */
+/** Like `secondsLeft`, but assuming that the checkpoints in flight are applied too. */
 export function durableSeconds(lease: Lease): number {
   return Math.min(secondsLeft(lease), lease.checkpointsInFlight > 0 ? lease.leastInFlightSeconds : lease.ttlSeconds);
 }

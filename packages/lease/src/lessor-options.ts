@@ -2,7 +2,7 @@
 export type LessorOptions = Readonly<{
   /** Shorter TTLs are raised to this. etcd: ceil(heartbeat x floor(3 x election ticks / 2)). Default 2. */
   minTtlSeconds: number;
-  /** Longer TTLs are refused. Default 9_000_000_000. */
+  /** Longer TTLs are rejected. Default 9_000_000_000. */
   maxTtlSeconds: number;
   /** A checkpoint is proposed when a restart would give a lease back this much time. Default 300. */
   checkpointIntervalSeconds: number;
@@ -11,13 +11,13 @@ export type LessorOptions = Readonly<{
    * leases would cause too many checkpoints. Default: the interval is fixed.
    */
   checkpointIntervalMinSeconds?: number | undefined;
-  /** Checkpoints in one entry, and in one look. The others wait for the next look. Default 1000. */
+  /** Checkpoints per scan, and so per entry. The others wait for the next scan. Default 1000. */
   checkpointsPerLookMax: number;
-  /** Time between two looks. Default 500. */
+  /** The interval between scans for expired leases and due checkpoints. Default 500. */
   lookIntervalMs: number;
-  /** Leases named as expired in one look. The others wait for the next look. Default 500. */
+  /** Expired leases per scan. The others wait for the next scan. Default 500. */
   expiredPerLookMax: number;
-  /** A proposal that had no effect by then is made again. Default 7000: 5 s and two election timeouts. */
+  /** A proposal that has had no effect after this long is repeated. Default 7000: 5 s plus two election timeouts. */
   retryMs: number;
   /** With this many leases or more a new primary spreads their deadlines. Default 1000. */
   spreadFrom: number;
@@ -27,7 +27,7 @@ export type LessorOptions = Readonly<{
   gapMaxMs?: number | undefined;
 }>;
 
-/** etcd's numbers. */
+/** etcd's defaults. */
 export const defaultLessorOptions: LessorOptions = {
   minTtlSeconds: 2,
   maxTtlSeconds: 9_000_000_000,

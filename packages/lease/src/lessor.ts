@@ -23,24 +23,28 @@ import { defaultLessorOptions, type LessorOptions } from "./lessor-options.js";
 import { Schedule } from "./schedule.js";
 import { spreadDeadlines } from "./spread.js";
 
-/** The answer to a keep-alive. */
+/** The result of a keep-alive. */
 export type Renewal =
   /**
-   * The lease lives for another `ttlSeconds`. When `clearsCheckpoint` is true a checkpoint of it is recorded or on its way: propose
-   * `checkpoint(id, undefined)` and answer only once that is applied, or a new leader would not know of this renewal.
+   * The lease lives for another `ttlSeconds`. If `clearsCheckpoint` is true, a checkpoint is recorded or in flight. The
+   * caller must then propose `checkpoint(id, undefined)` and respond only after that is applied, because a new leader
+   * would otherwise count from the checkpoint.
    */
   | { kind: "renewed"; ttlSeconds: number; clearsCheckpoint: boolean }
-  /** It is overdue and waits for its revoke. Answer "not found" after the revoke; ask again if leadership is lost instead. */
+  /**
+   * The lease is overdue. Respond "not found" once it is revoked, or retry at the new leader if leadership is lost
+   * first.
+   */
   | { kind: "pending" }
   | { kind: "not-found" };
 
-/** What `tick` wants proposed. Ids ascend. */
+/** The revocations and checkpoints that the caller of `tick` must propose, in ascending order of ID. */
 export type LeaseWork = Readonly<{ expired: readonly LeaseId[]; checkpoints: readonly LeaseCheckpoint[] }>;
 
 /** What a leader proposes, with its term and the last index that it had applied. A checkpoint of 0 seconds clears the lease's checkpoint. */
 export type LeaseEntry = LeaseWork & Readonly<{ term: Term; appliedIndex: LogIndex }>;
 
-/** How long a lease has. */
+/** The remaining and the granted TTL of a lease. */
 export type TimeToLive = Readonly<{
   /** Whole seconds left, rounded down; 0 when it is overdue. May exceed `grantedSeconds` after a change of leader. */
   remainingSeconds: number;
@@ -51,11 +55,12 @@ export type TimeToLive = Readonly<{
 const noWork: LeaseWork = { expired: [], checkpoints: [] };
 
 /**
- * The lease table of one member. What is replicated (which leases there are, their TTLs, keys and checkpoints) changes only through
- * `grant`, `revoke`, `attach`, `detach`, `checkpoint` and `restore`, called in the order of the log, the same on every member.
- * Deadlines exist on the primary only (the leader) and never enter the log: `tick` names leases to revoke, the caller proposes.
+ * The lease table of one member, like etcd's lessor. The replicated state (leases, TTLs, keys and checkpoints) changes
+ * only through `grant`, `revoke`, `attach`, `detach`, `checkpoint` and `restore`, which every member calls in log
+ * order. Deadlines exist only on the primary (the leader) and never enter the log: `tick` returns the expired leases,
+ * and the caller proposes their revocation.
  *
- * Times are milliseconds of one monotonic clock, passed in. No lease is ever named before its deadline.
+ * The caller passes in the time, in milliseconds of one monotonic clock. No lease is reported before its deadline.
  * @see etcd API reference, Lease. The idea: Gray and Cheriton, Leases, SOSP 1989.
  */
 export class Lessor {
@@ -68,7 +73,7 @@ export class Lessor {
   #isPrimary = false;
   #nextLookMs = 0;
 
-  /** @param ports `observe` is told what happened, at once and in order; without it nothing is made up for it. */
+  /** @param ports `observe` receives each event synchronously and in order. Without it, no events are allocated. */
   constructor(options: Partial<LessorOptions> = {}, ports: { observe?: (event: LeaseEvent) => void } = {}) {
     this.#options = { ...defaultLessorOptions, ...options };
     for (const name of Object.keys(defaultLessorOptions) as (keyof LessorOptions)[])
@@ -92,8 +97,8 @@ export class Lessor {
   }
 
   /**
-   * For apply: true when an entry made when `seen` was the last entry applied cannot mean the lease that has this id now, because
-   * there is none or it was granted later.
+   * For apply: true if an entry that was proposed at the applied index `seen` cannot refer to the current lease with
+   * this ID, because there is none or it was granted later.
    */
   isStale(id: LeaseId, seen: LogIndex): boolean {
     checkId(id);
@@ -120,10 +125,10 @@ export class Lessor {
 
   /**
    * Grants a lease that lives for at least its TTL from the moment the entry is applied.
-   * @param lease `id` is anything but 0. `ttlSeconds` is at most `maxTtlSeconds`; below `minTtlSeconds`, zero and negative included,
-   * it is raised to that. `grantedAt` is the entry that is applied.
-   * @returns what to keep on disk, with the TTL really granted.
-   * @throws LeaseError "lease/ttl-too-large", "lease/exists" when the id is alive; in this order.
+   * @param lease `id` must not be 0. `ttlSeconds` is at most `maxTtlSeconds`, and any value below `minTtlSeconds` is
+   * raised to that. `grantedAt` is the index of the entry being applied.
+   * @returns the record to persist, with the effective TTL.
+   * @throws LeaseError "lease/ttl-too-large", or else "lease/exists" if the ID is in use.
    */
   grant(lease: { id: LeaseId; ttlSeconds: number; grantedAt: LogIndex }, nowMs: number): LeaseRecord {
     const { minTtlSeconds, maxTtlSeconds } = this.#options;
@@ -146,7 +151,7 @@ export class Lessor {
   /**
    * Ends a lease, whatever time it has left.
    * @param keyCount for the event, from a caller that keeps track of the keys itself and attaches none.
-   * @returns the keys that go with it, in byte order: the caller deletes them in one revision.
+   * @returns the attached keys in byte order. The caller deletes them in one revision.
    * @throws LeaseError "lease/not-found".
    */
   revoke(id: LeaseId, keyCount?: number): { keys: readonly Uint8Array[] } {
@@ -160,7 +165,7 @@ export class Lessor {
     return { keys };
   }
 
-  /** Ties keys to a lease; those it has already stay. @throws LeaseError "lease/not-found". */
+  /** Attaches keys to a lease, in addition to those that it has. @throws LeaseError "lease/not-found". */
   attach(id: LeaseId, keys: readonly Uint8Array[]): void {
     checkId(id);
     checkKeys(keys);
@@ -168,7 +173,7 @@ export class Lessor {
     for (const key of keys) lease.keys = withKey(lease.keys, key);
   }
 
-  /** Unties keys. A lease that is gone, or a key that is not attached, is not an error. */
+  /** Detaches keys. A missing lease, or a key that is not attached, is not an error. */
   detach(id: LeaseId, keys: readonly Uint8Array[]): void {
     checkId(id);
     checkKeys(keys);
@@ -184,7 +189,7 @@ export class Lessor {
     return lease === undefined ? undefined : sortedKeys(lease.keys);
   }
 
-  /** Keeps a lease alive: a whole TTL from now. @throws LeaseError "lease/not-primary". */
+  /** Renews a lease for its full TTL. @throws LeaseError "lease/not-primary". */
   renew(id: LeaseId, nowMs: number): Renewal {
     checkId(id);
     checkTime(nowMs);
@@ -194,7 +199,7 @@ export class Lessor {
     const atMs = this.#time.at(nowMs);
     if (lease.deadlineMs <= atMs) return { kind: "pending" };
     lease.longestSilenceMs = Math.max(lease.longestSilenceMs, atMs + lease.ttlSeconds * 1000 - lease.deadlineMs);
-    // Never a step back: a deadline set by `promote` also covers what the leader before us may have promised.
+    // Never move the deadline earlier: the one set by `promote` covers renewals that the previous leader acknowledged.
     this.#setDeadline(lease, Math.max(lease.deadlineMs, atMs + lease.ttlSeconds * 1000));
     this.#observe?.({ kind: "renewed", id, ttlSeconds: lease.ttlSeconds });
     const clearsCheckpoint = lease.remainingTtlSeconds !== undefined || lease.checkpointsInFlight > 0;
@@ -230,7 +235,7 @@ export class Lessor {
     return dueMs === undefined ? undefined : Math.max(0, dueMs - this.#time.at(nowMs));
   }
 
-  /** True while a lease is past its deadline and not revoked yet, which is when `renew` answers "pending". */
+  /** True while a lease is past its deadline and not revoked yet, which is when `renew` returns "pending". */
   isOverdue(id: LeaseId, nowMs: number): boolean {
     checkId(id);
     checkTime(nowMs);
@@ -248,7 +253,10 @@ export class Lessor {
     return listInOrder(this.#leases, 16_384);
   }
 
-  /** Replaces the table by what was kept on disk or came with a snapshot, without keys (`attach` follows) and not primary. */
+  /**
+   * Replaces the table with records from disk or from a snapshot, and stops being primary. The caller must `attach` the
+   * keys again.
+   */
   restore(records: Iterable<LeaseRecord>): void {
     const restored = [...records];
     for (const { id, ttlSeconds } of restored) {
@@ -260,15 +268,16 @@ export class Lessor {
     for (const record of restored) this.#leases.set(record.id, new Lease(record));
   }
 
-  /** What is to be kept on disk of every lease, ids ascending. */
+  /** The records to persist, in ascending order of ID. */
   records(): LeaseRecord[] {
     return [...this.#leases.values()].sort(byId).map(recordOf);
   }
 
   /**
-   * Becomes primary. Call it when the first entry of the own term is applied: by then all that earlier leaders proposed is settled.
-   * Each lease gets `extendMs` (the election timeout, in which the leader before may have renewed it) and its checkpointed rest or
-   * whole TTL. Many leases are spread so that they do not all expire together.
+   * Becomes primary. Call it once the first entry of this leader's term is applied, when all proposals of earlier
+   * leaders are decided. Each lease gets its checkpointed or full TTL plus `extendMs`, the election timeout during
+   * which the previous leader may have renewed it. With many leases, the deadlines are spread so that they do not all
+   * expire together.
    */
   promote(nowMs: number, extendMs: number): void {
     checkTime(nowMs);
@@ -286,8 +295,8 @@ export class Lessor {
   }
 
   /**
-   * No longer primary: no lease has a deadline. To be called before an entry of a later term is applied. Callers that wait for the
-   * revoke of an overdue lease have to ask the new leader.
+   * Stops being primary, and clears all deadlines. Call it before applying an entry of a later term. Requests that wait
+   * for the revocation of an overdue lease must be retried at the new leader.
    */
   demote(): void {
     if (!this.#isPrimary) return;
@@ -316,7 +325,7 @@ export class Lessor {
     this.#time.limitGaps(gapMaxMs);
   }
 
-  /** True when an expiry or a checkpoint is due. It hands nothing out. */
+  /** True if an expiry or a checkpoint is due. Unlike `tick`, it does not take that work. */
   hasWork(nowMs: number): boolean {
     checkTime(nowMs);
     const atMs = this.#time.at(nowMs);
@@ -327,12 +336,13 @@ export class Lessor {
   }
 
   /**
-   * Looks for work, at most once in `lookIntervalMs`; cheap in between and when nothing is due, however many leases there are.
-   * `expired` is to be revoked, all in one entry; what is not revoked in `retryMs` is named again. `checkpoints` is for one entry.
+   * Scans for expired leases and due checkpoints, at most once per `lookIntervalMs`. The cost does not depend on the
+   * number of leases when nothing is due. The caller proposes `expired` in one entry, and `checkpoints` in one entry. A
+   * lease that is not revoked within `retryMs` is returned again.
    *
-   * Two rules keep such an entry from ending a lease early. It must have no effect in another term than the one it was proposed in,
-   * because a later leader has promised its leases more time. And it carries the index applied when it was made, so that apply can
-   * leave out with `isStale` what was revoked and granted anew in between. Both hold for checkpoints as well.
+   * Two rules keep these entries from ending a lease early (see `validWork`):
+   * - An entry has no effect outside the term in which it was proposed, because a later leader has extended the leases.
+   * - An entry carries the applied index at its proposal, so that apply skips leases that were granted again since.
    */
   tick(nowMs: number): LeaseWork {
     checkTime(nowMs);
@@ -352,9 +362,10 @@ export class Lessor {
   }
 
   /**
-   * For a leader that stops or hands over: checkpoints of all leases that have lost a second or more since the last one, whatever
-   * their TTL, in batches of at most `checkpointsPerLookMax`, one entry each. A restart then renews nothing.
-   * @param leasesMax with more leases, those are chosen that would get the most time back.
+   * For a leader that stops or transfers leadership: returns checkpoints of all leases that have aged a second or more
+   * since their last one, so that a restart extends none. Each batch has at most `checkpointsPerLookMax`, for one
+   * entry.
+   * @param leasesMax if there are more leases, those that a restart would extend the most are chosen.
    */
   checkpointAll(nowMs: number, leasesMax: number = Number.POSITIVE_INFINITY): (readonly LeaseCheckpoint[])[] {
     checkTime(nowMs);
@@ -390,7 +401,7 @@ export class Lessor {
     return recordOf(lease);
   }
 
-  /** The caller knows that every checkpoint of this lease that was handed out, or `count` of them, is applied or lost. */
+  /** Reports that all checkpoints in flight for this lease, or `count` of them, have been applied or lost. */
   settleCheckpoints(id: LeaseId, count?: number): void {
     checkId(id);
     if (count !== undefined) checkInteger(count, "count");
@@ -422,7 +433,7 @@ export class Lessor {
     while (taken.length < this.#options.checkpointsPerLookMax) {
       const next = this.#checkpoints.first();
       if (next === undefined || next.dueMs > nowMs) break;
-      // Applied, it gets its next time from `#planCheckpoint`; lost, it is proposed again.
+      // Schedule a retry in case the proposal is lost. If it is applied, `#planCheckpoint` replaces this time.
       this.#checkpoints.set(next, nowMs + this.#options.retryMs);
       const checkpoint = this.#checkpointOf(next.lease, nowMs);
       if (checkpoint !== undefined) taken.push(checkpoint);
@@ -434,7 +445,7 @@ export class Lessor {
   }
 
   #checkpointOf(lease: Lease, nowMs: number): LeaseCheckpoint | undefined {
-    // Rounded up, so that a lease restored from it never lives shorter; never 0, which would mean "all of it".
+    // Round up, so that a restored lease never expires early. Avoid 0, which means "no checkpoint".
     const remaining = Math.max(1, Math.ceil((lease.deadlineMs - nowMs) / 1000));
     if (remaining >= secondsLeft(lease)) return undefined;
     lease.leastInFlightSeconds = Math.min(remaining, durableSeconds(lease));
@@ -448,7 +459,10 @@ export class Lessor {
     this.#planCheckpoint(lease);
   }
 
-  /** A checkpoint is due when a restart would give back a whole interval that has passed, so never while it is renewed. */
+  /**
+   * Schedules a checkpoint for when a restart would extend the lease by a whole interval. Regular renewals keep
+   * postponing it.
+   */
   #planCheckpoint(lease: Lease): void {
     const intervalMs = checkpointIntervalMs(lease, this.#leases.size, this.#options);
     const restartMs = secondsLeft(lease) * 1000;

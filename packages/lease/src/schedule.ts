@@ -1,17 +1,17 @@
 import { assert } from "@quorate/common";
 
-/** Something that is due at a time. Owned by one `Schedule` while it is in it. */
+/** An item of a `Schedule`. It can be in only one at a time. */
 export interface Appointment {
   /** When it is due, in milliseconds of the caller's monotonic clock. Changed only by `Schedule.set`. */
   dueMs: number;
-  /** Its place in the heap; `undefined` while it is in no schedule. */
+  /** The item's index in the heap array, or undefined while it is in no heap. */
   slot: number | undefined;
 }
 
 /**
- * Appointments by time: a binary heap that knows where each of them sits, so that one can be moved or taken out without a search.
- * `set` and `remove` cost O(log n), `first` O(1). Appointments due at the same time come in an order that depends on the calls
- * made so far only.
+ * An indexed binary min-heap, ordered by due time. Each item stores its own index, so it can be moved or removed
+ * without a search. `set` and `remove` cost O(log n), and `first` O(1). Ties are broken deterministically, by the
+ * sequence of calls.
  */
 export class Schedule<Item extends Appointment> {
   readonly #heap: Item[] = [];
@@ -25,7 +25,7 @@ export class Schedule<Item extends Appointment> {
     return this.#heap[0];
   }
 
-  /** Puts `item` in, or moves it when it is in already. */
+  /** Inserts `item`, or changes its due time if it is in the heap. */
   set(item: Item, dueMs: number): void {
     item.dueMs = dueMs;
     if (item.slot === undefined) {
@@ -37,7 +37,7 @@ export class Schedule<Item extends Appointment> {
     this.#settle(item, item.slot);
   }
 
-  /** Takes `item` out. Does nothing when it is not in. */
+  /** Removes `item` if it is in the heap. */
   remove(item: Item): void {
     const slot = item.slot;
     if (slot === undefined) return;

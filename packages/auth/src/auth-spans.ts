@@ -6,7 +6,7 @@ import type { Identity } from "./records.js";
 
 /**
  * Runs password, token and permission work under a span each. The spans carry outcomes, never user names, keys,
- * passwords or tokens. A refusal sets `error.type` and does not fail the span.
+ * passwords or tokens. A rejection sets `error.type` and does not fail the span.
  */
 export class AuthSpans {
   readonly #tracer: Tracer;
@@ -49,7 +49,10 @@ export class AuthSpans {
     });
   }
 
-  /** `auth.permission` around a check that returns a `Decision`, or else its fault, which is undefined when it allows. */
+  /**
+   * `auth.permission` around a check. The check returns a `Decision`, or an error detail that is undefined if access is
+   * allowed.
+   */
   permission<T extends Decision | Readonly<{ code: string }> | undefined>(parent: SpanContext, check: () => T): T {
     const span = this.#start("auth.permission", parent);
     return run(span, () => {

@@ -20,36 +20,37 @@ import type { Login, TokenProvider } from "./token-provider.js";
 const firstRevision = 1 as AuthRevision;
 
 /**
- * Who may do what: users, their roles, and the keys that these may read and write.
+ * Role-based access control, as in etcd: users, their roles, and the key ranges that each role may read and write.
  *
- * All changes are replicated: called in the order of one log, they give the same result on every member. Each returns the records to keep, or
- * throws an `AuthError` and has changed nothing. Questions (`authorize…`) are answered, never thrown.
+ * Changes are deterministic, so members that apply them in log order reach the same state. Each change returns the
+ * records to persist, or throws an `AuthError` and has no effect. The `authorize…` methods return a denial as a
+ * `Decision` instead of throwing it.
  */
 export class AuthStore {
   readonly #tokens: TokenProvider;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
-  /** What each user's roles come to, worked out when first asked for and forgotten at each change. */
+  /** Caches each user's merged permissions. Every change clears it. */
   readonly #rights = new Map<string, Rights>();
   #isEnabled = false;
   #revision = firstRevision;
 
-  /** @param ports `tokens` is told when a password changes, a user goes or authorization is disabled. */
+  /** @param ports `tokens` is notified when a password changes, a user is deleted or auth is disabled. */
   constructor(ports: { tokens?: TokenProvider } = {}) {
     this.#tokens = ports.tokens ?? noTokens;
   }
 
-  /** While this is false everybody may do everything. */
+  /** While this is false, all requests are allowed. */
   get isEnabled(): boolean {
     return this.#isEnabled;
   }
 
-  /** Grows by one with each change of users, roles or rights. */
+  /** The auth revision, which grows by one with each change of users, roles or permissions. */
   get revision(): AuthRevision {
     return this.#revision;
   }
 
-  // What users and roles there are.
+  // Lookups.
 
   user(name: string): User | undefined {
     return this.#users.get(name);
@@ -71,7 +72,9 @@ export class AuthStore {
 
   // Changes.
 
-  /** Begins to ask for rights. Does nothing when it was done. @throws AuthError "auth/root-user-missing", "auth/root-role-missing". */
+  /**
+   * Enables auth, unless it is enabled already. @throws AuthError "auth/root-user-missing", "auth/root-role-missing".
+   */
   enable(): readonly AuthRecord[] {
     if (this.#isEnabled) return [];
     const root = this.#users.get(rootName);
@@ -81,7 +84,7 @@ export class AuthStore {
     return [this.#status()];
   }
 
-  /** Lets everybody do everything. Tokens end. Does nothing when it was done. */
+  /** Disables auth and revokes all tokens, unless it is disabled already. */
   disable(): readonly AuthRecord[] {
     if (!this.#isEnabled) return [];
     this.#isEnabled = false;
@@ -109,7 +112,10 @@ export class AuthStore {
     return this.#changed([{ kind: "user", name, user: undefined }]);
   }
 
-  /** Changes a password, and ends the user's tokens. A user without password stays one. @throws AuthError "auth/user-not-found". */
+  /**
+   * Changes a password and revokes the user's tokens. A user without a password does not get one. @throws AuthError
+   * "auth/user-not-found".
+   */
   changePassword(name: string, passwordHash: string): readonly AuthRecord[] {
     checkType(passwordHash, "passwordHash", "string");
     const user = this.#mustFindUser(name);
@@ -146,7 +152,7 @@ export class AuthStore {
     return this.#changed([this.#setRole({ name, grants: [] })]);
   }
 
-  /** Takes the role from all who have it, too. @throws AuthError "auth/root-protected", "auth/role-not-found". */
+  /** Deletes a role and revokes it from all users. @throws AuthError "auth/root-protected", "auth/role-not-found". */
   deleteRole(name: string): readonly AuthRecord[] {
     if (this.#isEnabled && name === rootName) throw refused("auth/root-protected");
     if (!this.#roles.delete(name)) throw refused("auth/role-not-found");
@@ -156,8 +162,9 @@ export class AuthStore {
   }
 
   /**
-   * Gives a role rights on keys. When the first grant that begins at the same key has the same range, it is replaced; any other is added.
-   * @param keepsInvalid stores an invalid range as older etcd releases do. It gives no rights.
+   * Grants a role access to a key range. The new grant replaces the first one with the same start key if their ranges
+   * are equal. Otherwise it is added.
+   * @param keepsInvalid stores an invalid range, as older etcd releases do. Such a grant permits nothing.
    * @throws AuthError "auth/invalid-range", "auth/role-not-found".
    */
   grantPermission(name: string, grant: Grant, { keepsInvalid = false } = {}): readonly AuthRecord[] {
@@ -178,7 +185,9 @@ export class AuthStore {
     return this.#changed([this.#setRole({ name, grants })]);
   }
 
-  /** Takes back what was granted on exactly this range. @throws AuthError "auth/role-not-found", "auth/permission-not-granted". */
+  /**
+   * Revokes the grants on exactly this range. @throws AuthError "auth/role-not-found", "auth/permission-not-granted".
+   */
   revokePermission(name: string, range: KeyRange): readonly AuthRecord[] {
     checkRange(range);
     const role = this.#mustFindRole(name);
@@ -190,7 +199,7 @@ export class AuthStore {
   // Logging in.
 
   /**
-   * What a password has to be compared with before `login`.
+   * Returns the hash against which the caller must verify the password before `login`.
    * @throws AuthError "auth/not-enabled", "auth/login-failed" when there is no such user, "auth/no-password-user".
    */
   passwordHashOf(name: string): string {
@@ -202,9 +211,9 @@ export class AuthStore {
   }
 
   /**
-   * Gives a token to a user whose password was compared when `login.revision` was current.
-   * @throws AuthError "auth/old-revision" when users have changed since: the password may be another one, compare again; what
-   * `passwordHashOf` throws; what the token provider throws.
+   * Issues a token to a user whose password was verified at `login.revision`.
+   * @throws AuthError "auth/old-revision" if the revision has changed since, so that the password must be verified
+   * again. Also throws the errors of `passwordHashOf` and of the token provider.
    */
   login(login: Login): string {
     checkInteger(login?.revision, "login.revision");
@@ -213,7 +222,7 @@ export class AuthStore {
     return this.#tokens.issue(login);
   }
 
-  /** Every member has to carry out each `login`, also when its client waits at another one. */
+  /** True if every member must apply each `login`, and not only the member that serves the client. */
   get sharesTokens(): boolean {
     return this.#tokens.isShared;
   }
@@ -223,24 +232,31 @@ export class AuthStore {
     return this.#tokens.isVerifyOnly !== true;
   }
 
-  /** Whom a token speaks for. @returns undefined when it is not valid, or this member has not applied `entryOfToken` yet. */
+  /**
+   * Returns the identity of a token, or undefined if the token is invalid or this member has not applied `entryOfToken`
+   * yet.
+   */
   identify(token: string): Identity | undefined {
     return this.#tokens.identify(token, this.#revision);
   }
 
-  /** The entry of the log that brings a token; undefined when the token is of a kind that every member knows by itself. */
+  /**
+   * The index of the log entry that issued a token, or undefined for a token that any member can verify, such as a JWT.
+   */
   entryOfToken(token: string): LogIndex | undefined {
     return this.#tokens.entryOf(token);
   }
 
-  // Questions. `undefined` as identity is somebody without credentials.
+  // Permission checks. An undefined identity is a caller without credentials.
 
   /** Whether these keys may be read, or written. */
   can(identity: Identity | undefined, wanted: "read" | "write", range: KeyRange): boolean {
     return this.authorize(identity, wanted, range).kind === "allowed";
   }
 
-  /** As `can`, with the reason for a refusal. **A refusal is an object too, and so truthy:** test its `kind`, or use `can`. */
+  /**
+   * Like `can`, but with the reason for a denial. **A denial is a truthy object too:** test its `kind`, or use `can`.
+   */
   authorize(identity: Identity | undefined, wanted: "read" | "write", range: KeyRange): Decision {
     if (!this.#isEnabled) return allowed;
     if (identity === undefined) return refusals.noCredentials;
@@ -251,14 +267,14 @@ export class AuthStore {
     return rights.isRoot || rights[wanted].hasRange(range) ? allowed : refusals.denied;
   }
 
-  /** The first key from `key` on for which `authorize` would refuse; undefined when there is none. */
+  /** The first key at or after `key` that `authorize` would deny, or undefined if there is none. */
   firstRefusedKey(identity: Identity | undefined, wanted: "read" | "write", key: Uint8Array): Uint8Array | undefined {
     if (this.authorize(identity, wanted, { kind: "key", key }).kind !== "allowed") return key;
     const rights = this.#isEnabled && identity !== undefined ? this.#rightsOf(identity.user) : undefined;
     return rights === undefined || rights.isRoot ? undefined : rights[wanted].firstKeyOutside(key);
   }
 
-  /** May users, roles and members be changed, and maintenance be done? */
+  /** Checks for the root role, which is needed to change users, roles and members, and for maintenance. */
   authorizeAdmin(identity: Identity | undefined): Decision {
     if (!this.#isEnabled) return allowed;
     if (identity === undefined || identity.user === "") return refusals.noCredentials;
@@ -267,25 +283,25 @@ export class AuthStore {
     return rights.isRoot ? allowed : refusals.denied;
   }
 
-  /** May be done by everybody who has a name. */
+  /** Allows any authenticated user. */
   authorizeAnyUser(identity: Identity | undefined): Decision {
     return this.#isEnabled && (identity === undefined || identity.user === "") ? refusals.noCredentials : allowed;
   }
 
-  /** May the roles of this user be seen? Everybody may see their own. */
+  /** Allows an administrator, or the user itself, to view a user's roles. */
   authorizeUserView(identity: Identity | undefined, name: string): Decision {
     return (identity?.user ?? "") === name ? allowed : this.authorizeAdmin(identity);
   }
 
-  /** May the rights of this role be seen? Those who have it may. */
+  /** Allows an administrator, or a user who has the role, to view a role's permissions. */
   authorizeRoleView(identity: Identity | undefined, name: string): Decision {
     const holds = identity !== undefined && this.#users.get(identity.user)?.roles.includes(name) === true;
     return holds ? allowed : this.authorizeAdmin(identity);
   }
 
-  // Keeping.
+  // Persistence.
 
-  /** Everything there is to keep. */
+  /** The complete state, as records to persist. */
   records(): readonly AuthRecord[] {
     const users = this.userNames().map((name) => ({ kind: "user", name, user: this.#users.get(name) }) as const);
     const roles = this.roleNames().map((name) => ({ kind: "role", name, role: this.#roles.get(name) }) as const);
@@ -293,8 +309,8 @@ export class AuthStore {
   }
 
   /**
-   * Puts what was kept in the place of everything. Ends the tokens of users that have gone or have another password since: the changes that would have
-   * done so were not applied here one by one.
+   * Replaces the whole state with persisted records. It revokes the tokens of users that were deleted or whose password
+   * changed, because this member has not applied those changes individually.
    * @param records from `records` or from the changes, also after a round trip through JSON. A later record replaces an earlier one.
    * @throws TypeError if they are invalid or lack the status record. Nothing has changed then.
    */
@@ -335,7 +351,7 @@ export class AuthStore {
     return rights;
   }
 
-  /** Counts a change that was made. @returns all there is to keep of it. */
+  /** Increments the revision after a change. @returns the records to persist for it. */
   #changed(records: readonly AuthRecord[]): readonly AuthRecord[] {
     this.#revision = (this.#revision + 1) as AuthRevision;
     this.#rights.clear();
@@ -369,7 +385,7 @@ export class AuthStore {
   }
 }
 
-/** The faults that say no more than their code. */
+/** The codes of errors that have no further details. */
 type PlainCode = Exclude<AuthFault["code"], "auth/password-too-long" | "auth/invalid-key">;
 
 function checkRequest(identity: Identity, wanted: "read" | "write", range: KeyRange): void {

@@ -1,13 +1,13 @@
 import type { AuthFault } from "./auth-error.js";
 
-/** Whether somebody may do what is asked. */
+/** The result of a permission check. */
 export type Decision = { readonly kind: "allowed" } | { readonly kind: "refused"; readonly fault: AuthFault };
 
 export const allowed: Decision = { kind: "allowed" };
 
 const refusal = (fault: AuthFault): Decision => ({ kind: "refused", fault });
 
-/** The refusals, made once: a decision is made for each request and costs no memory. */
+/** Preallocated denials, so that the check of each request allocates nothing. */
 export const refusals = {
   noCredentials: refusal({ code: "auth/no-credentials" }),
   oldRevision: refusal({ code: "auth/old-revision" }),

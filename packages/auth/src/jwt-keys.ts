@@ -10,10 +10,10 @@ export const jwtMethods = [
 
 export type JwtMethod = (typeof jwtMethods)[number];
 
-/** The contents of the key files: PEM, or for HS256 and its kin the secret itself as `privateKey`. */
+/** The contents of the key files, in PEM format. For the HMAC methods, `privateKey` is the raw secret. */
 export type JwtKeyFiles = Readonly<{ publicKey?: Uint8Array | undefined; privateKey?: Uint8Array | undefined }>;
 
-/** What tokens are signed with, if they can be, and verified with. */
+/** The parsed keys. `signing` is undefined if only a public key was given. */
 export type JwtKeys = Readonly<{ signing: Buffer | undefined; verifying: Buffer }>;
 
 const keyTypes: Readonly<Record<string, readonly string[]>> = {
@@ -30,7 +30,7 @@ const curves: Readonly<Partial<Record<JwtMethod, string>>> = {
 
 /**
  * Reads the keys for a method. With a public key alone, tokens can be verified and not signed.
- * @throws AuthError "auth/invalid-key" when a key is missing, cannot be read, is of another kind, or both do not belong together.
+ * @throws AuthError "auth/invalid-key" if a key is missing, unreadable or of the wrong type, or the two are not a pair.
  */
 export function readJwtKeys(method: JwtMethod, files: JwtKeyFiles): JwtKeys {
   if (method.startsWith("HS")) return readSecret(files.privateKey);
@@ -51,7 +51,7 @@ function readSecret(secret: Uint8Array | undefined): JwtKeys {
   if (secret === undefined || secret.length === 0)
     throw invalid("the secret is missing or empty: it is read as private key");
   const bytes = Buffer.from(secret);
-  // Whoever has the public key could sign with it, if it were taken for a secret.
+  // If a public key were used as the HMAC secret, anyone who has it could forge tokens.
   if (isPublicKey(bytes)) throw invalid("a public key cannot be the secret");
   createSecretKey(bytes);
   return { signing: bytes, verifying: bytes };

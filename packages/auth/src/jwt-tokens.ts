@@ -9,7 +9,10 @@ export type JwtTokensOptions = Readonly<{
   method: JwtMethod;
   /** How long a token lasts. Default 300_000. */
   ttlMs?: number;
-  /** Verified tokens that are remembered: a signature costs a hundred times what a request may. Default 10_000. */
+  /**
+   * The size of the cache of verified tokens. Verifying a signature costs a hundred times a request's budget. Default
+   * 10_000.
+   */
   rememberedMax?: number;
 }>;
 
@@ -17,8 +20,9 @@ type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; 
 type Verified = Readonly<{ identity: Identity; endsSeconds: number }>;
 
 /**
- * Signed tokens with the claims `username`, `revision` and `exp`. Any member that has the key knows them, also after a restart. They cannot be
- * taken back one by one: each change of users or roles makes all of them old.
+ * JSON Web Tokens with the claims `username`, `revision` and `exp`. Any member with the key can verify them, even after
+ * a restart. They cannot be revoked individually, but each change of users or roles outdates the revision in all of
+ * them.
  */
 export class JwtTokens implements TokenProvider {
   readonly isShared = false;
@@ -39,7 +43,10 @@ export class JwtTokens implements TokenProvider {
     ({ sign: this.#sign, verify: this.#verify } = makeCodec(options.method, keys));
   }
 
-  /** Goes on with other keys. Tokens of the old ones are not valid any more. @throws AuthError "auth/invalid-key", and keeps the old ones. */
+  /**
+   * Switches to new keys, which invalidates the tokens of the old ones. @throws AuthError "auth/invalid-key", and then
+   * keeps the old keys.
+   */
   replaceKeys(keys: JwtKeyFiles): void {
     ({ sign: this.#sign, verify: this.#verify } = makeCodec(this.#options.method, keys));
     this.#verified.clear();
@@ -103,7 +110,10 @@ export class JwtTokens implements TokenProvider {
   }
 }
 
-/** Times are looked at here and not by the library, which would read the system's clock. */
+/**
+ * The library's time checks are disabled because it would read the system clock. `JwtTokens` checks `exp` and `nbf`
+ * itself.
+ */
 function makeCodec(
   method: JwtMethod,
   files: JwtKeyFiles,

@@ -1,6 +1,6 @@
 import { checkBytes, compareBytes, equalBytes, invalidArgument, prefixEnd, toBytes } from "@quorate/common";
 
-/** One key, or all keys from `start` on and before `end` (undefined: to the end of all keys). Byte order. */
+/** One key, or the keys in [start, end) in byte order. An undefined `end` means no upper bound. */
 export type KeyRange =
   | { readonly kind: "key"; readonly key: Uint8Array }
   | { readonly kind: "span"; readonly start: Uint8Array; readonly end: Uint8Array | undefined };
@@ -9,7 +9,7 @@ export type KeyRange =
 export function prefixRange(prefix: string | Uint8Array): KeyRange {
   const start = toBytes(prefix, "prefix");
   const end = prefixEnd(start);
-  // A grant must begin at a key, and the first key is a zero byte.
+  // A grant needs a non-empty start key, and the smallest key is a single zero byte.
   return {
     kind: "span",
     start: start.length === 0 ? Uint8Array.of(0) : start,
@@ -17,7 +17,9 @@ export function prefixRange(prefix: string | Uint8Array): KeyRange {
   };
 }
 
-/** Strings in place of bytes would compare as equal, and so give rights on other keys. */
+/**
+ * Checks the types at run time. Strings in place of bytes would compare as equal, and so permit access to other keys.
+ */
 export function checkRange(range: KeyRange): void {
   if (range?.kind === "key") return checkBytes(range.key, "range.key");
   if (range?.kind !== "span") invalidArgument("range", "a KeyRange, such as the result of prefixRange", range);
@@ -30,7 +32,7 @@ export function startOf(range: KeyRange): Uint8Array {
   return range.kind === "key" ? range.key : range.start;
 }
 
-/** True when both were written alike. The span that holds one key alone is not equal to that key. */
+/** Structural equality. A span that contains only one key does not equal the range of kind "key" for that key. */
 export function equalRanges(a: KeyRange, b: KeyRange): boolean {
   if (a.kind === "key") return b.kind === "key" && equalBytes(a.key, b.key);
   if (b.kind === "key" || !equalBytes(a.start, b.start)) return false;
@@ -38,7 +40,7 @@ export function equalRanges(a: KeyRange, b: KeyRange): boolean {
   return equalBytes(a.end, b.end);
 }
 
-/** True for what a role can be given rights on: it begins at a key, and ends after it. */
+/** True if a role can be granted this range: its start is not empty, and its end is after its start. */
 export function isGrantable(range: KeyRange): boolean {
   if (startOf(range).length === 0) return false;
   return range.kind === "key" || range.end === undefined || compareBytes(range.start, range.end) < 0;

@@ -4,8 +4,8 @@ import { type KeyRange, keyAfter, startOf } from "./key-range.js";
 type Span = { readonly start: Uint8Array; end: Uint8Array | undefined };
 
 /**
- * The keys that some ranges hold together, as spans that neither overlap nor touch. So a range is covered when one span covers it, also if
- * several grants had to be joined for that.
+ * The union of key ranges, stored as sorted spans that neither overlap nor touch. A range is therefore covered exactly
+ * if one span covers it, even when that span was merged from several grants.
  */
 export class KeySet {
   /** Ascending. */
@@ -27,8 +27,8 @@ export class KeySet {
   }
 
   /**
-   * True when every key of the range is in this set. Of a range that ends at or before its start, which holds nothing, both ends have to
-   * lie in one span: etcd asks for that, and refuses others although they would read nothing.
+   * True if every key of the range is in this set. As in etcd, an empty or inverted range counts only if both of its
+   * ends lie in one span, although it contains no keys.
    */
   hasRange(range: KeyRange): boolean {
     if (range.kind === "key") return this.hasKey(range.key);

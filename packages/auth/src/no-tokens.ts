@@ -1,7 +1,7 @@
 import { AuthError } from "./auth-error.js";
 import type { TokenProvider } from "./token-provider.js";
 
-/** Tokens are switched off: nobody can log in with a password, and certificates alone say who somebody is. */
+/** Disables tokens. Password logins fail, so only client certificates identify users. */
 export const noTokens: TokenProvider = {
   isShared: false,
   issue() {

@@ -5,16 +5,16 @@ import { AuthError, type AuthFault } from "./auth-error.js";
 export type PasswordsOptions = Readonly<{
   /** The cost of new hashes, 4 to 31; each step doubles the time. Default 10. */
   cost: number;
-  /** Passwords that are worked on at the same time; each takes a processor for itself. Default 1. */
+  /** The number of concurrent bcrypt operations. Each occupies one CPU. Default 1. */
   atOnceMax: number;
-  /** Passwords that may wait for that. Beyond it logins are refused. Default 10_000. */
+  /** The number of operations that may be queued. Further logins are rejected. Default 10_000. */
   waitingMax: number;
 }>;
 
 const defaults: PasswordsOptions = { cost: 10, atOnceMax: 1, waitingMax: 10_000 };
 const passwordBytesMax = 72;
 
-/** What is wrong with a new password: bcrypt would not look at the end of a long one. */
+/** Rejects a new password that exceeds 72 bytes, because bcrypt would ignore the rest. */
 export function findPasswordFault(password: string): AuthFault | undefined {
   const bytes = Buffer.byteLength(password);
   if (bytes <= passwordBytesMax) return undefined;
@@ -22,20 +22,21 @@ export function findPasswordFault(password: string): AuthFault | undefined {
 }
 
 /**
- * Hashes a password here and now, which takes a tenth of a second, and always to the same text.
- * @param salt 16 bytes that no other password has. They must not be made from the password: they can be read in the hash.
+ * Hashes a password synchronously, which takes about 100 ms. The same password and salt always give the same hash.
+ * @param salt 16 bytes that are unique to this password. They are visible in the hash, so do not derive them from the
+ * password.
  */
 export function hashAtOnce(password: string, salt: Uint8Array): string {
   return hashSync(password, { salt, cost: defaults.cost });
 }
 
 /**
- * Hashes and compares passwords with bcrypt, in threads of the runtime and a few at a time, so that a crowd that logs in at once slows nobody
- * down who works. No password is kept longer than its turn takes.
+ * Hashes and verifies passwords with bcrypt on Node's thread pool. Concurrency is limited, so that a burst of logins
+ * does not slow down other requests. A password is kept only until its operation ends.
  */
 export class Passwords {
   readonly #options: PasswordsOptions;
-  /** By client, the next one first. */
+  /** The queued operations of each client. Clients are served round-robin, in the order of this map. */
   readonly #waiting = new Map<string, (() => void)[]>();
   #waitingCount = 0;
   /** Comparisons under way, by hash and password. */
@@ -58,7 +59,7 @@ export class Passwords {
   }
 
   /**
-   * True when the hash was made of this password. Clients that come back together with the same password are answered by one comparison.
+   * True if the password matches the hash. Concurrent calls with the same password and hash share one comparison.
    * @param client waiting comparisons alternate between clients, so that one with many does not hold up the others.
    * @throws AuthError "auth/too-many-logins", "auth/bcrypt-failed".
    */

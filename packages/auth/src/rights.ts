@@ -2,14 +2,14 @@ import { isGrantable, type KeyRange } from "./key-range.js";
 import { KeySet } from "./key-set.js";
 import { Access, type Role, rootName, type User } from "./records.js";
 
-/** What the roles of one user come to together. */
+/** The union of the permissions of all roles of one user. */
 export class Rights {
-  /** May do everything. */
+  /** True if the user has the root role, which allows everything. */
   readonly isRoot: boolean;
   readonly read: KeySet;
   readonly write: KeySet;
 
-  /** @param findRole a role that is missing, as root may be, gives no rights on keys. */
+  /** @param findRole may return undefined, since the root role need not exist. A missing role adds no key ranges. */
   constructor(user: User, findRole: (name: string) => Role | undefined) {
     const read: KeyRange[] = [];
     const write: KeyRange[] = [];

@@ -3,21 +3,25 @@ import type { AuthRevision, Identity } from "./records.js";
 import type { Login, TokenProvider } from "./token-provider.js";
 
 export type SimpleTokensOptions = Readonly<{
-  /** A token ends when it has not been used for this long. Default 300_000. */
+  /** A token expires when it has not been used for this long. Default 300_000. */
   ttlMs: number;
-  /** Tokens kept at a time. Beyond that, the oldest of the users with the most end early. Read at each login. Default 1_000_000. */
+  /**
+   * Above this number of tokens, the oldest ones of the users with the most tokens are evicted. Read at each login.
+   * Default 1_000_000.
+   */
   tokensMax: number;
 }>;
 
 const defaults: SimpleTokensOptions = { ttlMs: 300_000, tokensMax: 1_000_000 };
 const sweepsPerTtl = 10;
 
-/** The identity is made anew only when the revision has moved on. */
+/** `identity` is reallocated only when the auth revision has changed. */
 type Token = { identity: Identity; endsMs: number };
 
 /**
- * Tokens that are kept in memory by each member that carried out the login, `<nonce>.<log index>`. They last as long as they are used, end
- * with a restart, and always stand for the current revision.
+ * etcd's simple tokens, of the form `<nonce>.<log index>`. Each member that applies the login keeps the token in
+ * memory. Every use extends its lifetime, a restart loses it, and it always identifies the user at the current auth
+ * revision.
  */
 export class SimpleTokens implements TokenProvider {
   readonly isShared = true;
@@ -79,21 +83,23 @@ export class SimpleTokens implements TokenProvider {
     this.#tokens.clear();
   }
 
-  /** Drops what has ended, now and then: a look at all of them for each login would cost too much. */
+  /**
+   * Deletes expired tokens periodically or when the table is full, because a scan at each login would cost too much.
+   */
   #sweep(nowMs: number): void {
     const tokensMax = this.#given?.tokensMax ?? defaults.tokensMax;
     const isFull = this.#tokens.size >= tokensMax;
     if (nowMs < this.#nextSweepMs && !isFull) return;
     this.#nextSweepMs = nowMs + this.#options.ttlMs / sweepsPerTtl;
     for (const [text, token] of this.#tokens) if (nowMs >= token.endsMs) this.#tokens.delete(text);
-    // A hundredth at once, or each further login would sweep the full table.
+    // Evict 1% at once. Otherwise each further login would scan the full table.
     if (isFull) this.#evict(this.#tokens.size + 1 - Math.ceil(0.99 * tokensMax));
   }
 
   #evict(count: number): void {
     const held = new Map<string, number>();
     for (const { identity } of this.#tokens.values()) held.set(identity.user, (held.get(identity.user) ?? 0) + 1);
-    // The highest number of tokens for each user that frees enough.
+    // Find the highest per-user limit that evicts at least `count` tokens.
     let level = 0;
     let sum = 0;
     for (const [place, tokens] of [...held.values()].sort((a, b) => b - a).entries()) {
@@ -115,8 +121,8 @@ const nonceLetters = 16;
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /**
- * The secret part of a simple token: whoever knows it speaks for the user.
- * @param random has to be a source that nobody can predict.
+ * Generates the secret part of a simple token.
+ * @param random must be cryptographically secure.
  */
 export function makeNonce(random: Pick<Random, "integer">): string {
   let nonce = "";

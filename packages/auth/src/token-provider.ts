@@ -1,33 +1,36 @@
 import type { LogIndex } from "@quorate/common";
 import type { AuthRevision, Identity } from "./records.js";
 
-/** A login that was replicated: each member that carries it out makes the same simple token of it. */
+/** A replicated login, from which every member derives the same simple token. */
 export type Login = Readonly<{
   user: string;
   revision: AuthRevision;
   /** Random letters, chosen by the member that compared the password. */
   nonce: string;
-  /** The entry of the log that brought the login. */
+  /** The index of the login's log entry. */
   index: LogIndex;
 }>;
 
-/** Makes tokens and knows whom they speak for. */
+/** Issues tokens and resolves them to identities. */
 export interface TokenProvider {
-  /** True: a member knows a token only when it has issued the same one itself, so each has to carry out every login. */
+  /** True if a member recognizes only tokens that it has issued itself, so that every member must apply each login. */
   readonly isShared: boolean;
   /** True: all tokens come from an outside issuer. */
   readonly isVerifyOnly?: boolean;
   /** @throws AuthError "auth/cannot-sign", "auth/no-tokens". */
   issue(login: Login): string;
-  /** @param current the revision that a token stands for which names none. @returns undefined for a token that is not valid (any more). */
+  /**
+   * @param current the auth revision to assume for a token that contains none. @returns undefined for an invalid or
+   * expired token.
+   */
   identify(token: string, current: AuthRevision): Identity | undefined;
   /**
-   * The entry of the log that brings this token, when it is of a kind that the log brings: a member that has not applied it yet has to wait for it
-   * before it can say that the token is not valid.
+   * The index of the log entry that issued this token, if logins are replicated. A member must apply that entry before
+   * it can reject the token as invalid.
    */
   entryOf(token: string): LogIndex | undefined;
-  /** The password has changed or the user is gone: tokens made for it before end, where that is possible. */
+  /** Revokes a user's tokens, if the provider can. Called when the password changes or the user is deleted. */
   endUser(user: string): void;
-  /** Ends all tokens, where that is possible. */
+  /** Revokes all tokens, if the provider can. */
   endAll(): void;
 }

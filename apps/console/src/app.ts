@@ -10,15 +10,17 @@ import type { Session } from "./member/session.js";
 import { Store } from "./member/store.js";
 import { CurrentWatch } from "./watching/live-watch.js";
 
-/** What outlives a login. It holds nothing that a user has loaded or typed. */
+/** The state that survives a change of user. It holds nothing that a user has loaded or typed. */
 export type Page = Readonly<{
   connection: Connection;
   session: Session;
-  /** Set by the member: nobody is offered a change, whatever his rights. */
+  /**
+   * The member's read-only setting for the console. It hides all actions that change data, regardless of permissions.
+   */
   isReadOnly: Signal<boolean>;
 }>;
 
-/** What all screens share. Each user gets a new one, so nothing in it can reach the next. */
+/** The state that all screens share. Each login gets a new instance, so no data can leak to the next user. */
 export class App {
   readonly connection: Connection;
   readonly session: Session;
@@ -29,7 +31,7 @@ export class App {
   readonly store: Store;
   readonly watch: CurrentWatch;
   readonly drafts = new Drafts(sessionStorage);
-  /** What was done last, for everybody to read or hear. */
+  /** The confirmation of the last action, which is shown briefly and announced to screen readers. */
   readonly notice = signal<string | undefined>(undefined);
 
   constructor({ connection, session, isReadOnly }: Page) {
@@ -43,12 +45,12 @@ export class App {
     this.watch = new CurrentWatch(connection);
   }
 
-  /** Where commands go, and whose they are. */
+  /** The endpoint and user for the equivalent `quoratectl` commands that the screens show. */
   get commandSetting(): CommandSetting {
     return { endpoint: this.connection.origin.value || location.origin, user: this.user };
   }
 
-  /** Removes what would outlast this object. */
+  /** Clears the stored drafts and stops the watch, which would otherwise outlive this object. */
   end(): void {
     this.drafts.clear();
     this.watch.end();

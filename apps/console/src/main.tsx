@@ -17,11 +17,11 @@ let app: App | undefined;
 
 keepFocusIn(root);
 addEventListener("securitypolicyviolation", ({ blockedURI }) => connection.noteBlocked(blockedURI));
-// Everything that was loaded or typed belongs to one user, so the page is built anew for the next.
+// Loaded and typed data belongs to one user, so all state and components are rebuilt when the user changes.
 page.session.user.subscribe(() => {
   render(null, root);
   app?.end();
-  // A link that was opened before the first login is still wanted.
+  // Keep the URL's parameters at the first login, so that a link opened before it still works.
   if (app?.user !== undefined) forgetRouteValues();
   app = new App(page);
   render(

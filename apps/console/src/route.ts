@@ -1,7 +1,9 @@
 import { signal } from "@preact/signals";
 import { type ByteString, fromBase64, toBase64 } from "./bytes/byte-string.js";
 
-/** Where in the console somebody is: a screen, and what it shows. It is in the address, so that it can be kept and sent on. */
+/**
+ * The current screen and its parameters. They are kept in the URL's fragment, so that it can be bookmarked and shared.
+ */
 export type Route = Readonly<{ screen: string; values: URLSearchParams }>;
 
 function readRoute(): Route {
@@ -20,30 +22,30 @@ export function addressOf(screen: string, values: Readonly<Record<string, string
   return `#/${screen}${query === "" ? "" : `?${query}`}`;
 }
 
-/** Opens a screen. Keys and parts of them are any bytes, so they are in its address as base64; what is empty is left out. */
+/** Navigates to a screen. Parameters may hold any bytes, so they are encoded as base64. Empty ones are omitted. */
 export function go(screen: string, values: Readonly<Record<string, ByteString | undefined>> = {}): void {
   const written = Object.entries(values).map(([name, bytes]) => [name, bytes ? toBase64(bytes) : undefined]);
   location.hash = addressOf(screen, Object.fromEntries(written));
 }
 
-/** Stays on the screen, without the key or the search that the address names. */
+/** Removes the parameters, such as a key or a search, from the URL, and stays on the screen. */
 export function forgetRouteValues(): void {
   history.replaceState(null, "", addressOf(route.peek().screen));
   route.value = readRoute();
 }
 
-/** The address of a key. Keys are any bytes, so they are in it as base64. */
+/** The URL of a key's view. Keys may hold any bytes, so they are encoded as base64. */
 export function addressOfKey(key: ByteString): string {
   return addressOf("keys", { key: toBase64(key) });
 }
 
-/** A key, or another value of bytes, that the address names. */
+/** Decodes a base64 parameter of the route. */
 export function bytesInRoute({ values }: Route, name: string): ByteString | undefined {
   const text = values.get(name);
   if (text === null) return undefined;
   try {
     return fromBase64(text);
   } catch {
-    return undefined; // somebody has typed it
+    return undefined; // The URL was edited by hand, and is not base64.
   }
 }

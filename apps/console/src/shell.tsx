@@ -40,7 +40,7 @@ const healthEveryMs = 3000;
 const tokenEveryMs = 60_000;
 const noticeMs = 6000;
 
-/** What is around every screen: where one can go, whether the cluster answers, who one is. */
+/** The layout around every screen: navigation, connection status and login. It also runs the global polls. */
 export function Shell() {
   const app = useApp();
   const { session, connection, health, insight } = app;
@@ -52,7 +52,7 @@ export function Shell() {
   });
   const needsLogin = connection.needsLogin.value;
   usePolled((stop) => session.refresh(stop), {
-    // Reading permissions costs entries in the log, so it is not repeated while nothing happens.
+    // Reading permissions costs Raft log entries, so it is polled only while a login is needed.
     everyMs: needsLogin ? healthEveryMs : undefined,
     againOn: [route.value.screen, health.authRevision.value],
   });
@@ -63,7 +63,7 @@ export function Shell() {
   }, [session]);
   usePolled(() => insight.look());
   useEffect(() => {
-    // An event links to its key, so the watch goes on there.
+    // Events link to their keys, so the watch keeps running on the keys screen.
     if (!["watch", "keys"].includes(route.value.screen)) app.watch.end();
   }, [app, route.value.screen]);
   const offered = screens.filter(({ name }) => !["usage", "requests"].includes(name) || insight.isOffered.value);
@@ -131,7 +131,7 @@ export function Shell() {
   );
 }
 
-/** Says what was done, for a moment. */
+/** Briefly shows the confirmation of the last action. */
 function Notice() {
   const { notice } = useApp();
   useSignalEffect(() => {

@@ -1,12 +1,13 @@
 /**
- * Bytes as a string that has one character for each, from U+0000 to U+00FF. Strings are compared by `<` as etcd compares keys,
- * are keys of a Map, and take a byte each in the engine, which a million keys are glad of.
+ * Bytes stored as a string with one character, U+0000 to U+00FF, for each byte. Unlike a `Uint8Array`, it compares with
+ * `<` in etcd's key order and can be a Map key. It also takes only one byte per character, which matters for a million
+ * keys.
  */
 export type ByteString = string & { readonly __bytes: true };
 
 export const noBytes = "" as ByteString;
 
-/** @throws RangeError for what is no base64. */
+/** @throws if the text is not base64. */
 export function fromBase64(text: string | undefined): ByteString {
   return atob(text ?? "") as ByteString;
 }
@@ -31,14 +32,14 @@ export function fromArray(array: Uint8Array): ByteString {
   return bytes as ByteString;
 }
 
-/** The UTF-8 of a text. */
+/** Encodes text as UTF-8. */
 export function fromText(text: string): ByteString {
   return fromArray(new TextEncoder().encode(text));
 }
 
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The text that the bytes are the UTF-8 of, or undefined when they are no UTF-8. */
+/** Decodes UTF-8. Returns undefined if the bytes are not valid UTF-8. */
 export function toText(bytes: ByteString): string | undefined {
   if (isAscii(bytes)) return bytes;
   try {
@@ -53,7 +54,9 @@ export function isAscii(bytes: string): boolean {
   return /^[\u0000-\u007f]*$/.test(bytes);
 }
 
-/** Spelled "00 ff", in any case, with or without blanks. @returns undefined for anything else. */
+/**
+ * Parses hexadecimal such as "00 ff", in either case and with or without spaces. @returns undefined if it is invalid.
+ */
 export function fromHex(text: string): ByteString | undefined {
   const digits = text.replace(/\s+/g, "");
   if (digits.length % 2 !== 0 || /[^0-9a-f]/i.test(digits)) return undefined;

@@ -1,9 +1,9 @@
 import type { ByteString } from "./byte-string.js";
 
-/** Keys from `from` on and before `to`. */
+/** The half-open key range [from, to). */
 export type KeyRange = Readonly<{ from: ByteString; to: ByteString }>;
 
-/** As the end of a range: there is none. Keys are never empty, so that no key comes before it. */
+/** The range end that means "unbounded", as in etcd. It is unambiguous because no key is smaller. */
 export const openEnd = "\0" as ByteString;
 
 export const allKeys: KeyRange = { from: "\0" as ByteString, to: openEnd };
@@ -30,19 +30,19 @@ export function rangeOfKey(key: ByteString): KeyRange {
   return { from: key, to: nextKey(key) };
 }
 
-/** True when a range that ends at `to` holds nothing from `from` on. */
+/** Whether a range can contain no key. */
 export function isEmptyRange({ from, to }: KeyRange): boolean {
   return to !== openEnd && from >= to;
 }
 
-/** The earlier of two ends. */
+/** The smaller of two range ends, where `openEnd` is the largest. */
 export function earlierEnd(one: ByteString, other: ByteString): ByteString {
   if (one === openEnd) return other;
   if (other === openEnd) return one;
   return one < other ? one : other;
 }
 
-/** The keys that are in both, or undefined when there can be none. */
+/** The intersection of two ranges, or undefined if it is empty. */
 export function overlap(one: KeyRange, other: KeyRange): KeyRange | undefined {
   const [first, second] = one.from > other.from ? [other, one] : [one, other];
   const both = { from: second.from, to: earlierEnd(first.to, second.to) };
@@ -58,7 +58,7 @@ export function contains(outer: KeyRange, inner: KeyRange): boolean {
   );
 }
 
-/** The prefix whose keys a range has, or undefined when it is another kind of range. */
+/** The inverse of `rangeOfPrefix`. Returns undefined if the range is not that of a prefix. */
 export function prefixOfRange({ from, to }: KeyRange): ByteString | undefined {
   if (from === "\0" && to === openEnd) return "" as ByteString;
   return prefixEnd(from) === to ? from : undefined;

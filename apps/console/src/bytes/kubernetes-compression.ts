@@ -12,7 +12,8 @@ export function isCompressed(value: ByteString): boolean {
 }
 
 /**
- * The object in such a value: undefined for an unknown algorithm or a malformed body. The checksum is not verified.
+ * Decompresses such a value, without verifying its checksum. Returns undefined for an unknown algorithm or malformed
+ * data.
  * @see k8s.io/apiserver: pkg/storage/value/compression
  */
 export async function decompress(value: ByteString): Promise<ByteString | undefined> {
@@ -28,7 +29,7 @@ export async function decompress(value: ByteString): Promise<ByteString | undefi
 }
 
 async function inflate(bytes: ByteString, length: number): Promise<ByteString | undefined> {
-  // Small pieces bound the memory that a value with a false length can take.
+  // Feeding small chunks bounds the memory that a value with a false length can take.
   const pieceBytes = 4096;
   let at = 0;
   const pieces = new ReadableStream<BufferSource>({

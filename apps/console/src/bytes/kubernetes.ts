@@ -1,7 +1,7 @@
 import type { ByteString } from "./byte-string.js";
 import { allBytesOf, bytesOf, type Field, numberOf, readFields } from "./protobuf.js";
 
-/** What can be told of an object of Kubernetes without its definition. Every kind has its metadata in the same place. */
+/** The fields of a Kubernetes object that can be decoded without its schema, because all kinds encode them alike. */
 export type KubernetesObject = Readonly<{
   apiVersion: ByteString;
   kind: ByteString;
@@ -11,7 +11,7 @@ export type KubernetesObject = Readonly<{
   createdSeconds: number | undefined;
   labels: readonly (readonly [ByteString, ByteString])[];
   annotations: readonly (readonly [ByteString, ByteString])[];
-  /** Bytes of the object itself. */
+  /** The size of the object in bytes, without its envelope. */
   size: number;
 }>;
 
@@ -19,7 +19,7 @@ const magic = "k8s\0";
 const empty = "" as ByteString;
 
 /**
- * Reads what Kubernetes' API server stores.
+ * Decodes a value in the protobuf format of the Kubernetes API server. Returns undefined for any other value.
  * @see k8s.io/apimachinery: runtime.Unknown around the object, then meta/v1.ObjectMeta as its first field.
  */
 export function readKubernetes(value: ByteString): KubernetesObject | undefined {

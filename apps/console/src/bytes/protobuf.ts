@@ -1,9 +1,9 @@
 import type { ByteString } from "./byte-string.js";
 
-/** One field of a message: what a number means is known to the one who asks. */
+/** A protobuf field, decoded without a schema. The caller interprets the field number. */
 export type Field = Readonly<{ number: number; value: bigint | ByteString }>;
 
-/** Reads the fields of a protobuf message. @returns undefined when the bytes are none. */
+/** Reads the fields of a protobuf message. @returns undefined if the bytes are not a valid message. */
 export function readFields(bytes: ByteString): readonly Field[] | undefined {
   const fields: Field[] = [];
   let at = 0;
@@ -36,7 +36,7 @@ export function readFields(bytes: ByteString): readonly Field[] | undefined {
   return fields;
 }
 
-/** The last value of a field with bytes, as the format has it for fields that are no lists. */
+/** The bytes of a non-repeated field. As protobuf specifies, the last occurrence wins. */
 export function bytesOf(fields: readonly Field[], number: number): ByteString | undefined {
   const value = fields.findLast((field) => field.number === number)?.value;
   return typeof value === "string" ? value : undefined;

@@ -2,13 +2,13 @@ import { isCollection, isScalar, parseDocument, visit } from "yaml";
 import { type ByteString, fromText, toHex, toText } from "./byte-string.js";
 import { readKubernetes } from "./kubernetes.js";
 
-/** How a value can be looked at. */
+/** The formats in which a value can be displayed. */
 export type Form = "text" | "json" | "yaml" | "kubernetes" | "hex";
 
-/** Values beyond this are shown as they are: to lay them out would keep the page busy. */
+/** Longer values are not parsed as JSON, because formatting them would block the page. */
 const laidOutMax = 300_000;
 
-/** The forms that fit a value, the most telling one first. */
+/** The display formats that suit a value, the most informative first. */
 export function formsOf(value: ByteString): readonly Form[] {
   if (readKubernetes(value) !== undefined) return ["kubernetes", "hex", "text"];
   const text = toText(value);
@@ -30,8 +30,8 @@ export function isJson(text: string): boolean {
 const tokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
 /**
- * JSON with a line for each member. It moves white space alone: numbers keep all their digits, and names that are there twice
- * stay.
+ * Pretty-prints JSON by changing only white space. Unlike parsing it, this keeps all digits of numbers and duplicate
+ * names.
  */
 export function layOutJson(text: string): string {
   const all = text.match(tokens) ?? [];
@@ -51,7 +51,7 @@ export function layOutJson(text: string): string {
   return laidOut;
 }
 
-/** JSON as YAML, which reads better. Numbers stay as they were written. */
+/** Converts JSON to YAML, preserving the numbers as they were written. */
 export function jsonToYaml(text: string): string {
   const document = parseDocument(text, { intAsBigInt: true, uniqueKeys: false });
   visit(document, (_, node) => {
@@ -63,7 +63,7 @@ export function jsonToYaml(text: string): string {
 
 const hexColumns = 16;
 
-/** Bytes in rows of sixteen, with what is readable beside them. */
+/** A hex dump with sixteen bytes in each row, followed by their printable characters. */
 export function hexRows(bytes: ByteString): string {
   const rows: string[] = [];
   for (let at = 0; at < bytes.length; at += hexColumns) {
@@ -75,10 +75,13 @@ export function hexRows(bytes: ByteString): string {
   return rows.join("\n");
 }
 
-/** How a value can be edited without changing what is not touched. */
+/** A value as editable text that converts back to the same bytes. */
 export type Editing = Readonly<{ kind: "text"; text: string; lineEnd: "\n" | "\r\n" } | { kind: "hex"; text: string }>;
 
-/** Text fields of browsers know one kind of line end. Values that mix them, and those that are no text, are edited as bytes. */
+/**
+ * Browser text fields normalize line breaks. Binary values, and text with mixed line breaks, are therefore edited as
+ * hex.
+ */
 export function editingOf(value: ByteString): Editing {
   const text = toText(value);
   const hex: Editing = { kind: "hex", text: toHex(value) };

@@ -1,17 +1,19 @@
 import { byteHex, type ByteString, fromText, toText } from "./byte-string.js";
 
-/** A piece of shown bytes. An escape stands for what cannot be seen, or would do something to what is around it. */
+/**
+ * A segment of displayed bytes. An escape replaces characters that are invisible or would affect the surrounding text.
+ */
 export type Piece = Readonly<{ text: string; isEscape: boolean }>;
 
-/** What may stand in the middle of shown text: line breaks and tabs in values, nothing in keys. */
+/** "block" is for values, and preserves line breaks and tabs. "line" is for keys, and escapes them. */
 export type Layout = "line" | "block";
 
 /**
- * Characters that are not shown as they are: controls, and those that turn the direction of writing, join or hide others, or
- * have no shape of their own.
+ * The characters that are escaped: control characters, and those that change the writing direction, join or hide other
+ * characters, or have no glyph.
  */
 const unseen = /[\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0]/u;
-/** In a key, another kind of space could not be told from the usual one, and browsers replace some when they are copied. */
+/** In a key, other Unicode spaces would look like an ordinary one, and browsers replace some when they are copied. */
 const otherSpace = /(?! )\p{Zs}/u;
 const plain = /^[\x20-\x7e]*$/;
 const plainBlock = /^[\t\n\x20-\x7e]*$/;
@@ -19,8 +21,9 @@ const plainBlock = /^[\t\n\x20-\x7e]*$/;
 const escapes = /(\\x[0-9a-fA-F]{2}|\\u\{[0-9a-fA-F]{1,6}\})/;
 
 /**
- * Makes bytes visible, whatever they are: control bytes and bytes that are not UTF-8 as `\xff`, characters without a shape as
- * `\u{202e}`. In a line, a backslash that would begin such an escape is shown as `\x5c`, so `typedBytes` is the inverse.
+ * Converts any bytes to visible text. Control bytes and invalid UTF-8 become `\xff`, and invisible characters become
+ * `\u{202e}`. In the "line" layout, a backslash that would begin such an escape becomes `\x5c`, so that `typedBytes` is
+ * the exact inverse.
  */
 export function visiblePieces(bytes: ByteString, layout: Layout = "line"): readonly Piece[] {
   const isLine = layout === "line";
@@ -47,7 +50,7 @@ export function visiblePieces(bytes: ByteString, layout: Layout = "line"): reado
   return pieces;
 }
 
-/** The same as one text, which is safe to put anywhere: into a terminal, a log, a file. */
+/** Like `visiblePieces`, but returns one string, which is safe to paste into a terminal, a log or a file. */
 export function visibleText(bytes: ByteString, layout: Layout = "line"): string {
   return visiblePieces(bytes, layout)
     .map(({ text }) => text)
@@ -63,7 +66,7 @@ function escapeCharacter(character: string): string {
 const sequences =
   /[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf]{2}|./gs;
 
-/** Characters, and bytes that belong to none as numbers. */
+/** Yields each UTF-8 character as a string, and each invalid byte as a number. */
 export function* charactersOf(bytes: ByteString): Generator<string | number> {
   for (const [sequence] of bytes.matchAll(sequences)) {
     const first = sequence.charCodeAt(0);
@@ -72,7 +75,7 @@ export function* charactersOf(bytes: ByteString): Generator<string | number> {
   }
 }
 
-/** Reads what a person typed for a key, with the escapes that `visibleText` writes. Any other backslash is itself. */
+/** Parses a key that the user typed, with the escapes that `visibleText` writes. Any other backslash is literal. */
 export function typedBytes(text: string): ByteString {
   return text
     .split(escapes)

@@ -1,22 +1,24 @@
+// The console shows the equivalent `quoratectl` command for what it reads and changes. This file builds those commands,
+// and formats them so that they are safe to paste into a shell.
 import { type ByteString, fromText } from "../bytes/byte-string.js";
 import { type KeyRange, nextKey, openEnd, prefixOfRange } from "../bytes/key-range.js";
 import { isWord, quoteGo, quoteWord } from "./quote.js";
 
-/** A command for `quoratectl`. With an endpoint it is for that member and no other. */
+/** A `quoratectl` command. If `endpoint` is set, the command must be sent to that member. */
 export type Command = Readonly<{
   /** The arguments as the program receives them. */
   words: readonly ByteString[];
-  /** What it reads from standard input. */
+  /** The command's standard input. */
   input?: string;
-  /** The command ends with its input, so the terminal has to take over after `input`. */
+  /** Set if the command would exit at the end of its input, so that it must keep reading the terminal after `input`. */
   keepsReading?: boolean;
-  /** `quoratectl` would ask for the password again for each member. */
+  /** Set if the command connects to each member, for each of which `quoratectl` would prompt for the password. */
   visitsMembers?: boolean;
   variables?: Readonly<Record<string, ByteString>>;
   endpoint?: string;
 }>;
 
-/** Where the command goes and whose it is. */
+/** The default endpoint and the user for commands. */
 export type CommandSetting = Readonly<{ endpoint: string; user: string | undefined }>;
 
 const askPassword = "printf 'Password: '; IFS= read -rs ETCDCTL_PASSWORD; echo; export ETCDCTL_PASSWORD";
@@ -39,8 +41,9 @@ export function commandText(command: Command, setting: CommandSetting): string |
   const line = [...assignments, "quoratectl", ...words.map(quoteWord)].join(" ");
   const withInput = keepsReading ? `cat - /dev/tty <<'END' | ${line}` : `${line} <<'END'`;
   const text = input === undefined ? line : `${withInput}\n${input}END`;
-  // The password is asked for, because it has no place in a shell's history. quoratectl would take it from the first line of
-  // its input, or from behind a colon in the name, or ask several times. In those cases a subshell asks, and forgets it.
+  // The password is prompted for, to keep it out of the shell's history. `quoratectl` would instead take it from the
+  // first line of its input or from after a colon in the name, or prompt several times. In those cases a subshell
+  // prompts for it.
   const shellAsks = user !== undefined && (input !== undefined || user.includes(":") || visitsMembers);
   return shellAsks ? `(${askPassword}\n${text}\n)` : text;
 }
@@ -67,7 +70,7 @@ function asLine(call: Call): string {
   return [...leadOf(call), ...call.operands.map(quoteGo)].join(" ");
 }
 
-/** A command whose operands are names that people have chosen. */
+/** A command whose operands are user-chosen names, which may begin with a dash. */
 export function namingCommand(fixed: readonly string[], ...names: readonly string[]): Command {
   return asArguments({ fixed, operands: names.map(fromText) });
 }
@@ -106,7 +109,7 @@ export function countCommand(range: KeyRange): Command {
   return { ...command, words: command.words.toSpliced(1, 0, fromText("--write-out=fields")) };
 }
 
-/** Writes a key whatever it holds. */
+/** An unconditional put. */
 export function putCommand(key: ByteString, value: ByteString): Command {
   return operation({ fixed: ["put"], operands: [key, value] });
 }
@@ -119,7 +122,7 @@ export function watchCommand(prefix: ByteString): Command {
   return { ...plainCommand("watch", "-i"), input: `${asLine(call)}\n`, keepsReading: true };
 }
 
-/** What has to be true of a key for it to be changed: it is as it was read, or it is absent. */
+/** The precondition of a write: the key's expected `modRevision`, or "0" if it must be absent. */
 export type Expected = Readonly<{ modRevision: string }>;
 
 /** Writes a key if nobody else has written it since. */

@@ -1,13 +1,13 @@
 import { byteHex, type ByteString, fromText } from "../bytes/byte-string.js";
 import { charactersOf } from "../bytes/visible-text.js";
 
-/** An equals sign at the begin of a word means something to zsh. */
+/** Words that need no quoting. A leading equals sign is excluded, because zsh expands it. */
 const bare = /^[A-Za-z0-9_@%+:,./-][A-Za-z0-9_@%+=:,./-]*$/;
 const printable = /^[^\p{C}\p{Zl}\p{Zp}]+$/u;
 
 /**
- * Bytes as one word of a shell (bash, zsh, ksh): as they are, in single quotes, or with escapes. A word cannot hold a zero byte;
- * `isWord` tells.
+ * Quotes bytes as one word for bash, zsh or ksh: unquoted, in single quotes, or with escapes. A word cannot contain a
+ * zero byte, so check `isWord` first.
  */
 export function quoteWord(bytes: ByteString): string {
   if (bytes === "") return "''";
@@ -16,7 +16,7 @@ export function quoteWord(bytes: ByteString): string {
   if (characters.every((one) => typeof one === "string" && printable.test(one))) {
     return `'${characters.join("").replaceAll("'", "'\\''")}'`;
   }
-  // An interactive shell may expand an exclamation mark after an escaped quote from its history.
+  // An interactive shell may apply history expansion to an exclamation mark after an escaped quote.
   return `$'${characters.map((one) => (one === "!" ? "\\x21" : escapeIn(one, "'"))).join("")}'`;
 }
 

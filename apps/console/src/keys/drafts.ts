@@ -1,7 +1,10 @@
 import { type Signal, signal } from "@preact/signals";
 import type { ByteString } from "../bytes/byte-string.js";
 
-/** A value that somebody has begun to change: what is in the field, and which revision of the key it began from. */
+/**
+ * An unsaved edit of a value. `text` is the editor's content, and `seen` is the key's `modRevision` when the edit
+ * began.
+ */
 export type Draft = Readonly<{
   key: ByteString;
   kind: "text" | "hex";
@@ -11,10 +14,10 @@ export type Draft = Readonly<{
 }>;
 
 const storageName = "quorate-drafts";
-/** Browsers keep some megabytes for a page. Drafts that find no room there live as long as the page does. */
+/** Browsers limit session storage to a few megabytes. Drafts beyond this total are kept only in memory. */
 const storedMax = 1_000_000;
 
-/** Edits that are not saved. They outlive another screen, a member that goes away, and a reload, but not the login. */
+/** The unsaved edits. They survive navigation, the failure of a member and a reload, but not a change of user. */
 export class Drafts {
   readonly all: Signal<readonly Draft[]>;
   readonly #storage: Pick<Storage, "getItem" | "setItem">;

@@ -1,7 +1,7 @@
 import type { ByteString } from "../bytes/byte-string.js";
 import { type KeyRange, openEnd, prefixEnd } from "../bytes/key-range.js";
 
-/** The first key from `from` on and how many keys there are from there to the end of the range. */
+/** Returns the first key at or after `from`, and the number of keys from there to the end of the range. */
 export type Probe = (from: ByteString) => Promise<{ first: ByteString | undefined; count: number }>;
 
 export type Place = Readonly<{ key: ByteString; rank: number }>;
@@ -9,11 +9,13 @@ export type Place = Readonly<{ key: ByteString; rank: number }>;
 const probesMax = 40;
 
 /**
- * Finds a key near a place in a range, as scrolling into the middle of a million keys needs it. etcd's API has no offsets, but
- * it counts: each probe tells how many keys lie before a key that is guessed from those that are known.
- * @param total number of keys in the range
- * @param slack how many keys before `rank` the answer may lie
- * @param alphabet bytes that are usual in these keys: a guess among ten digits is better than one among 256 bytes
+ * Finds a key at approximately a given position (rank) in a range, for scrolling into the middle of a million keys.
+ * etcd's API has no offsets, but it returns counts. This is an interpolation search: each probe counts the keys before
+ * a guessed key.
+ * @param total the number of keys in the range.
+ * @param slack the number of positions by which the result may precede `rank`.
+ * @param alphabet the bytes that are common in these keys. Guessing among ten digits converges faster than among 256
+ * bytes.
  */
 export async function findByRank(
   probe: Probe,
@@ -27,7 +29,8 @@ export async function findByRank(
 ): Promise<Place> {
   let low: Place = { key: (await probe(range.from)).first ?? range.from, rank: 0 };
   let high: Place = { key: range.to === openEnd ? ("\xff\xff\xff\xff" as ByteString) : range.to, rank: total };
-  // How much of the first key does the wanted one have in common with it? Keys often begin alike for a long way.
+  // Keys often share long prefixes, so first binary-search the length of the prefix that the target shares with the
+  // first key.
   for (let [least, most] = [0, low.key.length]; least < most; ) {
     const length = Math.ceil((least + most) / 2);
     const end = prefixEnd(low.key.slice(0, length) as ByteString);
@@ -35,14 +38,14 @@ export async function findByRank(
     if (end !== openEnd && before <= rank) most = length - 1;
     else {
       least = length;
-      // A bound that still begins like the keys lets the guesses vary in the bytes after that beginning.
+      // An upper bound with the same prefix makes the guesses vary only in the bytes after it.
       const last = `${low.key.slice(0, length)}\xff\xff\xff\xff` as ByteString;
       if (end !== openEnd && last < high.key) high = { key: last, rank: before };
     }
   }
   for (let probes = 0; probes < probesMax && rank - low.rank > slack; probes += 1) {
     const share = (rank - slack / 2 - low.rank) / Math.max(1, high.rank - low.rank);
-    // Every third guess halves what is left, so that unevenly spread keys are found, too.
+    // Every third guess bisects the interval, so that the search also converges for unevenly distributed keys.
     const guess = between(low.key, high.key, probes % 3 === 2 ? 0.5 : share, alphabet);
     if (guess <= low.key || guess >= high.key) break;
     const { first, count } = await probe(guess);
@@ -53,12 +56,12 @@ export async function findByRank(
   return low;
 }
 
-/** Bytes in their order. */
+/** Byte values in ascending order. */
 export type Alphabet = readonly number[];
 
 const everyByte: Alphabet = Array.from({ length: 256 }, (_, byte) => byte);
 
-/** The bytes that some keys are made of, after what all of them begin with. */
+/** The bytes that occur in a sample of keys after their common prefix. */
 export function alphabetOf(keys: readonly ByteString[]): Alphabet {
   const seen = new Set<number>();
   const [first = ""] = keys;
@@ -67,7 +70,7 @@ export function alphabetOf(keys: readonly ByteString[]): Alphabet {
   return seen.size < 2 ? everyByte : [...seen].sort((one, other) => one - other);
 }
 
-/** So many places are looked at after what two keys have in common: more do not fit into a number. */
+/** The number of bytes after the common prefix that are interpolated. More would exceed the precision of a double. */
 const places = 7;
 
 function between(low: ByteString, high: ByteString, share: number, alphabet: Alphabet): ByteString {
@@ -84,7 +87,7 @@ function between(low: ByteString, high: ByteString, share: number, alphabet: Alp
   return text as ByteString;
 }
 
-/** A key as a fraction between zero and one, its bytes being digits. */
+/** Maps a key to a fraction between 0 and 1 by treating its bytes as digits. */
 function positionOf(key: ByteString, start: number, alphabet: Alphabet): number {
   let position = 0;
   let unit = 1;

@@ -2,16 +2,16 @@ import { type ByteString, isAscii } from "../bytes/byte-string.js";
 import { isEmptyRange, type KeyRange, nextKey } from "../bytes/key-range.js";
 import type { ReadKeys } from "./read-listing.js";
 
-/** How far a search is. */
+/** The progress of a search: the matching `keys`, after `seen` of `total` keys have been scanned. */
 export type Found = Readonly<{ keys: readonly ByteString[]; seen: number; total: number; isDone: boolean }>;
 
 const pageKeys = 4000;
-/** Nobody reads more, and a better word finds fewer. */
+/** The search stops at this many matches. The user can narrow it with a longer text. */
 export const foundMax = 1000;
 
 /**
- * Looks for keys that hold a part, wherever it is. etcd has no index for that, so all names in the range go by, page by page.
- * Letters of ASCII match in both cases.
+ * Searches for keys that contain a substring. etcd has no index for that, so all keys of the range are scanned page by
+ * page. The search is case-insensitive if the substring is ASCII.
  */
 export async function* findInKeys(read: ReadKeys, range: KeyRange, part: ByteString): AsyncGenerator<Found> {
   const pattern = new RegExp(part.replace(/[.*+?^${}()|[\]\\/-]/g, "\\$&"), isAscii(part) ? "i" : "");

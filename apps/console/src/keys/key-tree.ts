@@ -3,17 +3,20 @@ import { isEmptyRange, type KeyRange } from "../bytes/key-range.js";
 import { type Alphabet, alphabetOf, findByRank } from "./find-by-rank.js";
 import { folderOf, type Item, type ListingPart, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";
 
-/** A folder whose content is shown: pieces that were read, and gaps between them, in the order of keys. */
+/** The content of an expanded folder, as loaded segments and unloaded gaps in key order. */
 type Listing = { readonly prefix: ByteString; readonly range: KeyRange; pieces: Piece[]; rows: number };
 type Loaded = {
   readonly kind: "loaded";
   readonly range: KeyRange;
   readonly items: readonly Item[];
-  /** What is in the folders that are open, by their places in `items`. */
+  /** The listings of the expanded subfolders, by their index in `items`. */
   readonly open: Map<number, Listing>;
   rows: number;
 };
-/** Keys that were not read, or were and are forgotten. `keys` says how many, where each of them is a row. */
+/**
+ * A range that is not loaded, or was evicted. `keys` is its key count if each key is assumed to be one row, or else
+ * undefined.
+ */
 type Gap = { readonly kind: "gap"; readonly range: KeyRange; readonly keys: number | undefined; readonly rows: number };
 type Piece = Loaded | Gap;
 
@@ -25,13 +28,14 @@ export type Row =
 type Wanted = Readonly<{ listing: Listing; gap: Gap; offset: number }>;
 
 const pageRows = 400;
-/** Rows that are kept. What is far from the screen is forgotten and read again when somebody comes back. */
+/** The maximum number of cached rows. Rows far from the viewport are evicted, and loaded again on demand. */
 const keptRowsMax = 40_000;
 
 /**
- * The tree of keys as rows of which only some are known. A folder of a million keys has a million rows at once, since etcd
- * counts what it does not send; those that come to the screen are read then. Folders inside of folders show how many rows they
- * have only when they were read, so their rest is one row until somebody reaches it.
+ * Presents the keys as a tree of folders, flattened into rows that are loaded lazily. A folder of a million keys has a
+ * million rows immediately, because etcd counts the keys that it does not return. Rows are loaded when they scroll into
+ * view. In a folder with subfolders the row count is unknown until it is read, so its unloaded remainder is one
+ * placeholder row.
  */
 export class KeyTree {
   readonly #read: ReadKeys;
@@ -49,19 +53,19 @@ export class KeyTree {
     return this.#root.rows;
   }
 
-  /** The rows from one on. */
+  /** Returns up to `count` rows, beginning at index `first`. */
   rows(first: number, count: number): readonly Row[] {
     const found: Row[] = [];
     collect(this.#root, { first, end: first + count, level: 1, at: 0 }, found);
     return found;
   }
 
-  /** The place of a key or folder among the rows, or undefined when it is not known. */
+  /** The row index of a key or folder, or undefined if it is not loaded. */
   indexOf(key: ByteString): number | undefined {
     return indexIn(this.#root, key);
   }
 
-  /** Reads the first rows that are on the screen and not known. @returns false when there is nothing to read. */
+  /** Loads a page for the first gap among the given rows. @returns false if there is no gap. */
   async fill(first: number, count: number): Promise<boolean> {
     const wanted = gapIn(this.#root, first, first + count, 0);
     if (wanted === undefined) return false;
@@ -70,7 +74,7 @@ export class KeyTree {
     const { prefix } = listing;
     const range = { from: start.key, to: gap.range.to };
     const part = await readListing(this.#read, { prefix, separator: this.#separator, range, wanted: pageRows });
-    if (!listing.pieces.includes(gap)) return true; // closed or read again meanwhile
+    if (!listing.pieces.includes(gap)) return true; // The listing was collapsed or reloaded meanwhile.
     const keys = part.items.filter(({ kind }) => kind === "key").map(({ key }) => key);
     if (this.#alphabet.length === 256 || offset === 0) this.#alphabet = alphabetOf(keys.slice(0, 100));
     const pieces = [gapOf({ from: gap.range.from, to: start.key }, start.rank), ...piecesOf(part, range)];
@@ -80,7 +84,7 @@ export class KeyTree {
     return true;
   }
 
-  /** Reads again what has been read. Open folders stay open, and rows move only as far as keys have come or gone. */
+  /** Reloads the loaded segments. Folders stay expanded, and rows shift only by the keys that were added or deleted. */
   async reload(): Promise<void> {
     await this.#reload(this.#root);
   }
@@ -89,7 +93,7 @@ export class KeyTree {
     const { prefix, pieces: old } = listing;
     const fresh: Piece[] = old.length === 0 ? emptyListing(prefix, listing.range).pieces : [];
     for (const [at, piece] of old.entries()) {
-      // A new key may lie between two pieces, where nothing was before.
+      // Extend each segment up to the next one, because a new key may lie between them.
       const range = {
         from: at === 0 ? listing.range.from : piece.range.from,
         to: old[at + 1]?.range.from ?? listing.range.to,
@@ -114,7 +118,7 @@ export class KeyTree {
     for (const inner of innerListings(listing)) await this.#reload(inner);
   }
 
-  /** Shows what is in a folder, or no longer. */
+  /** Expands or collapses a folder. */
   toggle(folder: ByteString): void {
     const found = loadedWith(this.#root, folder);
     if (found === undefined) return;
@@ -123,12 +127,12 @@ export class KeyTree {
     recount(this.#root);
   }
 
-  /** Folders that are open, those outside first. */
+  /** The expanded folders, parents before their children. */
   openFolders(): readonly ByteString[] {
     return openIn(this.#root);
   }
 
-  /** Where to begin to read: at the gap's begin, or somewhat before the row that was asked for. */
+  /** Chooses the key at which to start loading: the start of the gap, or a key shortly before the requested row. */
   async #startIn({ listing, gap, offset }: Wanted): Promise<{ key: ByteString; rank: number }> {
     const { keys, range } = gap;
     if (keys === undefined || offset < pageRows / 2) return { key: range.from, rank: 0 };
@@ -140,11 +144,11 @@ export class KeyTree {
     const place = await findByRank(probe, asked);
     const folder = folderOf(place.key, listing.prefix, this.#separator);
     if (folder === undefined || folder <= range.from) return place;
-    // A folder that nobody expected is listed from its first key on.
+    // The key is inside a subfolder, which must be listed from its first key.
     return { key: folder, rank: keys - (await probe(folder)).count };
   }
 
-  /** Turns pieces that are far away into gaps again, as long as more rows are kept than may be. */
+  /** If more than `keptRowsMax` rows are cached, turns the most distant segments back into gaps until half remain. */
   #forget(nearRow: number): void {
     let kept = this.#root.pieces.reduce((sum, piece) => sum + (piece.kind === "loaded" ? piece.items.length : 0), 0);
     if (kept <= keptRowsMax) return;
@@ -175,7 +179,7 @@ function gapOf(range: KeyRange, keys: number | undefined): Gap {
   return { kind: "gap", range, keys, rows: isEmptyRange(range) ? 0 : (keys ?? 1) };
 }
 
-/** What was read at the start of a range, and the gap that is left after it. */
+/** Splits a range into the segment that was loaded at its start and the gap after it. */
 function piecesOf({ items, next, left }: ListingPart, { from, to }: KeyRange): Piece[] {
   const isFlat = items.every(({ kind }) => kind === "key");
   return [

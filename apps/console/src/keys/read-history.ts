@@ -3,18 +3,18 @@ import { Refusal } from "../member/gateway.js";
 import type { WatchAnswer } from "../member/messages.js";
 import { type Entry, entryOf } from "../member/store.js";
 
-/** A value that a key had. `deletedIn`: the revision that deleted the key with this value. */
+/** A past version of a key. `deletedIn` is the revision that deleted this version, if any. */
 export type PastEntry = Entry & Readonly<{ deletedIn?: string }>;
 
 /**
- * Older values of a key, the newest first, and why there are no more of them; undefined when there may be. "created": of the
- * key as it is now; it may have been there before, and deleted.
+ * Older versions of a key, newest first. `end` is the reason why there are no more, or undefined if there may be more.
+ * After "created", the key may still have an earlier generation that was deleted.
  */
 export type Past = Readonly<{ entries: readonly PastEntry[]; end: "created" | "compacted" | undefined }>;
 
 type ReadAt = (key: ByteString, revision: number) => Promise<Entry | undefined>;
 
-/** Reads what a key was before, step by step: just before each change lies the value that it replaced. */
+/** Reads up to `steps` earlier versions of a key, each at the revision before the next version's `modRevision`. */
 export async function readPast(read: ReadAt, entry: Entry, steps: number): Promise<Past> {
   const entries: Entry[] = [];
   let current = entry;
@@ -32,26 +32,27 @@ export async function readPast(read: ReadAt, entry: Entry, steps: number): Promi
   return { entries, end: undefined };
 }
 
-/** So many values from before a deletion are kept while the history is read; the newest ones stay. */
+/** The maximum number of versions to keep from earlier generations of a key. The newest are kept. */
 const earlierMax = 200;
 
 type WatchFrom = (from: number, stop: AbortSignal) => AsyncIterable<WatchAnswer>;
 
 /**
- * Reads what a key was before it was deleted and created again: from the oldest revision that is left up to `created`, the
- * revision in which the present key began. For a key that does not exist, `created` is undefined, and it reads to the present.
- * @param watch the changes of the key from a revision on, with the values that they replaced.
+ * Reads the versions of a key from before it was deleted and recreated, from the oldest available revision up to
+ * `created`, its current create revision. If the key does not exist, `created` is undefined and it reads up to the
+ * present.
+ * @param watch watches the key from a revision, with previous values.
  */
 export async function readBeforeCreation(watch: WatchFrom, created: string | undefined): Promise<readonly PastEntry[]> {
   const end = created === undefined ? Number.POSITIVE_INFINITY : Number(created);
   const entries: PastEntry[] = [];
   const oldest = await readLives(watch, 1, end, entries);
-  // Where the present key began before the oldest revision, a watch would wait for the next change.
+  // Skip the watch if the key was created before the oldest available revision, because it would wait for a new change.
   if (oldest !== undefined && oldest < end) await readLives(watch, oldest, end, entries);
   return entries.reverse();
 }
 
-/** @returns the revision to begin with, when those before it are compacted. */
+/** Appends the versions in [from, end) to `entries`. @returns the compaction revision if `from` has been compacted. */
 async function readLives(
   watch: WatchFrom,
   from: number,
@@ -75,7 +76,7 @@ async function readLives(
           stop.abort();
           break;
         }
-        // What was there at the oldest revision was written before it.
+        // The first event's previous value was written before the watched range, and has no event of its own.
         if (entries.length === 0 && before !== undefined) entries.push(entryOf(before));
         const last = entries.at(-1);
         if (type !== "DELETE") entries.push(entry);
@@ -84,7 +85,7 @@ async function readLives(
       entries.splice(0, entries.length - earlierMax);
     }
   } catch (error) {
-    // A watch never ends by itself: it is ended here, and says so.
+    // Aborting is the only way to end a watch, so that error is expected.
     if (!stop.signal.aborted) throw error;
   }
   return oldest;

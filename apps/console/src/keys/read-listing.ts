@@ -1,18 +1,18 @@
 import type { ByteString } from "../bytes/byte-string.js";
 import { isEmptyRange, type KeyRange, nextKey, overlap, prefixEnd } from "../bytes/key-range.js";
 
-/** What a folder shows: a key, or a folder for all keys that go on after one more separator. */
+/** An entry of a folder: a key, or a subfolder that groups the keys with a common prefix up to the next separator. */
 export type Item = Readonly<{ kind: "key"; key: ByteString } | { kind: "folder"; key: ByteString }>;
 
-/** The first keys of a range and how many it has. */
+/** Reads the first `limit` keys of a range, and the total number of keys in it. */
 export type ReadKeys = (range: KeyRange, limit: number) => Promise<{ keys: readonly ByteString[]; count: number }>;
 
-/** Part of a listing: its items, and what is left after them. */
+/** One page of a folder's listing. */
 export type ListingPart = Readonly<{
   items: readonly Item[];
-  /** Where the rest begins. */
+  /** The key at which the next page begins. */
   next: ByteString;
-  /** Keys in the rest; undefined when nobody has counted them. */
+  /** The number of remaining keys, or undefined if it is unknown. */
   left: number | undefined;
 }>;
 
@@ -20,9 +20,9 @@ const readsMax = 200;
 const fewKeys = 16;
 
 /**
- * Lists what lies directly under a prefix, from some key on. A folder costs one read, however much is in it: the next read
- * begins after it.
- * @param separator empty for none: then every key is an item.
+ * Lists the entries directly under a prefix, within a range. A subfolder costs one read regardless of its size, because
+ * the next read skips past it.
+ * @param separator if it is empty, there are no folders and every key is an item.
  */
 export async function readListing(
   read: ReadKeys,
@@ -46,7 +46,7 @@ export async function readListing(
     if (last === undefined || keys.length >= count) return { items, next: range.to, left: 0 };
     if (folder !== undefined) {
       next = prefixEnd(folder);
-      // Most of what was read lies in few folders: the next read probably finds another large one.
+      // If most keys fell into a few folders, the next read probably hits another large one, so keep it small.
       limit = items.length - before < keys.length / 4 ? fewKeys : wanted;
       continue;
     }
@@ -58,8 +58,8 @@ export async function readListing(
 }
 
 /**
- * The folder that a key is in, seen from a prefix. A separator right at the begin belongs to the name: `/registry/pods/a` is in
- * `/registry/`, not in a folder without a name.
+ * The subfolder of `prefix` that contains a key, if any. A leading separator is part of the name: `/registry/pods/a` is
+ * in `/registry/`, not in a folder with an empty name.
  */
 export function folderOf(key: ByteString, prefix: ByteString, separator: ByteString): ByteString | undefined {
   if (separator === "") return undefined;
@@ -68,7 +68,7 @@ export function folderOf(key: ByteString, prefix: ByteString, separator: ByteStr
   return at < 0 ? undefined : (key.slice(0, at + separator.length) as ByteString);
 }
 
-/** The keys in a folder, as far as they are in a range. */
+/** The key range of a folder, clipped to `within`. */
 export function rangeOfFolder(folder: ByteString, within: KeyRange): KeyRange {
   return overlap({ from: folder, to: prefixEnd(folder) }, within) ?? { from: folder, to: folder };
 }

@@ -1,4 +1,4 @@
-/** Chinese texts by their English ones. */
+/** The Chinese translations, keyed by the English text. */
 export const chinese: Readonly<Record<string, string>> = {
   "(empty)": "（空）",
   "/registry/pods/": "/registry/pods/",

@@ -19,9 +19,9 @@ export function speak(next: Language): void {
 }
 
 /**
- * A text in the language of the page. English is its name and the text itself. `{name}` is replaced by the value of that name,
- * `{name|key|keys}` by the first word for one and the second for any other number.
- * A test compares the tables of other languages with the texts in the sources.
+ * Translates a text into the current language. The English text is also the lookup key. `{name}` is replaced by that
+ * value, and `{name|key|keys}` by the singular or the plural word.
+ * A test checks the translation tables against the texts in the sources.
  */
 export function say(text: string, values: Readonly<Record<string, string | number>> = {}): string {
   const said = language.value === "zh" ? (chinese[text] ?? text) : text;

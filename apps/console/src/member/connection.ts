@@ -16,9 +16,9 @@ import {
 import { byName } from "./member-order.js";
 import type { WireMember } from "./messages.js";
 
-/** A member as the page knows it. */
+/** An entry of the cluster's member list. */
 export type Member = Readonly<{
-  /** A number of 64 bits, in decimal, as the gateway writes it. */
+  /** A 64-bit integer in decimal, as the JSON gateway writes it. */
   id: string;
   name: string;
   peerUrls: readonly string[];
@@ -26,14 +26,14 @@ export type Member = Readonly<{
   isLearner: boolean;
 }>;
 
-/** How things stand between this page and the cluster. */
+/** The state of the console's connection to the cluster. */
 export type Link =
   | Readonly<{ kind: "connected" }>
-  /** The member that was asked so far is gone, and another one has taken its place. Both are origins. */
+  /** The console has failed over to another member. `from` and `to` are HTTP origins. */
   | Readonly<{ kind: "moved"; from: string; to: string }>
   | Readonly<{ kind: "lost"; sinceMs: number }>;
 
-/** Whether a request can be sent once more when nobody knows if it was carried out. */
+/** Whether a request may be retried when its outcome is unknown. */
 export type Repeat = "repeatable" | "once";
 
 export type AskOptions = Readonly<{
@@ -41,39 +41,47 @@ export type AskOptions = Readonly<{
   timeoutMs?: number;
   repeat?: Repeat;
   isPoll?: boolean;
-  /** Another token than that of the login, or null for none. A refusal then says nothing about the login. */
+  /** Overrides the login's token, or sends none if null. An authentication error then does not end the login. */
   token?: string | null;
 }>;
 
+/** The empty origin makes URLs relative, and so stands for the member that served the page. */
 const ownOrigin = "";
 
-/** Which member the page speaks to. When it goes away, the next one that answers takes its place. */
+/**
+ * Sends requests to the current member, and fails over to the next one that responds. Members are identified by HTTP
+ * origin.
+ */
 export class Connection {
   readonly link = signal<Link>({ kind: "connected" });
   readonly origin = signal(ownOrigin);
   readonly members = signal<readonly Member[]>([]);
-  /** The member behind the page's own origin: its URL may have another name than the page's. */
+  /** The ID of the member that served the page. Its advertised URL may differ from the page's origin. */
   readonly home = signal<string | undefined>(undefined);
-  /** Set when a member does not take the token any more. */
+  /** Set when a member rejects the token. */
   readonly needsLogin = signal(false);
   /** Set while the members refuse the browser's client certificate. */
   readonly needsCertificate = signal(false);
-  /** Origins that the page's security policy has refused. It lists the members that were known when the page was loaded. */
+  /**
+   * Origins that the Content Security Policy has blocked. It allows only the members that were known when the page was
+   * loaded.
+   */
   readonly blockedOrigins = signal<ReadonlySet<string>>(new Set());
   readonly token = signal<string | undefined>(undefined);
 
-  /** Where a member is asked, or undefined when it has told no URL. */
+  /** The origin at which a member is reached, or undefined if it advertises no client URL. */
   originOf(member: Member): string | undefined {
     if (member.id === this.home.value) return ownOrigin;
     return member.clientUrls[0]?.replace(/\/+$/, "");
   }
 
   /**
-   * Asks the present member, and the others when it does not answer. What may be done only once is sent to the present one alone.
+   * Sends a request to the current member, and to the others if it does not respond. With `repeat: "once"` there is no
+   * failover.
    * @throws Refusal, NoAnswer, Unanswered, MaybeDone
    */
   async ask<Answer>(path: string, request: unknown, options: AskOptions = {}): Promise<Answer> {
-    // A request stays with the login that has made it, also if it reaches the next member after another login.
+    // Capture the token now, so that a retry uses the original login even if the user has changed meanwhile.
     const token = this.#tokenFor(options);
     let failure: unknown;
     const [present = ownOrigin, ...others] = this.#origins();
@@ -84,7 +92,7 @@ export class Connection {
         this.needsCertificate.value = false;
         return answer;
       } catch (error) {
-        // A member that has restarted refuses the token. That is worth a new login only if the present member is gone.
+        // A restarted member rejects the token. Require a new login for that only if the current member is down.
         if (origin !== present && needsToken(error) && (await probeMember(present)) !== "silent") continue;
         if (!(failure instanceof Refusal)) failure = error;
         if (!isTransient(error) || options.repeat === "once") {
@@ -106,8 +114,8 @@ export class Connection {
   }
 
   /**
-   * Asks one member and no other. A member that has restarted refuses a token that the others still accept, so only what the user
-   * has asked for leads to a new login, and a poll does not.
+   * Sends a request to one member, without failover. A restarted member rejects a token that the others still accept,
+   * so only a request by the user triggers a new login, and a poll does not.
    * @throws Refusal, NoAnswer, MaybeDone
    */
   async askAt<Answer>(origin: string, path: string, request: unknown, options: AskOptions = {}): Promise<Answer> {
@@ -121,8 +129,8 @@ export class Connection {
   }
 
   /**
-   * A stream from the present member. It fails when the page switches to another member, because a frozen one never closes its
-   * connections. The caller then asks again.
+   * Opens a stream to the current member. It is aborted when the console fails over, because a frozen member never
+   * closes its connections. The caller then reopens it.
    */
   async *stream<Answer>(path: string, requests: readonly unknown[], stop: AbortSignal): AsyncGenerator<Answer> {
     const [origin, token] = [this.origin.peek(), this.token.peek()];
@@ -140,7 +148,7 @@ export class Connection {
     }
   }
 
-  /** A member works again, so the page stops saying that it does not. */
+  /** Clears the failover notice once the member that failed works again. */
   noteRecovery(origin: string | undefined): void {
     const link = this.link.value;
     if (link.kind === "moved" && link.from === origin) this.link.value = { kind: "connected" };
@@ -161,7 +169,7 @@ export class Connection {
     }));
   }
 
-  /** What people call the member at an origin. */
+  /** The display name of the member at an origin. */
   nameOf(origin: string): string {
     const member = this.members.value.find((one) => this.originOf(one) === origin);
     return member === undefined || member.name === "" ? origin || location.host : member.name;
@@ -189,11 +197,11 @@ export class Connection {
 
   #noteRefusal(error: unknown, token: string | undefined): void {
     if (refusesCertificate(error)) this.needsCertificate.value = true;
-    // The refusal of an earlier token may arrive after a new login.
+    // The rejection of an old token may arrive after a new login.
     if (needsToken(error) && token === this.token.peek()) this.needsLogin.value = true;
   }
 
-  /** Without a quorum a request waits until it times out, which alone looks like a member that is gone. */
+  /** Probes all members to explain a failure. Without a quorum a request times out, just as if the member were down. */
   async #causeOf(failure: unknown): Promise<unknown> {
     const states = await Promise.all(this.#origins().map(probeMember));
     if (states.includes("leaderless") && !states.includes("responding")) return new Refusal(unavailable, noLeader);

@@ -1,7 +1,7 @@
-/** A member's answer that says no. The text is the member's own, since people look for it. */
+/** An error response from a member. Its message is kept verbatim, so that users can search for it. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
-  /** gRPC's code. */
+  /** The gRPC status code. */
   readonly code: number;
 
   constructor(code: number, message: string) {
@@ -10,17 +10,17 @@ export class Refusal extends Error {
   }
 }
 
-/** No answer came: nothing listens there, the connection broke, or it took too long. */
+/** No response arrived, because the connection failed or the request timed out. */
 export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
 }
 
-/** No member has answered this request, although some of them respond to others. */
+/** No member responded to this request, although some members are reachable. */
 export class Unanswered extends Error {
   override readonly name = "Unanswered";
 }
 
-/** No answer came to something that may be done only once: it may have been done all the same. */
+/** A request that must not be retried got no response, so it may or may not have been applied. */
 export class MaybeDone extends Error {
   override readonly name = "MaybeDone";
 }
@@ -35,14 +35,14 @@ export type CallOptions = Readonly<{
   token?: string | undefined;
   signal?: AbortSignal | undefined;
   timeoutMs?: number;
-  /** The page repeats this request by itself, so the member leaves it out of its recorded requests. */
+  /** Marks a periodic background request, for which the member retains no trace. */
   isPoll?: boolean;
 }>;
 
 /**
- * Calls a method through the JSON gateway of one member. The body goes without a content type of its own: the gateway does not
- * need it, and browsers ask other members for permission before they send one.
- * @param origin of the member, without a slash at its end; empty for the one that served the page.
+ * Calls a method through one member's JSON gateway. No JSON content type is set, because the gateway does not need it
+ * and it would force a CORS preflight for other members.
+ * @param origin the member's origin without a trailing slash, or "" for the member that served the page.
  * @throws Refusal, NoAnswer, or the reason of `signal`.
  */
 export async function callMember<Answer>(
@@ -86,7 +86,7 @@ export function isTransient(error: unknown): boolean {
   );
 }
 
-/** What a member's /health says. It needs neither a token nor a quorum. */
+/** Checks a member's /health, which needs neither a token nor a quorum. */
 export async function probeMember(origin: string): Promise<"leaderless" | "responding" | "silent"> {
   try {
     const response = await fetch(`${origin}/health?exclude=NOSPACE&exclude=CORRUPT`, {
@@ -98,12 +98,12 @@ export async function probeMember(origin: string): Promise<"leaderless" | "respo
   }
 }
 
-/** @param path below `/v3/`, or a whole one, which begins with a slash. */
+/** @param path relative to `/v3/`, or absolute if it begins with a slash. */
 function addressOf(origin: string, path: string): string {
   return path.startsWith("/") ? origin + path : `${origin}/v3/${path}`;
 }
 
-/** Methods refuse in JSON. What comes before them, and paths that are not there, answer with plain text. */
+/** Parses an error response. API methods send JSON, but HTTP access checks and unknown paths send plain text. */
 function refusalIn(status: number, text: string): Refusal {
   try {
     const { code, message, error } = JSON.parse(text) as WireRefusal & { error?: WireRefusal };
@@ -115,7 +115,7 @@ function refusalIn(status: number, text: string): Refusal {
 
 type WireRefusal = Readonly<{ code?: number; message?: string }>;
 
-/** What a failed exchange means. A page that is no JSON comes from something that is no member. */
+/** Classifies the error of a call. A body that is not JSON did not come from a member, and counts as no response. */
 function refusalOf(error: unknown, signal: AbortSignal | undefined): unknown {
   if (error instanceof Refusal) return error;
   if (signal?.aborted === true) return signal.reason;
@@ -123,8 +123,8 @@ function refusalOf(error: unknown, signal: AbortSignal | undefined): unknown {
 }
 
 /**
- * Calls a method that takes some messages and answers with many, one in each line.
- * @throws as `callMember`; the time for the first message is not limited, since a watch may wait for it.
+ * Calls a streaming method. Requests and responses are newline-delimited JSON.
+ * @throws as `callMember`. There is no timeout, because a watch may wait indefinitely.
  */
 export async function* streamMember<Answer>(
   origin: string,

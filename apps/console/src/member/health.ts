@@ -4,36 +4,39 @@ import { needsToken, Refusal } from "./gateway.js";
 import type { StatusAnswer, WireMember } from "./messages.js";
 import { readAuthRevision, readHistogram, readRedundancy, readVersion } from "./metrics-text.js";
 
-/** How a member answered at one moment: in milliseconds, or not at all. */
+/** One latency measurement of a member. `tookMs` is undefined if it did not respond. */
 export type Sample = Readonly<{ atMs: number; tookMs: number | undefined }>;
 
-/** What is known of a member. */
+/** The latest status and metrics of a member. */
 export type MemberHealth = Readonly<{
   member: Member;
   origin: string | undefined;
-  /** Undefined if the member is silent, or has refused the request. */
+  /** Undefined if the member did not respond, or rejected the request. */
   status: StatusAnswer | undefined;
-  /** A refusal is a response too. */
+  /** An error response counts too. */
   isAnswering: boolean;
   refusal: Refusal | undefined;
   samples: readonly Sample[];
   /** Quorate's version. etcd and Quorate 0.1.0 report none. */
   version: string | undefined;
-  /** Undefined without a witness. It comes from the metrics, because only root may ask for a diagnosis. */
+  /**
+   * Whether a two-voter cluster with a witness would survive the loss of either member. Undefined without a witness. It
+   * comes from the metrics, because only root may request a diagnosis.
+   */
   isRedundant: boolean | undefined;
   authRevision: number | undefined;
-  /** Mean time to each other member and back, by their ids, in milliseconds. */
+  /** The mean round-trip time to each peer, by member ID. */
   roundTripsMs: ReadonlyMap<string, number>;
 }>;
 
 const samplesMax = 120;
 const statusTimeoutMs = 2000;
-/** Metrics are long: they are read once in so many turns. */
+/** The metrics are large, so they are fetched only once in this many polls. */
 const turnsPerMetrics = 4;
 
 type Totals = ReadonlyMap<string, Readonly<{ sum: number; count: number }>>;
 
-/** Asks all members how they are, as long as the page is open. */
+/** Polls the status and metrics of all members while the page is open. */
 export class Health {
   readonly members = signal<readonly MemberHealth[]>([]);
   /** Changes when users or roles do. It comes from the metrics, because every request of the Auth service costs a log entry. */
@@ -56,13 +59,13 @@ export class Health {
     try {
       const { members = [] } = await connection.ask<{ members?: readonly WireMember[] }>(
         "cluster/member/list",
-        // Without a leader the list of this member is better than none.
+        // A serializable read works without a leader.
         { linearizable: false },
         options,
       );
       connection.learn(members);
     } finally {
-      // If the list is not available, the members that are known must not keep their last state.
+      // Poll the known members even if the list is unavailable, so that their state does not go stale.
       await this.#lookAtAll(options);
     }
   }
@@ -112,7 +115,7 @@ export class Health {
     };
   }
 
-  /** The mean since the last look; since the start of the member when this is the first. */
+  /** The mean round-trip times since the previous poll or, on the first poll, since the member started. */
   #roundTrips(id: string, text: string): ReadonlyMap<string, number> {
     const totals = readHistogram(text, "etcd_network_peer_round_trip_time_seconds", "To");
     const before = this.#totals.get(id);
@@ -138,7 +141,7 @@ function knowsLeader({ status }: MemberHealth): boolean {
   return (status?.leader ?? "0") !== "0";
 }
 
-/** The member that leads, as most of those say that answer. */
+/** The leader according to the responding member with the highest term. */
 export function leaderOf(members: readonly MemberHealth[]): string | undefined {
   const newest = members
     .filter(knowsLeader)

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import type { Connection } from "./connection.js";
 import { Refusal, unimplemented } from "./gateway.js";
 
-/** One request that a member remembers. Times are in microseconds, as text. */
+/** The summary of a request trace that a member has retained. Times are microseconds, as decimal strings. */
 export type TraceSummary = Readonly<{
   trace_id?: string;
   id: string;
@@ -15,7 +15,7 @@ export type TraceSummary = Readonly<{
   explanation?: string;
 }>;
 
-/** A piece of the work for a request. */
+/** One span of a request trace. */
 export type TraceSpan = Readonly<{
   id: string;
   parent_id?: string;
@@ -49,7 +49,7 @@ export type Finding = Readonly<{
 
 export type Cause = Readonly<{ finding: Finding; symptoms?: readonly Finding[]; reactions?: readonly string[] }>;
 
-/** When a revision was made, and by whom, as far as the members know. */
+/** The time and author that the members have recorded for a revision. */
 export type ChangeNote = Readonly<{
   revision?: string;
   time_us?: string;
@@ -96,7 +96,10 @@ export type BackupState = Readonly<{
   verification_failure?: string;
 }>;
 
-/** What a diagnosis says of one member. Silent members, etcd and Quorate 0.1.0 report no version. */
+/**
+ * One member's state in a diagnosis. `silent` marks one that did not respond. Such members, etcd and Quorate 0.1.0
+ * report no version.
+ */
 export type MemberCondition = Readonly<{
   member_id?: string;
   member_name?: string;
@@ -142,11 +145,11 @@ type Diagnosis = Readonly<{
 }>;
 
 const diagnosisPath = "/quorate/v1/diagnosis";
-/** For a member that its peer could not reach, and that is often down. */
+/** The timeout for querying a member that its peer could not reach. It is short because that member is often down. */
 const secondViewMs = 4000;
 const diagnosisMs = 10_000;
 
-/** What Quorate tells beside etcd's API. Members of another kind do not have it. */
+/** The client of Quorate's diagnostics API, which etcd members do not have. */
 export class Insight {
   readonly isOffered = signal(false);
   readonly #connection: Connection;
@@ -155,7 +158,7 @@ export class Insight {
     this.#connection = connection;
   }
 
-  /** Finds out whether the member has it; who may not use it is told so by the screens. */
+  /** Detects whether the member has this API. A permission error counts as available, and the screens report it. */
   async look(): Promise<void> {
     try {
       await this.#connection.ask("/quorate/v1/traces", { limit: "1", local: true });
@@ -174,7 +177,7 @@ export class Insight {
     return this.#connection.ask("/quorate/v1/trace", { id, exported_names: true }, { signal: stop });
   }
 
-  /** Nothing about revisions of which no member knows, and nothing for users who may not ask. */
+  /** Fetches the time and author of revisions. Unknown revisions are omitted, and a rejected request yields none. */
   async changes(revisions: readonly string[]): Promise<readonly ChangeNote[]> {
     try {
       const answer = await this.#connection.ask<{ changes?: ChangeNote[] }>("/quorate/v1/changes", { revisions });
@@ -185,7 +188,7 @@ export class Insight {
     }
   }
 
-  /** With the hashes of the last comparison. Empty for a member without this service. */
+  /** The migration status, with the result of the last hash comparison. Empty if the member lacks this service. */
   async migration(stop: AbortSignal): Promise<MigrationStatus> {
     try {
       const options = { signal: stop, timeoutMs: diagnosisMs, isPoll: true };
@@ -196,7 +199,10 @@ export class Insight {
     }
   }
 
-  /** If the member misses some of its peers, this asks them too, and has the best-informed member judge all views. */
+  /**
+   * Fetches a diagnosis. Peers that the member cannot reach are queried directly, and the member with the most complete
+   * view then analyzes all reports.
+   */
   async diagnosis(stop: AbortSignal): Promise<Diagnosis> {
     const connection = this.#connection;
     const first = await connection.ask<Diagnosis>(diagnosisPath, {}, { signal: stop, timeoutMs: diagnosisMs });

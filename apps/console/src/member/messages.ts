@@ -1,6 +1,6 @@
 /**
- * etcd's messages as the JSON gateway writes them: numbers of 64 bits are texts, bytes are base64, and what is zero, empty or
- * false is left out.
+ * etcd's messages as the JSON gateway writes them: 64-bit integers are strings, bytes are base64, and fields that are
+ * zero, empty or false are omitted.
  */
 export type Header = Readonly<{ cluster_id?: string; member_id?: string; revision?: string; raft_term?: string }>;
 

@@ -1,4 +1,4 @@
-/** Sums and counts of a histogram in Prometheus' text form, by the value of one label. */
+/** Parses a histogram's sums and counts from Prometheus' text format, grouped by the value of one label. */
 export function readHistogram(
   text: string,
   name: string,
@@ -13,7 +13,10 @@ export function readHistogram(
   return found;
 }
 
-/** Whether either of two voters may fail. Undefined without a witness. */
+/**
+ * Whether the cluster would survive the loss of either of its two voters. Undefined without a witness (an external
+ * tiebreaker).
+ */
 export function readRedundancy(text: string): boolean | undefined {
   const value = /^quorate_witness_redundant\{.*\} (\d)/m.exec(text)?.[1];
   return value === undefined ? undefined : value === "1";

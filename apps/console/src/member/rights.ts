@@ -4,10 +4,13 @@ import type { WirePermission } from "./messages.js";
 
 export type Action = "read" | "write";
 
-/** What a role may do with some keys. */
+/** A role's permission for a key range. */
 export type Permission = Readonly<{ range: KeyRange; reads: boolean; writes: boolean; role: string }>;
 
-/** What somebody may do. Everything: who has the role `root`, and everybody while the cluster has no users. */
+/**
+ * A user's effective permissions. `isRoot` is set for the `root` role, and for everyone while authentication is
+ * disabled.
+ */
 export type Rights = Readonly<{ isRoot: boolean; permissions: readonly Permission[] }>;
 
 export const everything: Rights = { isRoot: true, permissions: [] };
@@ -16,14 +19,14 @@ export const nothing: Rights = { isRoot: false, permissions: [] };
 export function permissionOf(role: string, { permType, key, range_end: end }: WirePermission): Permission {
   const from = fromBase64(key);
   const to = fromBase64(end);
-  // Without an end one key is meant. etcd leaves READ out, as the first of its kinds.
+  // An empty range end means a single key. `permType` is absent for READ, the enum's zero value.
   const range = { from: from === "" ? openEnd : from, to: to === "" ? nextKey(from) : to };
   return { range, reads: permType !== "WRITE", writes: permType === "WRITE" || permType === "READWRITE", role };
 }
 
 /**
- * The permissions that let somebody do something with all keys of a range, or undefined when it is refused. As in etcd, several
- * ranges that touch count as one.
+ * Returns the permissions that together allow an action on a whole range, or undefined if it is denied. As in etcd,
+ * adjacent ranges count as one.
  */
 export function grantsFor(rights: Rights, action: Action, wanted: KeyRange): readonly Permission[] | undefined {
   if (rights.isRoot) return [];
@@ -49,7 +52,7 @@ export function may(rights: Rights, action: Action, wanted: KeyRange): boolean {
   return grantsFor(rights, action, wanted) !== undefined;
 }
 
-/** The ranges that somebody may read, merged where they touch, in the order of keys. */
+/** The ranges that the user may read, in key order and with adjacent ones merged. */
 export function readableRanges({ permissions }: Rights): readonly KeyRange[] {
   const ranges = permissions
     .filter(({ reads }) => reads)
@@ -65,12 +68,12 @@ export function readableRanges({ permissions }: Rights): readonly KeyRange[] {
   return merged;
 }
 
-/** The parts of a range that somebody may read, in the order of keys. */
+/** The parts of a range that the user may read, in key order. */
 export function readableParts(rights: Rights, range: KeyRange): readonly KeyRange[] {
   return rights.isRoot ? [range] : readableRanges(rights).flatMap((one) => overlap(one, range) ?? []);
 }
 
-/** What the keys begin with that a screen shows first: everything, or the first of what somebody may read. */
+/** The prefix that a screen shows by default: the empty one for root, or else that of the first readable range. */
 export function firstPrefix(rights: Rights): ByteString {
   const [first] = rights.isRoot ? [] : readableRanges(rights);
   return first === undefined ? noBytes : (prefixOfRange(first) ?? first.from);

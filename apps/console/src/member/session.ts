@@ -6,10 +6,13 @@ import { everything, nothing, permissionOf, type Rights } from "./rights.js";
 
 const storageName = "quorate-session";
 
-/** Reading permissions needs a quorum, so they are kept too: after a reload, root can still diagnose a cluster without one. */
+/**
+ * The login in session storage. It includes the permissions (`rights`), because reading them needs a quorum, and root
+ * must be able to diagnose a cluster without one after a reload.
+ */
 type Stored = Readonly<{ user: string; token: string; rights?: Rights }>;
 
-/** Who uses the page. The token is kept as long as the tab, the password not at all. */
+/** The logged-in user. The token is kept for the lifetime of the tab, and the password is never stored. */
 export class Session {
   readonly user = signal<string | undefined>(undefined);
   readonly rights = signal<Rights>(everything);
@@ -21,7 +24,7 @@ export class Session {
     if (kept !== null) this.#become(JSON.parse(kept) as Stored);
   }
 
-  /** @throws Refusal when name and password do not fit. */
+  /** @throws Refusal if the name or the password is wrong. */
   async logIn(user: string, password: string): Promise<void> {
     const token = await this.#connection.authenticate(user, password);
     // The user and the permissions change together, so that no screen sees one without the other.
@@ -39,7 +42,10 @@ export class Session {
     });
   }
 
-  /** Each member forgets a token that it has not seen for some minutes; a page that nobody looks at asks for nothing else. */
+  /**
+   * Keeps the token alive on every member. A member expires a token after some idle minutes, and a hidden page does not
+   * poll.
+   */
   async keepToken(): Promise<void> {
     const connection = this.#connection;
     if (this.user.value === undefined) return;
@@ -49,7 +55,7 @@ export class Session {
     );
   }
 
-  /** Follows what others do: changes of the user's permissions, and the end of authentication. */
+  /** Picks up changes by other clients: the user's permissions, and whether authentication was disabled. */
   async refresh(stop?: AbortSignal): Promise<void> {
     const { needsLogin, token: currentToken } = this.#connection;
     const [user, token] = [this.user.value, currentToken.value];
@@ -79,7 +85,8 @@ export class Session {
   async #isAuthEnabled(given: AskOptions): Promise<boolean> {
     const options = { ...given, token: null };
     try {
-      // The status costs an entry in the log. The list costs none, and its refusal already gives the answer.
+      // AuthStatus costs a Raft log entry. An anonymous member list costs none, and is rejected if authentication is
+      // enabled.
       await this.#connection.ask("cluster/member/list", { linearizable: false }, options);
       return (await this.#connection.ask<{ enabled?: boolean }>("auth/status", {}, options)).enabled === true;
     } catch (error) {

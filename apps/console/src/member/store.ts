@@ -6,7 +6,7 @@ import { Refusal } from "./gateway.js";
 import type { RangeAnswer, TxnAnswer, WatchAnswer, WireKey } from "./messages.js";
 import { type Rights, readableParts } from "./rights.js";
 
-/** A key with what is known of it at one revision. */
+/** A key-value pair with its metadata, like etcd's `KeyValue`. */
 export type Entry = Readonly<{
   key: ByteString;
   value: ByteString;
@@ -19,7 +19,7 @@ export type Entry = Readonly<{
 
 export type Keys = Readonly<{ keys: readonly ByteString[]; count: number }>;
 
-/** What came of a change that depends on what a key was: the change is made, or somebody else was faster. */
+/** The result of a compare-and-swap. "overtaken" means that another client modified the key first. */
 export type Change =
   | Readonly<{ kind: "done"; revision: string }>
   | Readonly<{ kind: "overtaken"; current: Entry | undefined }>;
@@ -38,7 +38,10 @@ export function entryOf(wire: WireKey): Entry {
 /** The default of `--max-txn-ops`. */
 const operationsMax = 128;
 
-/** The keys of a cluster. Listings and counts cover the keys that the user may read, since a member refuses any wider range. */
+/**
+ * The key-value API. Listings and counts cover only the keys that the user may read, because a member rejects any wider
+ * range.
+ */
 export class Store {
   readonly #connection: Connection;
   readonly #rights: ReadonlySignal<Rights>;
@@ -48,7 +51,7 @@ export class Store {
     this.#rights = rights;
   }
 
-  /** The first keys of a range without their values, and how many it has in all. */
+  /** Reads the first `limit` keys of a range without values, and the total number of keys. */
   async keys(range: KeyRange, limit: number, options: AskOptions = {}): Promise<Keys> {
     const parts = readableParts(this.#rights.peek(), range);
     const counts = parts.length > 1 ? await this.#count(parts, options) : [];
@@ -66,7 +69,7 @@ export class Store {
     return { keys, count: total };
   }
 
-  /** How many keys each range has. */
+  /** Counts the keys in each range. */
   async counts(ranges: readonly KeyRange[], options: AskOptions = {}): Promise<readonly number[]> {
     const parts = ranges.map((range) => readableParts(this.#rights.peek(), range));
     const counts = await this.#count(parts.flat(), options);
@@ -91,7 +94,7 @@ export class Store {
     return counts;
   }
 
-  /** @param revision of the store at which the key is read; the present one when absent. */
+  /** @param revision the revision to read at. Default: the current one. */
   async read(key: ByteString, revision?: number, options: AskOptions = {}): Promise<Entry | undefined> {
     const request = { key: toBase64(key), ...(revision === undefined ? {} : { revision }) };
     const { kvs = [] } = await this.#connection.ask<RangeAnswer>("kv/range", request, options);
@@ -99,22 +102,22 @@ export class Store {
   }
 
   /**
-   * What has happened to a key from a revision on, with the value before each change. A response without events follows once the
-   * watch has reached the present. It never ends by itself.
+   * Watches a key from a revision, with previous values. A response without events signals that the watch has caught
+   * up. The stream runs until `stop` is aborted.
    */
   watch(key: ByteString, from: number, stop: AbortSignal): AsyncIterable<WatchAnswer> {
     const create = { create_request: { key: toBase64(key), start_revision: from, prev_kv: true } };
     return this.#connection.stream<WatchAnswer>("watch", [create, { progress_request: {} }], stop);
   }
 
-  /** Writes a key whatever it holds. Unlike a comparison, this needs no permission to read it. */
+  /** Writes a key unconditionally. Unlike a compare-and-swap, this needs no read permission. */
   async overwrite(key: ByteString, value: ByteString): Promise<void> {
     await this.#connection.ask("kv/put", { key: toBase64(key), value: toBase64(value) }, { repeat: "once" });
   }
 
   /**
-   * Writes a key if it is as it was read: `seen` is its last revision then, or "0" when it was absent. When the answer to the
-   * first try was lost with its member, the second one finds the key changed by the first, which counts as done.
+   * Writes a key if its `modRevision` is still `seen`, which is "0" for an absent key. If a response is lost, the retry
+   * finds the key changed by the first attempt, so a key that already has the new value counts as success.
    */
   async put(
     { key, value, lease }: { key: ByteString; value: ByteString; lease?: "keep" | "none" },
@@ -126,7 +129,7 @@ export class Store {
     return isOurs ? { kind: "done", revision: change.current?.modRevision ?? "0" } : change;
   }
 
-  /** Deletes a key if it is as it was read. */
+  /** Deletes a key if its `modRevision` is still `seen`. */
   async delete(key: ByteString, seen: string): Promise<Change> {
     const change = await this.#changeIfSame(key, seen, { request_delete_range: { key: toBase64(key) } });
     return change.kind === "overtaken" && change.current === undefined ? { kind: "done", revision: "0" } : change;

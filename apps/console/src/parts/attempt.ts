@@ -1,13 +1,13 @@
 import { useState } from "preact/hooks";
 
-/** Something that somebody has asked for: whether it is under way, and what went wrong with it last. */
+/** The state of an asynchronous user action: whether it is running, and its last error. */
 export type Attempt = Readonly<{
   isBusy: boolean;
   error: unknown;
   attempt: (act: () => Promise<void>) => Promise<void>;
 }>;
 
-/** Does one thing at a time: what is asked for meanwhile is left out, as a second click on a button is. */
+/** Runs one action at a time. Calls while it is busy, such as from a double click, are ignored. */
 export function useAttempt(): Attempt {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();

@@ -4,19 +4,22 @@ import type { ByteString } from "../bytes/byte-string.js";
 import { typedBytes, visibleText } from "../bytes/visible-text.js";
 import { say } from "../language/say.js";
 
-/** A field for bytes, with escapes for those that no keyboard has. It calls back when the text is sent, not while it is typed. */
+/**
+ * A search field for bytes, which accepts escapes such as `\xff`. It calls `onSend` on submit, not while the user
+ * types.
+ */
 export function BytesForm(props: {
   label: string;
   value: ByteString;
   verb: string;
   placeholder?: string;
   onSend: (bytes: ByteString) => void;
-  /** What stands before the field. */
+  /** Rendered before the input field. */
   children?: ComponentChildren;
 }) {
   const { label, value, verb, placeholder, onSend, children } = props;
   const [text, setText] = useState(visibleText(value));
-  // The field follows the address without being replaced, so it keeps the focus.
+  // Update the text in place when the value changes, because remounting the field would lose the focus.
   useLayoutEffect(() => setText(visibleText(value)), [value]);
   const submit = (event: Event): void => {
     event.preventDefault();

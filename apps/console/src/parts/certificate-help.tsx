@@ -1,7 +1,7 @@
 import { say } from "../language/say.js";
 import { ScreenHead } from "./screen-head.js";
 
-/** Stands in for every screen while the members refuse the browser's client certificate. */
+/** Shown instead of any screen while the members reject the browser's client certificate. */
 export function CertificateHelp() {
   return (
     <>

@@ -6,10 +6,10 @@ import { Icon } from "./icon.js";
 
 const shownMs = 1500;
 
-/** A longer command would take the browser long to lay out, and nobody would read it. */
+/** A longer command is not displayed, because it is slow to render. It can still be copied. */
 const shownCharactersMax = 8000;
 
-/** The command that does the same in a terminal, ready to be copied. */
+/** Shows the equivalent `quoratectl` command, with a copy button. */
 export function CommandLine({ command }: { command: Command }) {
   const text = commandText(command, useApp().commandSetting);
   if (text === undefined)
@@ -56,12 +56,12 @@ export function CopyButton({ text, label }: { text: string; label: string }) {
   );
 }
 
-/** Browsers have a clipboard for pages with TLS only; others know the older way. */
+/** The Clipboard API exists only in secure contexts, so other pages fall back to `execCommand`. */
 async function copyText(text: string): Promise<void> {
   if (navigator.clipboard !== undefined) return navigator.clipboard.writeText(text);
   const field = document.createElement("textarea");
   field.value = text;
-  // A dialog that is open keeps the focus inside of itself.
+  // An open modal dialog traps the focus, so the field must be inside it.
   (document.querySelector("dialog[open]") ?? document.body).append(field);
   field.select();
   document.execCommand("copy");

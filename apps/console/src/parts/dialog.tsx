@@ -9,13 +9,13 @@ import { Problem } from "./problem.js";
 
 type DialogProps = Readonly<{
   title: string;
-  /** Absent for a question that has to be answered. */
+  /** Omit it for a dialog that cannot be dismissed. */
   onClose?: () => void;
   children: ComponentChildren;
   isWide?: boolean;
 }>;
 
-/** A question above the page. The browser keeps the focus in it and closes it with Escape. */
+/** A modal dialog. The browser traps the focus in it and closes it on Escape. */
 export function Dialog({ title, onClose, children, isWide = false }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const name = useId();
@@ -29,7 +29,7 @@ export function Dialog({ title, onClose, children, isWide = false }: DialogProps
     event.preventDefault();
     onClose?.();
   };
-  // Browsers close a dialog on a second Escape, whatever the page says.
+  // Browsers close a dialog on a second Escape, even if the page prevents it.
   const closed = (): void => {
     if (element.current?.isConnected !== true) return;
     if (onClose === undefined) element.current.showModal();
@@ -45,19 +45,19 @@ export function Dialog({ title, onClose, children, isWide = false }: DialogProps
 
 type ActionProps = Readonly<{
   title: string;
-  /** Of the button that does it. */
+  /** The label of the confirm button. */
   verb: string;
   isDangerous?: boolean;
   isWide?: boolean;
-  /** Undefined while what was typed is not complete. */
+  /** The equivalent command. Undefined while the input is incomplete, which disables the confirm button. */
   command: Command | undefined;
-  /** @returns what to tell when it is done, or undefined when the dialog goes on. */
+  /** Performs the action. @returns the success message, or undefined to keep the dialog open. */
   act: () => Promise<string | undefined>;
   onClose: () => void;
   children?: ComponentChildren;
 }>;
 
-/** Something that changes the cluster: what it means, the command that does the same, and the button. */
+/** The confirmation dialog for a change to the cluster, with a description and the equivalent command. */
 export function ActionDialog(props: ActionProps) {
   const { title, verb, isDangerous = false, isWide = false, command, act, onClose, children } = props;
   const app = useApp();

@@ -4,11 +4,11 @@ import { formsOf, hexRows, layOutJson } from "../bytes/value-forms.js";
 import { say } from "../language/say.js";
 import { ShownBytes } from "./shown-bytes.js";
 
-/** Values that differ in more lines are not compared: it would keep the page busy, and nobody could read it. */
+/** The diff is abandoned beyond this many edits, because it would block the page and be unreadable. */
 const editsMax = 2000;
 const comparedBytesMax = 400_000;
 
-/** What has changed from one value to another. JSON is laid out first, so that one change is one line. */
+/** Shows the difference between two values. JSON is pretty-printed first, so that each change has its own line. */
 export function DiffView({ before, after }: { before: ByteString; after: ByteString }) {
   if (before === after) return <p class="faint">{say("There is no difference.")}</p>;
   if (before.length + after.length > comparedBytesMax) {
@@ -42,7 +42,7 @@ export function DiffView({ before, after }: { before: ByteString; after: ByteStr
 
 const linesAround = 3;
 
-/** Of a long piece that is the same in both, only what is near a change. */
+/** Shortens a long unchanged section to the context lines next to the changes. */
 function nearChanges(value: string, at: number, pieces: number): string {
   const lines = value.split("\n");
   if (lines.length <= 2 * linesAround + 2) return value;

@@ -1,7 +1,7 @@
 import { say } from "../language/say.js";
 import { MaybeDone, NoAnswer, needsToken, noLeader, permissionDenied, Refusal, Unanswered } from "../member/gateway.js";
 
-/** What went wrong, in words, with what the member said. */
+/** Describes an error to the user, including the member's own message. */
 export function explain(error: unknown): string {
   if (error instanceof NoAnswer) return say("No member is reachable. Your edits are kept while the console retries.");
   if (error instanceof Unanswered) return say("A member is reachable, but none has answered this request.");

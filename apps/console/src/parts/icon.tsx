@@ -1,4 +1,4 @@
-/** Drawn on a grid of 20, with strokes. */
+/** Stroked SVG paths on a 20 by 20 grid. */
 const shapes = {
   cluster:
     "M10 2.8a2 2 0 1 0 0 4 2 2 0 0 0 0-4zM4.5 12.7a2 2 0 1 0 0 4 2 2 0 0 0 0-4zM15.5 12.7a2 2 0 1 0 0 4 2 2 0 0 0 0-4zM9 6.6l-3.5 6.3M11 6.6l3.5 6.3M6.5 14.7h7",
@@ -24,7 +24,7 @@ const shapes = {
 
 export type IconName = keyof typeof shapes;
 
-/** A picture beside a text. Alone it needs a name from what is around it. */
+/** A decorative icon, hidden from screen readers. Without visible text, its parent must have an accessible name. */
 export function Icon({ name, size = 20 }: { name: IconName; size?: number }) {
   return (
     <svg class="icon" viewBox="0 0 20 20" width={size} height={size} aria-hidden="true">

@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import { useApp } from "../app.js";
 import { say, sayDuration } from "../language/say.js";
 
-/** Says when the page has lost its member, and what it does about it. */
+/** Shows a banner after a failover to another member, or while no member responds. */
 export function LinkBanner() {
   const { connection } = useApp();
   const link = connection.link.value;

@@ -5,7 +5,9 @@ import { useAttempt } from "./attempt.js";
 import { Dialog } from "./dialog.js";
 import { Problem } from "./problem.js";
 
-/** Asks who one is. The screen below it is hidden meanwhile, and returns with its edits if the same user logs in again. */
+/**
+ * The login form. The screen behind it is hidden meanwhile, and returns with its edits if the same user logs in again.
+ */
 export function LoginDialog() {
   const { session } = useApp();
   const [name, setName] = useState(session.user.value ?? "");

@@ -7,16 +7,16 @@ const rowsAround = 8;
 type LongListProps = Readonly<{
   count: number;
   rowHeight: number;
-  /** Rows from one on; each has to be as high as `rowHeight`. */
+  /** Renders `count` rows from index `first`. Each must be exactly `rowHeight` high. */
   render: (first: number, count: number) => ComponentChildren;
-  /** Told which rows are on the screen. */
+  /** Called when the range of rendered rows changes. */
   onSeen?: (first: number, count: number) => void;
-  /** This row is brought onto the screen when the number changes. */
+  /** Whenever this index changes, its row is scrolled into view. */
   showRow?: number | undefined;
 }> &
   Omit<HTMLAttributes<HTMLDivElement>, "onScroll" | "ref">;
 
-/** A list of any length, of which only what can be seen is in the page. */
+/** A virtualized list, which renders only the rows in and near the viewport. */
 export function LongList({ count, rowHeight, render, onSeen, showRow, class: name, ...rest }: LongListProps) {
   const element = useRef<HTMLDivElement>(null);
   const [view, setView] = useState(600);

@@ -2,24 +2,27 @@ import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { useApp } from "../app.js";
 import { isTransient } from "../member/gateway.js";
 
-/** A question that is asked once, and that nobody has answered, is asked again after this time. */
+/** The delay before a one-time load is retried after a transient error. */
 const unansweredMs = 3000;
 
 /** The result of the last attempt: a value or an error, never both. Neither is set before the first. */
 export type Polled<T> = Readonly<{ value: T | undefined; error: unknown; askAgain: () => void }>;
 
 type PollOptions = Readonly<{
-  /** Absent to ask until there is an answer, also while the page is hidden: it is there when somebody comes. */
+  /** The polling interval. Without it, the load is retried until a member responds, even while the page is hidden. */
   everyMs?: number | undefined;
-  /** What the question is about. A result is never returned for other values than those it was asked with. */
+  /** The query key. A result is returned only while these values equal those that it was loaded with. */
   about?: readonly unknown[];
-  /** A change of these asks again at once. The last result stays until the next one arrives. */
+  /** A change of these values reloads immediately. The previous result stays until the new one arrives. */
   againOn?: readonly unknown[];
 }>;
 
 type Result<T> = Readonly<{ about: readonly unknown[]; value?: T; error?: unknown }>;
 
-/** Asks now and then again and again, one question at a time, and not while nobody looks at the page. A new login asks again. */
+/**
+ * Loads data now and then periodically, one request at a time. Polling pauses while the page is hidden, and a new login
+ * reloads.
+ */
 export function usePolled<T>(
   ask: (stop: AbortSignal) => Promise<T>,
   { everyMs, about = [], againOn = [] }: PollOptions = {},

@@ -7,7 +7,7 @@ const themes = ["light dark", "light", "dark"] as const;
 const themeStorage = "quorate-theme";
 const theme = signal(localStorage.getItem(themeStorage) ?? themes[0]);
 
-/** Who one is, and how the page looks and speaks. */
+/** Shows the current user, and the theme and language selectors. */
 export function Preferences() {
   const { session, isReadOnly } = useApp();
   useEffect(() => {

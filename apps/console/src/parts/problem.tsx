@@ -1,6 +1,6 @@
 import { explain } from "./explain.js";
 
-/** What went wrong, if anything did. */
+/** Shows an error message, or nothing if `error` is undefined. */
 export function Problem({ error }: { error: unknown }) {
   if (error === undefined) return undefined;
   return (

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 
-/** The name of a screen, and what can be done on all of it. */
+/** The title of a screen, with its action buttons. */
 export function ScreenHead({ title, children }: { title: string; children?: ComponentChildren }) {
   return (
     <header class="screen-head">

@@ -1,9 +1,12 @@
-/** Where a long list is: `top` in its own pixels, `shift` between those and the pixels of the element that scrolls. */
+/**
+ * The scroll position of a virtualized list. `top` is the offset in the full list, and `top - shift` is the element's
+ * `scrollTop`.
+ */
 export type Position = Readonly<{ top: number; shift: number }>;
 
-/** Browsers lose count of pixels beyond some 17 to 33 million, which a million rows exceed. */
+/** Browsers cap an element's height at about 17 to 33 million pixels, which a million rows exceed. */
 const heightMax = 10_000_000;
-/** The shift is put right before it grows beyond this. */
+/** The scrollbar is corrected when it drifts this many pixels from its proportional position. */
 const driftMax = 200_000;
 
 export function shownHeight(height: number): number {
@@ -11,10 +14,10 @@ export function shownHeight(height: number): number {
 }
 
 /**
- * What a list shows after it was scrolled. A list that is higher than a browser can scroll is squeezed: dragging the bar goes
- * through all of it, while small steps move it by as many pixels as were scrolled.
- * @param scrollTop of the element, now.
- * @returns the position; the element's `scrollTop` has to become `top - shift`.
+ * Computes the position after a scroll event. A list taller than `heightMax` is scaled: dragging the scrollbar moves
+ * proportionally through the whole list, whereas small steps move it by exactly the scrolled pixels.
+ * @param scrollTop the element's current `scrollTop`.
+ * @returns the new position. The caller must set the element's `scrollTop` to `top - shift`.
  */
 export function scrolled(
   before: Position,
@@ -32,7 +35,10 @@ export function scrolled(
   return positionAt(top, isFairEnough ? scrollTop : fair, height - view);
 }
 
-/** Where the bar belongs. The first and the last view are not squeezed, so that both ends can be reached step by step. */
+/**
+ * The proportional `scrollTop` for an offset. The first and last viewport are not scaled, so that small steps reach
+ * both ends.
+ */
 function fairScrollTop(top: number, { height, view }: { height: number; view: number }): number {
   const last = shownHeight(height) - view;
   const left = height - view - top;
@@ -46,7 +52,7 @@ function positionAt(top: number, scrollTop: number, topMax: number): Position {
   return { top: rounded, shift: rounded - Math.round(scrollTop) };
 }
 
-/** The position that shows a place of the list. */
+/** The position that scrolls to an offset in the full list. */
 export function scrolledTo(top: number, { height, view }: { height: number; view: number }): Position {
   const reachable = Math.min(Math.max(0, height - view), Math.max(0, top));
   if (shownHeight(height) === height) return { top: reachable, shift: 0 };

@@ -2,7 +2,7 @@ import { type ByteString, noBytes } from "../bytes/byte-string.js";
 import { type Layout, visiblePieces } from "../bytes/visible-text.js";
 import { say } from "../language/say.js";
 
-/** Keys and values as text that can do nothing. What cannot be seen is shown as an escape of its own colour. */
+/** Renders a key or value as inert text. Invisible characters are shown as highlighted escapes. */
 export function ShownBytes({ bytes, layout = "line" }: { bytes: ByteString; layout?: Layout }) {
   if (bytes === noBytes) return <span class="faint">{say("(empty)")}</span>;
   return (

@@ -6,31 +6,34 @@ import { isTransient, Refusal } from "../member/gateway.js";
 import type { RangeAnswer, WatchAnswer } from "../member/messages.js";
 import { type Entry, entryOf } from "../member/store.js";
 
-/** Something that happened to a key, with the beginning of its value. `number` counts the events of this watch. */
+/** A watch event, with a truncated value. `number` is its sequence number in this watch. */
 export type SeenEvent = Readonly<{ number: number; atMs: number; isDelete: boolean; entry: Entry }>;
 
 export type Watching = Readonly<{
   /** The newest first. */
   events: readonly SeenEvent[];
-  /** Events so far, those included that are forgotten. */
+  /** The total number of events, including the discarded ones. */
   count: number;
-  /** Why there are no events at present. */
+  /** The error that currently interrupts the watch, if any. */
   error: unknown;
   /** The next events have been compacted, so the watch cannot go on without a gap. */
   hasEnded: boolean;
   isConnected: boolean;
 }>;
 
-/** So many events are kept; older ones are forgotten. */
+/** Only this many of the newest events are kept. */
 export const eventsMax = 2000;
-/** Of a value in base64, which makes 201 bytes. Whole values could take gigabytes. */
+/** Values are truncated to this many base64 characters (201 bytes), because complete ones could take gigabytes. */
 const previewCharacters = 268;
 const shownEveryMs = 200;
 const againAfterMs = 1000;
 const probeEveryMs = 3000;
 const outOfRange = 11;
 
-/** The one watch of a login. It outlives its screen, so that its events are still there after a look at one of their keys. */
+/**
+ * Holds the single watch of a login. The watch outlives its screen, so that its events remain after a visit to one of
+ * their keys.
+ */
 export class CurrentWatch {
   readonly #connection: Connection;
   #watch: LiveWatch | undefined;
@@ -39,7 +42,7 @@ export class CurrentWatch {
     this.#connection = connection;
   }
 
-  /** The running watch if it has this prefix, and else a new one. */
+  /** Returns the running watch if it has this prefix, or else replaces it with a new one. */
   of(prefix: ByteString): LiveWatch {
     if (this.#watch?.prefix === prefix) return this.#watch;
     this.end();
@@ -54,12 +57,12 @@ export class CurrentWatch {
 }
 
 /**
- * Follows the keys with a prefix. When the member goes away or refuses the token, the watch continues after its last event as
- * soon as it can, so that none is missed. The page is told at most some times a second, however much happens.
+ * Watches the keys with a prefix. After a member failure or a rejected token it resumes after its last event, so that
+ * none is missed. Updates of `state` for new events are throttled to a few per second.
  */
 class LiveWatch {
   readonly state = signal<Watching>({ events: [], count: 0, error: undefined, hasEnded: false, isConnected: false });
-  /** What is shown during a pause. */
+  /** The frozen state that is displayed while the user has paused the watch. */
   readonly paused = signal<Watching | undefined>(undefined);
   readonly prefix: ByteString;
   readonly #connection: Connection;
@@ -89,7 +92,7 @@ class LiveWatch {
       const stop = AbortSignal.any([ended, attempt.signal]);
       try {
         await this.#probe(stop);
-        // A broken stream is no error yet: the next probe finds another member, or says why there is none.
+        // A broken stream is not reported. The next probe either fails over or yields the error to show.
         const followed = this.#follow(stop).catch((error: unknown) => {
           if (!isTransient(error)) throw error;
         });
@@ -104,8 +107,8 @@ class LiveWatch {
   }
 
   /**
-   * A watch at a member that is frozen or cut off from the quorum is merely silent. A linearizable read fails there, which makes
-   * the page switch to another member.
+   * A watch on a frozen or partitioned member gets no events and no error. A linearizable read does fail there, which
+   * makes the connection fail over to another member.
    */
   async #probe(stop: AbortSignal): Promise<void> {
     const request = { key: toBase64(this.#range.from), count_only: true };

@@ -36,7 +36,7 @@ To trace a request of your own: put --trace <key> <value>`,
     const [id] = args;
     const session = await context.connect();
     if (id !== undefined) {
-      // Only the simple format uses the exported span names. Machine-readable formats keep the old ones for
+      // Machine-readable formats keep the span names of a verbose trace, for compatibility with earlier releases.
       // compatibility.
       const exportedNames = context.globals["write-out"] === "simple";
       const answer = await findTrace(session, { id, exportedNames }, timeoutMs);

@@ -11,7 +11,7 @@ import { ActionDialog } from "../../parts/dialog.js";
 import type { Role, User } from "./read-access.js";
 import { PermissionText } from "./permission-text.js";
 
-/** Something that changes who may do what. */
+/** A change to users, roles or permissions. */
 export type AccessAction =
   | Readonly<{ kind: "enable" }>
   | Readonly<{ kind: "add-user" }>

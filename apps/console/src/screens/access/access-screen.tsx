@@ -12,7 +12,7 @@ import { MayQuestion } from "./may-question.js";
 import { PermissionText } from "./permission-text.js";
 import { type Role, readAccess, type User } from "./read-access.js";
 
-/** Users, roles, what they may, and whether one of them may do something to a key. */
+/** Lists and edits users, roles and permissions, and checks a user's access to a key. */
 export function AccessScreen() {
   const { connection, session, health, isReadOnly } = useApp();
   const [asked, setAsked] = useState<AccessAction>();

@@ -6,7 +6,7 @@ import { type Action, grantsFor, type Rights } from "../../member/rights.js";
 import type { Role, User } from "./read-access.js";
 import { PermissionText } from "./permission-text.js";
 
-/** "May this user do this to this key?", answered from the roles, with the permission that decides. */
+/** A form that checks whether a user may read or write a key or prefix, and shows the permissions that allow it. */
 export function MayQuestion({ users, roles }: { users: readonly User[]; roles: readonly Role[] }) {
   const [name, setName] = useState("");
   const [action, setAction] = useState<Action>("read");

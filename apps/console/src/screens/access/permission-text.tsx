@@ -4,7 +4,7 @@ import { say } from "../../language/say.js";
 import type { Permission } from "../../member/rights.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
 
-/** What a role may do with which keys, in words. */
+/** Describes a permission's type and key range. */
 export function PermissionText({ permission: { reads, writes, range } }: { permission: Permission }) {
   return (
     <span>

@@ -2,7 +2,7 @@ import { permissionDenied, Refusal } from "../../member/gateway.js";
 import type { WirePermission } from "../../member/messages.js";
 import { type Permission, permissionOf } from "../../member/rights.js";
 
-/** A user with the names of his roles. */
+/** A user and the names of its roles. */
 export type User = Readonly<{ name: string; roles: readonly string[] }>;
 export type Role = Readonly<{ name: string; permissions: readonly Permission[] }>;
 
@@ -10,14 +10,14 @@ export type Access = Readonly<{
   isOn: boolean;
   users: readonly User[];
   roles: readonly Role[];
-  /** False for somebody who may see himself only. */
+  /** False if the current user may not list the other users. */
   isWhole: boolean;
 }>;
 
 type Ask = <Answer>(path: string, request: unknown) => Promise<Answer>;
 type RoleAnswer = { perm?: readonly WirePermission[] };
 
-/** Reads all users and roles, or those of the one who asks when he may not see the others. */
+/** Reads all users and roles or, without permission for that, only the current user and its roles. */
 export async function readAccess(ask: Ask, self: string | undefined): Promise<Access> {
   const { enabled: isOn = false } = await ask<{ enabled?: boolean }>("auth/status", {}).catch(ifDenied);
   const rolesNamed = (names: readonly string[]): Promise<Role[]> =>
@@ -42,7 +42,9 @@ export async function readAccess(ask: Ask, self: string | undefined): Promise<Ac
   }
 }
 
-/** Older members tell only root whether authentication is enabled, and refuse others only if it is. */
+/**
+ * Older members allow AuthStatus only for root. They deny it only if authentication is enabled, which gives the result.
+ */
 function ifDenied(error: unknown): { enabled: true } {
   if (error instanceof Refusal && error.code === permissionDenied) return { enabled: true };
   throw error;

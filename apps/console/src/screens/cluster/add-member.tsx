@@ -11,7 +11,7 @@ import { majorityOf, quorumOf } from "./quorum.js";
 
 type Added = Readonly<{ member: WireMember; members: readonly WireMember[] }>;
 
-/** Adds a member, then says how its process is started. */
+/** Adds a member, then shows the command that starts it. */
 export function AddMember({ onClose }: { onClose: () => void }) {
   const { connection, health } = useApp();
   const [name, setName] = useState("");

@@ -7,7 +7,7 @@ import { usePolled } from "../../parts/polled.js";
 
 type Alarm = Readonly<{ memberID?: string; alarm?: string }>;
 
-/** Alarms that are raised, what each means, and how it is ended. */
+/** Lists the active alarms, each with an explanation and a button to disarm it. */
 export function AlarmList({ mayChange }: { mayChange: boolean }) {
   const { connection, health } = useApp();
   // Listing the alarms costs a log entry, so it happens only when the errors in the members' status change.

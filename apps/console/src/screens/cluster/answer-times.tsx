@@ -5,7 +5,7 @@ const places = 120;
 const height = 34;
 const slowMs = 1000;
 
-/** How fast a member has answered since the page was opened: a bar for each time it was asked, full and red for none. */
+/** A bar chart of a member's latency in the recent polls. A poll without a response is a full red bar. */
 export function AnswerTimes({ samples }: { samples: readonly Sample[] }) {
   const last = samples.at(-1)?.tookMs;
   const failures = samples.filter(({ tookMs }) => tookMs === undefined).length;

@@ -3,7 +3,7 @@ import { say, sayBytes, sayTime } from "../../language/say.js";
 import type { BackupState, MemberCondition } from "../../member/insight.js";
 import { CommandLine } from "../../parts/command-line.js";
 
-/** Continuous backup: what can be restored, how far the archive lags, and what fails. */
+/** Shows the continuous backup's restorable range, lag and errors. A base snapshot is a full copy of the database. */
 export function BackupPanel({ members }: { members: readonly MemberCondition[] }) {
   if (members.every(({ backup }) => backup === undefined)) return undefined;
   const uploaders = members.filter(({ backup }) => backup?.uploader === true);
@@ -39,7 +39,7 @@ function Facts({ name, backup }: { name: string; backup: BackupState }) {
   const [lag, limit] = [Number(backup.lag_us ?? 0) / 1e6, Number(backup.max_lag_us ?? 0) / 1e6];
   const { gap_after_revision: after, gap_before_revision: before } = backup;
   const newest = pointOf(backup.archived_revision, backup.archived_time_us);
-  // This has the time of its base snapshot, which is later than that of the same revision's change.
+  // The oldest point has the time of its base snapshot, which is later than the time at which its revision was written.
   const oldest = pointOf(backup.oldest_revision, backup.oldest_time_us);
   return (
     <dl>

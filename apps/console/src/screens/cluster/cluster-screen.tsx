@@ -26,10 +26,10 @@ import { WitnessPanel } from "./witness-panel.js";
 type Asked = Readonly<{ action: MemberAction; health: MemberHealth }>;
 
 const diagnosisEveryMs = 15_000;
-/** While the diagnosis misses a member, so that the warning goes soon after the member has returned. */
+/** The shorter interval while a member is unresponsive, so that the warning clears soon after it returns. */
 const silenceEveryMs = 4000;
 
-/** Who is in the cluster, how each member is, and what can be done about it. */
+/** Shows the members with their health and the cluster's diagnosis, and offers the administrative actions. */
 export function ClusterScreen() {
   const { health, insight, isReadOnly, session } = useApp();
   const members = health.members.value;
@@ -118,7 +118,7 @@ type VerdictProps = Readonly<{ members: readonly MemberHealth[]; hasProblem: boo
 function Verdict({ members, hasProblem, risk }: VerdictProps) {
   const { voters, answering, majority, leader, hasStatus, hasWitness, spare } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";
-  // A leader steps down without a quorum, so it shows that there is one, however few members this browser reaches.
+  // A leader steps down without a quorum, so having one proves a quorum, however few members this browser reaches.
   const isWorking = leader !== undefined;
   const state = !isWorking
     ? hasStatus

@@ -4,7 +4,7 @@ import type { Cause } from "../../member/insight.js";
 import { CommandLine } from "../../parts/command-line.js";
 import { addressOf } from "../../route.js";
 
-/** The causes of what is wrong in the cluster, the worst first, in the member's own sentences. */
+/** Shows the root causes that the diagnosis has found, most severe first. The member supplies the texts. */
 export function Diagnosis({ causes }: { causes: readonly Cause[] }) {
   if (causes.length === 0) return undefined;
   return (
@@ -41,7 +41,7 @@ function CauseCard({ finding: { severity, sentence, advice = "" }, symptoms = []
   );
 }
 
-/** A text in which the ids of traces lead to their waterfalls. */
+/** Renders text with each trace ID as a link to its trace. */
 function WithTraces({ text }: { text: string }) {
   return text.split(/\b([0-9a-f]{32})\b/).map((part, at) =>
     at % 2 === 0 ? (

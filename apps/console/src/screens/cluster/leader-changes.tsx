@@ -4,7 +4,7 @@ import { nameOf } from "./link-map.js";
 
 type Props = Readonly<{ changes: readonly LeaderChange[]; members: readonly MemberCondition[] }>;
 
-/** The leader changes that the running members remember, newest first. */
+/** The recent leader changes that the running members have recorded, newest first. */
 export function LeaderChanges({ changes, members }: Props) {
   if (changes.length === 0) return undefined;
   return (

@@ -10,7 +10,7 @@ type Props = Readonly<{
 const radius = 100;
 const nameLengthMax = 18;
 
-/** The members on a circle with the links between them, and the same as a table. */
+/** Shows the network links between members, as a circular diagram and as a table. */
 export function LinkMap({ links, members, leader }: Props) {
   const name = (id: string | undefined): string => nameOf(id, members);
   const sorted = members.toSorted((a, b) => name(a.member_id).localeCompare(name(b.member_id)));

@@ -7,14 +7,14 @@ import { majorityOf, quorumOf } from "./quorum.js";
 
 export type MemberAction = "lead" | "promote" | "remove" | "defragment";
 
-/** As members and commands write it. */
+/** Formats a decimal member ID in hexadecimal, as logs and `quoratectl` show it. */
 export function hexId(id: string): string {
   return BigInt(id).toString(16);
 }
 
 const longMs = 60_000;
 
-/** Asks before something is done to a member, and says what follows from it. */
+/** The confirmation dialog for an action on a member, which explains its consequences. */
 export function MemberActionDialog(props: { action: MemberAction; health: MemberHealth; onClose: () => void }) {
   const { action, health, onClose } = props;
   const { connection, health: all } = useApp();

@@ -4,7 +4,7 @@ import { percentOf } from "./percent.js";
 
 export type Figures = Readonly<Record<"lag" | "size" | "inUse" | "quota" | "position", string>>;
 
-/** The figures on a member's card. A member that is silent or refuses the token has none. */
+/** The statistics on a member's card. Undefined if the member did not respond or rejected the token. */
 export function figuresOf({ status }: MemberHealth, members: readonly MemberHealth[]): Figures | undefined {
   if (status === undefined) return undefined;
   const newest = Math.max(...members.map((one) => Number(one.status?.raftIndex ?? 0)));

@@ -8,7 +8,7 @@ import { usePolled } from "../../parts/polled.js";
 
 const askEveryMs = 5000;
 
-/** Who runs what during a migration from etcd, whether the hashes agree, and the next step. */
+/** During a migration from etcd, shows which server each member runs, whether their hashes agree, and the next step. */
 export function Migration() {
   const { insight } = useApp();
   const { value: status } = usePolled((stop) => insight.migration(stop), { everyMs: askEveryMs });

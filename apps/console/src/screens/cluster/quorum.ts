@@ -1,15 +1,18 @@
 import { leaderOf, type MemberHealth } from "../../member/health.js";
 
-/** How a cluster stands, in the numbers that decide whether it can work. */
+/** The cluster's quorum state, as seen from this browser. */
 export type Quorum = Readonly<{
   voters: number;
   answering: number;
-  /** So many have to work together for anything to be written. */
+  /** The number of voters that form a quorum. */
   majority: number;
   leader: string | undefined;
   /** Whether any member has reported its status. If none has, nothing is known about the leader. */
   hasStatus: boolean;
-  /** With a witness, one of two voters can be a quorum. */
+  /**
+   * Whether the cluster has a witness: external storage that acts as a tiebreaker, so that one of two voters can
+   * continue alone.
+   */
   hasWitness: boolean;
   /** Further failures that the cluster tolerates; negative if this browser reaches no quorum. */
   spare: number;

@@ -3,7 +3,7 @@ import type { MemberHealth } from "../../member/health.js";
 
 const slowMs = 10;
 
-/** How long a message takes from each member to each other and back, as the members measure it. */
+/** A matrix of the round-trip times between members, as the members measure them. */
 export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
   if (members.every(({ roundTripsMs }) => roundTripsMs.size === 0)) return undefined;
   const slowest = Math.max(...members.flatMap(({ roundTripsMs }) => [...roundTripsMs.values()]));

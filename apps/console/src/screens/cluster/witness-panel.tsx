@@ -3,7 +3,10 @@ import { say } from "../../language/say.js";
 import type { MemberCondition } from "../../member/insight.js";
 import { CommandLine } from "../../parts/command-line.js";
 
-/** The witness of two voters, and what each could do with it. The diagnosis explains what is wrong. */
+/**
+ * Shows whether each of two voters could continue alone. The witness is the bucket or shared directory that decides
+ * which one may.
+ */
 export function WitnessPanel({ members }: { members: readonly MemberCondition[] }) {
   const url = members.find(({ witness }) => witness !== undefined)?.witness?.url;
   if (url === undefined) return undefined;

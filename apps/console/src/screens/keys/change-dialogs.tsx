@@ -1,4 +1,5 @@
-// Each dialog gets the key as it was when the dialog was opened. A later poll must not replace what the user has decided on.
+// Each dialog gets the key as it was when the dialog was opened, so that a later poll cannot change what the user
+// confirms.
 import { useMemo } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { noBytes } from "../../bytes/byte-string.js";
@@ -47,7 +48,7 @@ export function DeleteDialog({ entry, onClose, onDone }: { entry: Entry } & Call
   );
 }
 
-/** An old value to write, and the key that it replaces, which is undefined if the key is deleted. */
+/** The old version to restore, and the current version that it replaces, which is undefined if the key is deleted. */
 export type Restoring = Readonly<{ old: Entry; current: Entry | undefined }>;
 
 export function RestoreDialog({ old, current, onClose, onDone }: Restoring & Callbacks) {

@@ -20,7 +20,7 @@ type FoundKeysProps = Readonly<{
 
 const rowHeight = 32;
 
-/** Keys that hold a text somewhere, as they are found. */
+/** Lists the keys that contain a substring, updating as the search proceeds. */
 export function FoundKeys({ range, part, againOn, chosen, choose }: FoundKeysProps) {
   const { store } = useApp();
   const [progress, setProgress] = useState<Found>({ keys: [], seen: 0, total: 0, isDone: false });
@@ -34,7 +34,7 @@ export function FoundKeys({ range, part, againOn, chosen, choose }: FoundKeysPro
     { againOn },
   );
   if (error !== undefined) return <Problem error={error} />;
-  // A repeated search leaves the last result in place, and so the scroll position, until it is complete.
+  // During a repeated search the previous result stays, which preserves the scroll position.
   const { keys, seen, total, isDone } = value ?? progress;
   return (
     <>

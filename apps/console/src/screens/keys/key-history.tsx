@@ -24,17 +24,17 @@ type KeyHistoryProps = Readonly<{
 }>;
 
 /**
- * What a key was since the last compaction: each value, its difference to any other, and the way back to it. A key that was
- * created again has a history of its own.
+ * Shows a key's versions since the last compaction, with a diff between any two and a button to restore one. Versions
+ * from before the key was deleted and recreated are loaded separately.
  */
 export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
   const { store, insight } = useApp();
   const [steps, setSteps] = useState(stepsAtOnce);
   const [isBeforeWanted, setBeforeWanted] = useState(entry === undefined);
-  // Revisions and not places in the list: those move when somebody writes the key.
+  // The selection is stored as revisions, because list indexes shift when the key is written.
   const [chosen, setChosen] = useState<string>();
   const [compared, setCompared] = useState<string>();
-  /** What a key was at a revision stays as it is, so that it is read once. */
+  /** Caches the key's version at each revision, which never changes. */
   const known = useRef(new Map<number, Entry>()).current;
   const past = usePolled(
     async (signal) => {

@@ -22,12 +22,12 @@ const entryEveryMs = 4000;
 type KeyPaneProps = Readonly<{
   name: ByteString;
   mayWrite: boolean;
-  /** The key was created or deleted. */
+  /** Called after the key was created or deleted. */
   onChanged: () => void;
   onClose: () => void;
 }>;
 
-/** One key: its value, what is known of it, what it was, and how it is changed. */
+/** Shows one key's value, metadata and history, with actions to edit, delete and restore it. */
 export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
   const { store, drafts, isReadOnly } = useApp();
   const draft = drafts.of(name);

@@ -24,7 +24,7 @@ const [rowHeight, touchRowHeight] = [28, 42];
 const countedMax = 100;
 const pageStep = 15;
 
-/** The tree. Arrow keys walk through it as in every tree of a desktop. */
+/** The key tree, with the usual keyboard navigation of a tree view. */
 export function KeyRows({ range, prefix, separator, againOn, chosen, choose }: KeyRowsProps) {
   const { store } = useApp();
   const tree = useMemo(
@@ -40,7 +40,7 @@ export function KeyRows({ range, prefix, separator, againOn, chosen, choose }: K
 
   const read = useCallback(async (): Promise<void> => {
     const now = seen.current;
-    // Whoever scrolls or opens a folder while rows are read has them read as well, by the one who reads.
+    // Only one load runs at a time. If one is running, this flag makes it do another pass for the new viewport.
     now.hasChanged = true;
     if (now.isBusy) return;
     now.isBusy = true;
@@ -150,7 +150,7 @@ type TreeRowProps = Readonly<{
   height: number;
   isActive: boolean;
   isChosen: boolean;
-  /** In a folder. */
+  /** The number of keys in the folder, if the row is one. */
   keys: number | undefined;
   onClick: () => void;
 }>;
@@ -173,7 +173,8 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
   }
   const { item, prefix, isOpen, level } = row;
   const isFolder = item.kind === "folder";
-  // No folder above a top row shows the searched prefix, and a key that is named like its folder has nothing after it.
+  // Show the full key in a top-level row, which has no parent to show the prefix, and for a key that equals its
+  // folder's name.
   const isWhole = level === 1 || item.key === prefix;
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: the tree around it has the focus and hears the keys
@@ -197,7 +198,7 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
   );
 }
 
-/** How many keys are in the folders on the screen. Each is asked for once. */
+/** Loads and caches the key counts of the visible folders. */
 function useFolderCounts(range: KeyRange) {
   const { store } = useApp();
   return useMemo(() => {

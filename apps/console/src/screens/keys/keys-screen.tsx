@@ -19,7 +19,7 @@ import { NewKey } from "./new-key.js";
 const separators = ["/", ":", ".", "-", ""];
 const separatorStorage = "quorate-separator";
 
-/** All keys as a tree, and one of them in full. */
+/** Shows the keys as a tree, and the details of the selected key. */
 export function KeysScreen() {
   const app = useApp();
   const key = bytesInRoute(route.value, "key");
@@ -35,7 +35,7 @@ export function KeysScreen() {
   const reload = (): void => setTurn((one) => one + 1);
   const refresh = (): void => {
     reload();
-    // The listing reports it if no member responds.
+    // The key listing shows the error if no member responds.
     app.session.refresh().catch(() => undefined);
   };
   const listing = { range, againOn: [turn, rights], chosen: key };
@@ -146,7 +146,7 @@ function SearchBar({ prefix, part }: { prefix: ByteString; part: ByteString | un
   );
 }
 
-/** Values that were edited and not saved, so that nobody has to remember where. */
+/** Links to the other keys that have unsaved edits. */
 function UnsavedEdits({ current }: { current: ByteString | undefined }) {
   const { drafts } = useApp();
   const others = drafts.all.value.filter(({ key }) => key !== current);

@@ -9,7 +9,9 @@ import { may } from "../../member/rights.js";
 import { ActionDialog } from "../../parts/dialog.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
 
-/** Writes a key that was not there. One that is there stays as it is, if the user may read it and so can find out. */
+/**
+ * Creates a key. An existing key is not overwritten, unless the user lacks the read permission that the check needs.
+ */
 export function NewKey({
   beginning,
   onClose,

@@ -13,8 +13,8 @@ import { DiffView } from "../../parts/diff-view.js";
 import { Problem } from "../../parts/problem.js";
 
 /**
- * Edits a value. It is written only if the key is as it was when the edit began; else both values are compared, and the edit
- * goes on from what is there now.
+ * Edits a value, and saves it only if the key is unchanged since the edit began. On a conflict it shows a diff, and the
+ * user keeps either the edit or the current value.
  */
 export function ValueEditor({
   draft,
@@ -23,7 +23,7 @@ export function ValueEditor({
   onSaved,
 }: {
   draft: Draft;
-  /** False until a member has told what the key is now. */
+  /** False until the key's current state has been loaded. */
   isRead: boolean;
   entry: Entry | undefined;
   onSaved: () => void;

@@ -6,7 +6,7 @@ import { type Form, formsOf, hexRows, jsonToYaml, layOutJson } from "../../bytes
 import { say, sayBytes, sayTime } from "../../language/say.js";
 import { ShownBytes } from "../../parts/shown-bytes.js";
 
-/** So much is shown at first: browsers take long to lay out more. */
+/** Values are truncated to this many bytes at first, because browsers are slow to render more. */
 const shownMax = 50_000;
 
 /** A value, or the object in it if Kubernetes has compressed it. */
@@ -29,7 +29,7 @@ function CompressedView({ value }: { value: ByteString }) {
   );
 }
 
-/** A value in the form that tells most, and in others when they are asked for. */
+/** Shows a value in its most informative format, with buttons for the others. */
 function FormsView({ value }: { value: ByteString }) {
   const forms = formsOf(value);
   const [wanted, setWanted] = useState<Form>();
@@ -43,7 +43,7 @@ function FormsView({ value }: { value: ByteString }) {
     hex: say("Bytes"),
   };
   const isCut = form !== "kubernetes" && value.length > shownMax && !isWhole;
-  // What was laid out is cut afterwards: half of a JSON text is none.
+  // JSON and YAML are truncated after formatting, because truncated JSON cannot be parsed.
   const isCutFirst = isCut && (form === "hex" || form === "text");
   const text =
     form === "kubernetes" ? value : textIn(form, isCutFirst ? (value.slice(0, shownMax) as ByteString) : value);

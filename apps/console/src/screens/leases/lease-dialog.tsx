@@ -12,10 +12,10 @@ import { addressOfKey } from "../../route.js";
 import { type Lease, readLease } from "./lease.js";
 
 const askEveryMs = 1000;
-/** Nobody reads a longer list, and `quoratectl` prints it. */
+/** The maximum number of keys to list. `quoratectl` can print all of them. */
 const shownMax = 500;
 
-/** One lease: its keys, and what can be done with it. */
+/** Shows a lease's TTL and keys, with actions to renew and revoke it. */
 export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }) {
   const { connection, isReadOnly, notice } = useApp();
   const hex = BigInt(id).toString(16);
@@ -27,7 +27,7 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
   });
   const prolong = (): Promise<void> =>
     attempt(async () => {
-      // The renewal of an unknown lease is not refused. It succeeds with a TTL of zero.
+      // Renewing an unknown lease is not an error, but returns a TTL of zero.
       const { result } = await connection.ask<{ result?: { TTL?: string } }>("lease/keepalive", { ID: id });
       if (Number(result?.TTL ?? 0) <= 0)
         throw new Error(say("The lease was not renewed, because it no longer exists."));

@@ -1,7 +1,7 @@
 import { type ByteString, fromBase64 } from "../../bytes/byte-string.js";
 import type { AskOptions, Connection } from "../../member/connection.js";
 
-/** A lease as it was when it was asked about. */
+/** The state of a lease at the time of the query. */
 export type Lease = Readonly<{
   id: string;
   /** It has expired or was revoked. */

@@ -17,7 +17,7 @@ const rowHeight = 44;
 const listEveryMs = 5000;
 const detailsEveryMs = 4000;
 
-/** Leases with the time that they have left, and the keys that end with them. */
+/** Lists the leases with their remaining TTL and attached keys. */
 export function LeasesScreen() {
   const { connection } = useApp();
   const listed = usePolled(
@@ -26,7 +26,7 @@ export function LeasesScreen() {
     { everyMs: listEveryMs },
   );
   const ids = useMemo(() => (listed.value ?? []).map(({ ID }) => ID), [listed.value]);
-  // Only the leases on the screen are asked about.
+  // Details are fetched only for the visible leases.
   const [seen, setSeen] = useState({ first: 0, count: 0 });
   const look = useCallback((first: number, count: number) => setSeen({ first, count }), []);
   const shown = ids.slice(seen.first, seen.first + seen.count);

@@ -13,11 +13,11 @@ import { Waterfall } from "./waterfall.js";
 
 const askEveryMs = 5000;
 const firstTraces = 40;
-/** No answer has more. */
+/** The most traces that a member returns in one response. */
 const tracesMax = 1000;
 type Choice = "slowest" | "newest" | "failed";
 
-/** The slowest and the failed requests of the last hour, and where their time went. */
+/** Lists the traces of the slowest and the failed requests of the last hour. */
 export function RequestsScreen() {
   const { health, insight } = useApp();
   const id = route.value.values.get("id");

@@ -10,10 +10,10 @@ import { ScreenHead } from "../../parts/screen-head.js";
 import { addressOf } from "../../route.js";
 import { sayMicroseconds, shortMethod } from "./trace-words.js";
 
-/** Members have colours in the order in which they come up. */
+/** The number of colours, which are assigned to members in order of appearance. */
 const colours = 5;
 
-/** One request, piece by piece, through all members that worked for it. */
+/** A waterfall chart of one request's spans on all members. */
 export function Waterfall({ id }: { id: string }) {
   const { insight } = useApp();
   const { value, error } = usePolled((stop) => insight.trace(id, stop), { about: [id] });
@@ -88,7 +88,7 @@ export function Waterfall({ id }: { id: string }) {
   );
 }
 
-/** How deep each span lies. Parents come before their children. */
+/** The nesting depth of each span. Parents come before their children. */
 function depthsOf(spans: readonly TraceSpan[]): ReadonlyMap<string, number> {
   const depths = new Map<string, number>();
   for (const { id, parent_id: parent = "" } of spans) depths.set(id, (depths.get(parent) ?? -1) + 1);

@@ -4,19 +4,21 @@ import { readListing } from "../../keys/read-listing.js";
 import type { Store } from "../../member/store.js";
 import type { DiskUsage, PrefixUsage } from "../../member/usage.js";
 
-/** Live keys, and the uncompressed size of them and their values. Only root may ask for sizes. */
+/** A count of live keys, and the uncompressed size of those keys and their values. Only root may request sizes. */
 export type Amount = Readonly<{ keys: number; bytes?: number }>;
 export type Share = Amount & Readonly<{ name: ByteString; isFolder: boolean }>;
-/** The next level below a prefix, the largest first. `rest` is what the total has beyond the listed shares. */
+/**
+ * The usage of each entry directly under a prefix, largest first. `rest` is the part of the total that is not listed.
+ */
 export type Measured = Readonly<{ total: Amount; shares: readonly Share[]; rest: Amount | undefined }>;
 
-/** The most that `du` lists. */
+/** The maximum number of prefixes in a disk usage (`du`) report. */
 export const sharesMax = 1000;
 const separator = fromText("/");
-/** `du` cuts longer names, and counts them together. */
+/** A disk usage report truncates longer names, and counts them together. */
 const nameBytesMax = 1024;
 
-/** The exact sizes in a report of `du`, without the prefixes that have only history. */
+/** Takes the exact sizes from a disk usage report, omitting prefixes that have no live keys. */
 export function sizesOf({ total = {}, prefixes = [] }: DiskUsage, prefix: ByteString): Measured {
   const amountOf = ({ keys = "0", live_bytes: bytes = "0" }: PrefixUsage) => ({
     keys: Number(keys),
@@ -39,7 +41,8 @@ export async function countKeys(store: Store, prefix: ByteString, stop: AbortSig
   const ranges = items.map(({ kind, key }) => (kind === "folder" ? rangeOfPrefix(key) : rangeOfKey(key)));
   const [all = 0, ...counts] = await store.counts([range, ...ranges], options);
   const shares = items.map(({ kind, key }, at) => ({ name: key, isFolder: kind === "folder", keys: counts[at] ?? 0 }));
-  // The counts may be of different revisions. If the list is complete, their sum is the total that fits them.
+  // The counts may come from different revisions. If the list is complete, use their sum so that the total is
+  // consistent.
   return measured({ keys: left === 0 ? sum(counts) : all }, shares);
 }
 
@@ -50,7 +53,7 @@ function measured(total: Amount, all: readonly Share[]): Measured {
   return { total, shares, rest: keys > 0 ? { keys, ...bytes } : undefined };
 }
 
-/** What shares are ranked by. */
+/** The sort key of an entry: its size if that is known, or else its key count. */
 export function weightOf({ keys, bytes }: Amount): number {
   return bytes ?? keys;
 }

@@ -16,7 +16,7 @@ import { ShownBytes } from "../../parts/shown-bytes.js";
 import { addressOf, addressOfKey, bytesInRoute, go, route } from "../../route.js";
 import { type Amount, countKeys, type Measured, sharesMax, sizesOf, weightOf } from "./measure-store.js";
 
-/** What fills the store: the folders and keys under a prefix, the largest first. */
+/** Shows the folders and keys under a prefix by size, largest first. */
 export function StorageScreen() {
   const { connection, store, session } = useApp();
   const rights = session.rights.value;

@@ -7,7 +7,7 @@ import { UsageTable, WithBar } from "./usage-table.js";
 const shownText = (text: string | undefined) => (text ? <ShownBytes bytes={fromText(text)} /> : "–");
 const shownPrefix = (prefix: string | undefined) => (prefix ? <ShownBytes bytes={fromBase64(prefix)} /> : undefined);
 
-/** The heaviest clients and prefixes. */
+/** Tables of the clients and key prefixes that cause the most load. */
 export function LoadTables({ top: { window_us: windowUs = "0", clients = [], prefixes = [] } }: { top: Top }) {
   const rate = (count = "0"): number => Number(count) / Math.max(1, Number(windowUs) / 1e6);
   const figures = [say("Share of time"), say("Requests/s"), say("In/s"), say("Out/s"), say("Watchers")];

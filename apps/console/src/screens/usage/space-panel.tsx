@@ -16,7 +16,7 @@ import { UsageTable, WithBar } from "./usage-table.js";
 const addressOfScan = (prefix: ByteString): string => addressOf("usage", { prefix: toBase64(prefix) });
 const size = (bytes = "0"): string => sayBytes(Number(bytes));
 
-/** The space under a prefix. A scan reads the whole database, so it starts only on request. */
+/** Shows the disk usage under a prefix. A scan reads the whole database, so it starts only on request. */
 export function SpacePanel() {
   const prefix = bytesInRoute(route.value, "prefix");
   const [repeats, setRepeats] = useState(0);

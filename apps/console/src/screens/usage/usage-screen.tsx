@@ -13,14 +13,14 @@ import { SpacePanel } from "./space-panel.js";
 
 const refreshMs = 3000;
 
-/** Who loads the cluster, and what fills it. */
+/** Shows the cluster's load by client and key prefix, and its disk usage. */
 export function UsageScreen() {
   const { connection, session } = useApp();
   const [agoSeconds, setAgoSeconds] = useState(0);
   const { value, error } = usePolled(
     async (stop) => ({ top: await readTop(connection, agoSeconds, stop), agoSeconds }),
-    // A minute in the past is not refreshed, since it would move while it is being read. While the slider moves, the last
-    // report stays, under the name of its own period.
+    // A past minute is not refreshed, because it would shift while the user reads it. While the slider moves, the
+    // previous report stays, labelled with its own period.
     { everyMs: agoSeconds === 0 ? refreshMs : undefined, againOn: [agoSeconds] },
   );
   return (

@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 
 type Row = Readonly<{ texts: readonly ComponentChildren[]; figures: readonly ComponentChildren[] }>;
 
-/** A table whose columns of text are followed by columns of figures. */
+/** A table with text columns followed by numeric columns. */
 export function UsageTable({ label, head, rows }: { label: string; head: Row; rows: readonly Row[] }) {
   const cells = ({ texts, figures }: Row, Cell: "th" | "td") =>
     [...texts, ...figures].map((content, at) => (

@@ -16,7 +16,7 @@ import { eventsMax, type SeenEvent, type Watching } from "../../watching/live-wa
 
 const rowHeight = 34;
 
-/** What happens to keys, while it happens. */
+/** Shows the live events of the keys with a prefix. */
 export function WatchScreen() {
   const { session, watch: current } = useApp();
   const rights = session.rights.value;

@@ -37,7 +37,6 @@ To trace a request of your own: put --trace <key> <value>`,
     const session = await context.connect();
     if (id !== undefined) {
       // Machine-readable formats keep the span names of a verbose trace, for compatibility with earlier releases.
-      // compatibility.
       const exportedNames = context.globals["write-out"] === "simple";
       const answer = await findTrace(session, { id, exportedNames }, timeoutMs);
       const silent = await silentLines(session, answer.silentMembers);

@@ -1,14 +1,16 @@
 import type { Clock, Random } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 
-/** What the suite runs on. */
+/** The implementation under test. */
 export type ClockUnderTest = Readonly<{
   clock: Clock;
   /** Lets at least that much time pass. */
   advance: (ms: number) => Promise<unknown>;
 }>;
 
-/** What every `Clock` does, the machine's and the simulated one. `make` is called for each test. */
+/**
+ * Tests the contract of `Clock`, which the real and the simulated one must both meet. `make` is called for each test.
+ */
 export function clockConformance(name: string, make: () => ClockUnderTest): void {
   describe(`Clock, ${name}`, () => {
     it("rings once, no earlier than asked and not within the call", async () => {
@@ -53,7 +55,7 @@ export function clockConformance(name: string, make: () => ClockUnderTest): void
       const { clock, advance } = make();
       let rings = 0;
       clock.after(1, () => clock.after(1, () => (rings += 1)));
-      // On a busy machine the first wait may end in the turn in which the first timer rings.
+      // On a busy machine, the first wait may end in the same event loop iteration in which the first timer fires.
       await advance(20);
       await advance(20);
       expect(rings).toBe(1);
@@ -72,7 +74,7 @@ export function clockConformance(name: string, make: () => ClockUnderTest): void
   });
 }
 
-/** What every `Random` does. */
+/** Tests the contract of `Random`. */
 export function randomConformance(name: string, make: () => Random): void {
   describe(`Random, ${name}`, () => {
     it("draws whole numbers, both bounds included", () => {

@@ -1,7 +1,7 @@
 import type { Disk, DiskFile } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 
-/** What a suite runs on: a disk, and an existing empty directory on it. */
+/** The implementation under test, and an existing empty directory on it. */
 export type DiskUnderTest = Readonly<{
   disk: Disk;
   directory: string;
@@ -9,7 +9,9 @@ export type DiskUnderTest = Readonly<{
   settle?: () => Promise<unknown>;
 }>;
 
-/** What every `Disk` does, the machine's and the simulated one. `make` is called for each test. */
+/**
+ * Tests the contract of `Disk`, which the real and the simulated one must both meet. `make` is called for each test.
+ */
 export function diskConformance(name: string, make: () => DiskUnderTest): void {
   describe(`Disk, ${name}`, () => {
     names(make);

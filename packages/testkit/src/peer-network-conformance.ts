@@ -8,11 +8,11 @@ import {
 } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 
-/** What the suite runs on: a network on which nothing goes wrong. */
+/** The implementation under test: a network without faults. */
 export type PeerNetworksUnderTest = Readonly<{
-  /** Of members 1 and 2. Each has named the other as its peer, and is connected. */
+  /** The networks of members 1 and 2, which are connected peers. */
   networks: readonly [PeerNetwork, PeerNetwork];
-  /** Lets time pass until it is so. */
+  /** Lets time pass until the condition holds. */
   until: (isSo: () => boolean) => Promise<void>;
 }>;
 
@@ -21,7 +21,7 @@ const header = new Uint8Array([7, 7]);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (value: Uint8Array): string => new TextDecoder().decode(value);
 
-/** A receiver that keeps what comes. */
+/** Creates a receiver that records all messages. */
 function collect(changes: Partial<PeerReceiver> = {}): PeerReceiver & { readonly messages: string[] } {
   const messages: string[] = [];
   return {
@@ -34,7 +34,7 @@ function collect(changes: Partial<PeerReceiver> = {}): PeerReceiver & { readonly
   };
 }
 
-/** What happened to a snapshot that was sent, in order. */
+/** A snapshot to send, and the events of its transfer in order. */
 type Course = { readonly events: string[]; readonly source: SnapshotSource };
 
 function snapshotOf(contents: Uint8Array): Course {
@@ -62,7 +62,10 @@ function sinkOf(course: Course, received: Uint8Array[], receivedBytes: number): 
 
 type Make = () => Promise<PeerNetworksUnderTest>;
 
-/** What every `PeerNetwork` does, the real and the simulated one. `make` is called for each test. */
+/**
+ * Tests the contract of `PeerNetwork`, which the real and the simulated one must both meet. `make` is called for each
+ * test.
+ */
 export function peerNetworkConformance(name: string, make: Make): void {
   describe(`PeerNetwork, ${name}`, () => {
     carriesMessages(make);

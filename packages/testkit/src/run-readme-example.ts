@@ -25,7 +25,8 @@ export async function runReadmeExample(readmePath: string, edit?: (example: stri
  */
 export async function runReadmeExamples(readmePath: string, edit?: (example: string) => string): Promise<string[]> {
   const packageDirectory = dirname(readmePath);
-  // In the package's own build output, so that its name and its dependencies' are found, and git does not see it.
+  // Use the package's build output, where imports of the package and its dependencies resolve and git ignores the
+  // files.
   const directory = join(packageDirectory, "dist", "readme");
   mkdirSync(directory, { recursive: true });
   const files = examplesOf(readmePath).map((example, index) => {

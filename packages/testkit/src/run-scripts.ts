@@ -2,20 +2,20 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { withCode } from "@quorate/common";
 import { expect, it } from "vitest";
 
-/** Carries out the commands of one script, on state of its own. */
+/** Executes the commands of one data-driven test script. */
 export interface ScriptRunner {
-  /** Carries out one line. @returns the answer; several lines are joined by line ends, and none of them is empty. */
+  /** Executes one command. @returns its output, which may have several lines but no empty one. */
   execute(line: string): string | Promise<string>;
-  /** The script is over. */
+  /** Called at the end of the script. */
   close?(): void | Promise<void>;
 }
 
-/** Commands with the answers they get: `# comment` lines, commands, `----`, answers, and an empty line. */
+/** One block of a script: `# comment` lines, commands, `----`, the expected output, and an empty line. */
 type Block = { comments: string[]; commands: string[]; answers: string[] };
 
 /**
- * Makes one test of each `*.txt` file in a directory: the commands are carried out in order, and the answers are compared with those in
- * the file. With `UPDATE=1` in the environment the answers are written into the file instead.
+ * Defines one test for each `*.txt` file in a directory. It executes the commands in order, and compares their output
+ * with that in the file. With `UPDATE=1` in the environment, it writes the output into the file instead.
  * @param start makes a runner with fresh state, called once per script.
  */
 export function runScripts(directory: string, start: (script: string) => ScriptRunner | Promise<ScriptRunner>): void {
@@ -32,7 +32,7 @@ export function runScripts(directory: string, start: (script: string) => ScriptR
   }
 }
 
-/** Carries out a script. @returns its text with the answers it got. */
+/** Executes a script. @returns its text with the actual output in place of the expected one. */
 export async function answer(text: string, runner: ScriptRunner): Promise<string> {
   const blocks = parse(text);
   try {

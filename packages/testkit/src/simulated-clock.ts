@@ -3,14 +3,14 @@ import { assert, type Clock, type Timer } from "@quorate/common";
 type Waiting = { dueMs: number; order: number; run: () => void; isCancelled: boolean };
 
 /**
- * Time that moves only when it is told to. Timers ring in the order of their time, and in the order they were set where that is equal.
- * Between two timers everything that was promised runs, so a run is the same each time.
+ * A clock that advances only on request. Timers fire in the order of their due times, and in the order of creation for
+ * equal times. All pending promise callbacks run between two timers, so runs are deterministic.
  */
 export class SimulatedClock implements Clock {
   #nowMs = 0;
   #wallMs: number;
   #order = 0;
-  /** A binary heap, the earliest first. What was cancelled stays until it comes to the top. */
+  /** A binary min-heap. A cancelled timer is removed only when it reaches the top. */
   readonly #waiting: Waiting[] = [];
   #cancelled = 0;
 
@@ -40,17 +40,17 @@ export class SimulatedClock implements Clock {
     };
   }
 
-  /** Timers that have not rung. */
+  /** The number of pending timers. */
   get timerCount(): number {
     return this.#waiting.length - this.#cancelled;
   }
 
-  /** Sets the wall clock forward or, with a negative number, back. Durations do not notice. */
+  /** Moves the wall clock forward, or back for a negative number. The monotonic clock is not affected. */
   jumpWall(byMs: number): void {
     this.#wallMs += byMs;
   }
 
-  /** Lets that much time pass, ringing every timer that becomes due, also those set on the way. */
+  /** Advances the time and fires every timer that becomes due, including those created meanwhile. */
   async advance(byMs: number): Promise<void> {
     assert(byMs >= 0, "time does not go back");
     const untilMs = this.#nowMs + byMs;
@@ -61,7 +61,7 @@ export class SimulatedClock implements Clock {
     this.#nowMs = untilMs;
   }
 
-  /** Rings the next timer, however far away. @returns false when there is none. */
+  /** Advances to the next timer and fires it. @returns false if there is none. */
   async step(): Promise<boolean> {
     await settled();
     const next = this.#earliest();
@@ -71,8 +71,8 @@ export class SimulatedClock implements Clock {
   }
 
   /**
-   * Rings timers until `isOver`.
-   * @throws AssertionError when `stepsMax` timers have rung before, or none is left.
+   * Fires timers until `isOver` returns true.
+   * @throws AssertionError if that takes more than `stepsMax` timers, or no timer is left.
    */
   async runUntil(isOver: () => boolean, options: { stepsMax?: number } = {}): Promise<void> {
     const stepsMax = options.stepsMax ?? 100_000;
@@ -85,8 +85,8 @@ export class SimulatedClock implements Clock {
   }
 
   /**
-   * The clock as one member sees it.
-   * @param options `rate` of its quartz: 1.01 gains a hundredth; `lateMs` says how late its next timer rings.
+   * Returns a view of this clock that drifts.
+   * @param options a `rate` of 1.01 runs 1% fast. `lateMs` returns the extra delay of each new timer.
    */
   seenBy(options: { rate: number; lateMs?: () => number }): Clock {
     const { rate } = options;
@@ -106,10 +106,10 @@ export class SimulatedClock implements Clock {
     return undefined;
   }
 
-  /** @param waiting the first of the heap. */
+  /** @param waiting the timer at the top of the heap. */
   async #ring(waiting: Waiting): Promise<void> {
     this.#removeFirst();
-    // Cancelling it from now on changes nothing.
+    // This makes a later `cancel` a no-op.
     waiting.isCancelled = true;
     this.#nowMs = Math.max(this.#nowMs, waiting.dueMs);
     waiting.run();
@@ -150,7 +150,7 @@ function isEarlier(a: Waiting, b: Waiting): boolean {
   return a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.order < b.order);
 }
 
-/** Everything that was promised has run. No time passes. */
+/** Resolves after all pending promise callbacks have run. No simulated time passes. */
 export function settled(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);

@@ -9,32 +9,32 @@ import { type DatabaseMark, SimulatedMachine } from "./simulated-machine.js";
 import { calmNetwork, type NetworkFaults, SimulatedNetwork } from "./simulated-network.js";
 import { SimulatedRandom } from "./simulated-random.js";
 
-/** The world of one run of a member's process. */
+/** The simulated environment of one incarnation of a member's process. */
 export type MemberWorld = Readonly<{
   member: MemberId;
   clock: Clock;
   random: SimulatedRandom;
   disk: SimulatedDisk;
   network: PeerNetwork;
-  /** Takes the place of `network`, for a process that has another member ID than its machine. */
+  /** Returns a replacement for `network`, for a process whose member ID differs from its machine's. */
   connectAs: (member: MemberId) => PeerNetwork;
   /** A real directory for the files that a database opens itself: they are called `db` and `db-wal`. */
   directory: string;
   /** Decides when a write of that database runs, or how it fails: see `SimulatedMachine.databaseDisk`. */
   scheduleWrite: (run: () => void, fail: (error: Error) => void) => void;
-  /** Runs it once what has arrived together has been taken in. */
+  /** Runs a function after the other events of the current simulated instant, like `setImmediate`. */
   turn: (run: () => void) => void;
-  /** The process cannot go on. That ends the run, unless the process is over anyway. */
+  /** Reports a fatal error, which fails the simulation unless the process has already ended. */
   fatal: (error: Error) => void;
 }>;
 
-/** What `createMember` makes. */
+/** A member's process, as returned by `createMember`. */
 export interface SimulatedProcess {
-  /** An orderly end. */
+  /** Shuts down gracefully. */
   stop(): Promise<void>;
-  /** The process is dead: lets go of real files. What it still writes is lost. */
+  /** Closes the real files of a crashed process. Anything that it still writes is lost. */
   abandon(): Promise<void>;
-  /** Where the database stands; undefined when it has none. */
+  /** The database's flushed and durable indexes, or undefined if there is no database. */
   databaseMark(): DatabaseMark | undefined;
 }
 
@@ -43,18 +43,21 @@ export type SimulatedClusterOptions<Process extends SimulatedProcess> = Readonly
   /** Starts a process. It may fail: `start` throws what it throws. */
   createMember: (world: MemberWorld) => Promise<Process>;
   network?: NetworkFaults | undefined;
-  /** A process has met the loss of power that `crashAtOperation` ordered. */
+  /** Called when the power loss that `crashAtOperation` scheduled has occurred. */
   onDark?: ((member: MemberId) => void) | undefined;
-  /** A process cannot go on. True says that this was to be expected: it ends, as by a loss of power, and the run goes on. */
+  /**
+   * Called on a fatal error. Return true if it was expected: the process is then killed, and the simulation continues.
+   */
   onFatal?: ((member: MemberId, error: Error) => boolean) | undefined;
 }>;
 
-/** A file system in memory where there is one: nothing here has to survive the machine. */
+/** Prefers a file system in memory, since the files need not be durable. */
 const scratch = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 
 /**
- * Machines with one member each, in one process and one thread, in a world that one seed decides: time, network, disks. Members are processes that can
- * be stopped, killed, paused and started again; machines can lose their power in the middle of a write.
+ * A deterministic simulation of machines with one member each, on a single thread. One seed determines the behaviour of
+ * time, network and disks. A member's process can be stopped, killed, paused and restarted, and a machine can lose
+ * power in the middle of a write.
  */
 export class SimulatedCluster<Process extends SimulatedProcess> {
   readonly clock = new SimulatedClock();
@@ -66,7 +69,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   readonly #processes = new Map<MemberId, Process>();
   /** The IDs that processes have taken with `connectAs`, by their machines. */
   readonly #aliases = new Map<MemberId, MemberId>();
-  /** What members said they cannot live with. */
+  /** The unexpected fatal errors that members have reported. */
   readonly #fatal: Error[] = [];
 
   constructor(options: SimulatedClusterOptions<Process>) {
@@ -81,12 +84,12 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     return [...this.#machines.keys()];
   }
 
-  /** Members whose process has come up and is not over, paused ones too. */
+  /** The members whose process has started and not ended, including paused ones. */
   get running(): readonly MemberId[] {
     return this.members.filter((member) => this.#processes.has(member));
   }
 
-  /** A new machine. Nothing runs on it. */
+  /** Adds a machine, without starting a process on it. */
   add(member: MemberId): SimulatedMachine {
     assert(!this.#machines.has(member), "a machine is added once");
     const options = { member, root: this.#root, onDark: () => this.#darken(member) };
@@ -101,7 +104,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     return machine;
   }
 
-  /** The process that runs there. */
+  /** The member's running process, if any. */
   find(member: MemberId): Process | undefined {
     return this.#processes.get(member);
   }
@@ -114,8 +117,8 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   }
 
   /**
-   * Starts a process. Time has to pass for that: see `finished`.
-   * @returns false when it ended before it had come up.
+   * Starts a process. The caller must advance the clock meanwhile, as with `finished`.
+   * @returns false if the process ended during its startup.
    */
   async start(member: MemberId, options: { clockFaults?: ClockFaults } = {}): Promise<boolean> {
     const machine = this.machine(member);
@@ -159,7 +162,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     }
   }
 
-  /** An orderly end. Time has to pass for that. @returns false when the process ended otherwise meanwhile. */
+  /** Stops a process gracefully. The caller must advance the clock meanwhile. @returns false if it crashed first. */
   async stop(member: MemberId): Promise<boolean> {
     const machine = this.machine(member);
     const { life } = machine;
@@ -171,8 +174,8 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   }
 
   /**
-   * `kill -9`, or with "power" the end of the machine: what the disk had not synced may be gone or torn, and the database file may be as it was noted.
-   * A process that is coming up can be killed, too.
+   * Simulates `kill -9` or, with "power", a power loss. After a power loss, unsynced writes may be lost or torn, and
+   * the database may revert to a copy from `noteDatabase`. A process can also crash during its startup.
    */
   crash(member: MemberId, kind: "process" | "power"): void {
     const machine = this.machine(member);
@@ -183,13 +186,13 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     this.#abandon(machine, process);
   }
 
-  /** The power goes away at the so manyth operation of the disk from now on. `onDark` tells when that has happened. */
+  /** Schedules a power loss after this many further disk operations. `onDark` is called when it occurs. */
   crashAtOperation(member: MemberId, operationsFromNow: number): void {
     const { disk } = this.machine(member);
     disk.losePowerAt(disk.operations + operationsFromNow);
   }
 
-  /** Keeps the database file as it is for a later loss of power to bring back. */
+  /** Saves a copy of the database files, to which a later power loss may revert. */
   noteDatabase(member: MemberId): void {
     const mark = this.#processes.get(member)?.databaseMark();
     if (mark !== undefined) this.machine(member).note(mark);
@@ -203,20 +206,23 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     this.machine(member).life?.wake();
   }
 
-  /** The disk of that machine is lost and replaced by an empty one. Nothing may run there. */
+  /** Replaces the machine's disk with an empty one. No process may be running on it. */
   wipe(member: MemberId): void {
     const machine = this.machine(member);
     assert(machine.life === undefined, "nothing runs on a machine that is replaced");
     machine.wipe();
   }
 
-  /** The machine is gone for good. */
+  /** Removes the machine permanently. */
   remove(member: MemberId): void {
     if (this.machine(member).life !== undefined) this.crash(member, "process");
     this.#machines.delete(member);
   }
 
-  /** Lets a client, or whoever is outside, do something in the process there. @returns false when none is running. */
+  /**
+   * Runs a function in the member's process, as for a client's call. It is deferred during a pause. @returns false if
+   * no process is running.
+   */
   enter(member: MemberId, run: (process: Process) => void): boolean {
     const life = this.#machines.get(member)?.life;
     const process = this.#processes.get(member);
@@ -225,13 +231,13 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     return true;
   }
 
-  /** Lets time pass. @throws what a member said it cannot live with. */
+  /** Advances the time. @throws the first fatal error of a member. */
   async advance(ms: number): Promise<void> {
     await this.clock.advance(ms);
     this.mustBeSound();
   }
 
-  /** Lets time pass until a promise is kept. @throws AssertionError after `limitMs` (a minute). */
+  /** Advances the time until a promise settles. @throws AssertionError after `limitMs` (a minute). */
   async finished<T>(promise: Promise<T>, limitMs = 60_000): Promise<T> {
     const state = { isOver: false };
     const end = (): void => {
@@ -242,7 +248,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     return promise;
   }
 
-  /** Lets time pass, a timer after the other, until something is so. @throws AssertionError when it is not within `limitMs` (a minute). */
+  /** Fires one timer after another until the condition holds. @throws AssertionError after `limitMs` (a minute). */
   async until(isSo: () => boolean, limitMs = 60_000): Promise<void> {
     const endMs = this.clock.monotonicMs() + limitMs;
     await this.clock.advance(0);
@@ -255,32 +261,35 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     this.mustBeSound();
   }
 
-  /** @throws what a member said it cannot live with. */
+  /** @throws the first fatal error of a member, if any. */
   mustBeSound(): void {
     const [first] = this.#fatal;
     if (first !== undefined) throw first;
   }
 
-  /** Ends everything, and takes the files away. */
+  /** Ends all processes and deletes the real files. */
   async dispose(): Promise<void> {
     const processes = [...this.#processes];
     for (const machine of this.#machines.values()) if (machine.life !== undefined) this.#end(machine);
     const closing = processes.map(async ([member, process]) => {
       const { databaseDisk } = this.machine(member);
       databaseDisk.abandon();
-      // The timers of a dead process never ring, so a database that waits for one cannot be closed.
+      // The timers of a dead process never fire, so a database that waits for one cannot be closed.
       if (!databaseDisk.hasFailed) await process.abandon();
     });
     await Promise.all(closing);
     rmSync(this.#root, { recursive: true, force: true });
   }
 
-  /** Inside an operation of the disk: the process has done its last, whatever its code still does now. */
+  /**
+   * Called inside the disk operation at which the power fails. Code of the process that still runs has no further
+   * effect.
+   */
   #darken(member: MemberId): void {
     this.#die(member, "power", () => this.#options.onDark?.(member));
   }
 
-  /** Called from within the process. */
+  /** Crashes a process while its own code is on the stack, so the disk crash and cleanup are deferred to a timer. */
   #die(member: MemberId, by: "process" | "power", done: () => void = () => {}): void {
     const machine = this.machine(member);
     const process = this.#processes.get(member);
@@ -297,7 +306,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     machine.databaseDisk.abandon();
     process?.abandon().then(
       () => machine.sweep(),
-      () => {}, // it is dead: how it fails matters to nobody
+      () => {}, // errors of a crashed process are irrelevant
     );
   }
 

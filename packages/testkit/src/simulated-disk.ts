@@ -2,7 +2,7 @@ import { assert, type Clock, type Disk, type DiskFile, withCode } from "@quorate
 import { type DirectoryNode, FileNode, type Node, NameTree } from "./simulated-files.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 
-/** What a program does to a disk that can fail, or be the last thing it does. */
+/** A disk operation at which an error or a power loss can be injected. */
 export type DiskOperation = Readonly<{
   kind: "create" | "write" | "allocate" | "truncate" | "sync" | "rename" | "remove" | "makeDirectory" | "syncDirectory";
   path: string;
@@ -11,28 +11,28 @@ export type DiskOperation = Readonly<{
 }>;
 
 export type SimulatedDiskOptions = Readonly<{
-  /** How long a sync takes. Default: none, but never before the caller has returned. */
+  /** Returns the duration of a sync. Default 0, but a sync never completes synchronously. */
   syncMs?: (() => number) | undefined;
   /** Bytes that fit. Writing or allocating more fails with ENOSPC. Default: no limit. */
   capacityBytes?: number | undefined;
-  /** Called at the moment the power goes away, inside the operation that was the last. */
+  /** Called inside the operation at which the power fails. */
   onDark?: (() => void) | undefined;
 }>;
 
-/** The system's error, as Node shows it. */
+/** Creates an error like those of Node's system calls. */
 export function systemError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: simulated, '${path}'`), { code });
 }
 
-/** The power went away at this operation. */
+/** Thrown by the operation at which the power fails, and by later ones. */
 export class PowerLoss extends Error {
   override readonly name = "PowerLoss";
   readonly code = "testkit/power-loss";
 }
 
 /**
- * A disk in memory that does all the harm the `Disk` port allows. What was not synced may, after `crash`, be there, be gone, be torn
- * within any sector or be kept in another order than it was written; the seed decides.
+ * An in-memory disk with the worst behaviour that the `Disk` port allows. After `crash`, an unsynced write may be kept,
+ * lost, torn within a sector or reordered with others, as the seed determines.
  */
 export class SimulatedDisk implements Disk {
   readonly #options: SimulatedDiskOptions;
@@ -44,7 +44,7 @@ export class SimulatedDisk implements Disk {
   #life = 0;
   #losesPowerAt: number | undefined;
   #isDark = false;
-  /** Syncs that have taken their time and wait for `resume`; undefined while the disk is not stalled. */
+  /** The completions of syncs that wait for `resume`. Undefined while the disk is not stalled. */
   #stalled: (() => void)[] | undefined;
   /** While true, creating, writing and allocating fail with ENOSPC, as when another program has taken all free space. */
   isFull = false;
@@ -67,16 +67,17 @@ export class SimulatedDisk implements Disk {
   }
 
   /**
-   * Says which operations fail from now on: `judge` gives the system's code ("EIO", "ENOSPC") or undefined. A sync that fails leaves
-   * what it was to write in the cache, clean: it is read back, no later sync writes it, and it is gone after `crash` at the latest.
+   * Injects errors: `judge` returns an error code ("EIO", "ENOSPC") for an operation, or undefined. As on Linux, a
+   * failed sync marks its pages as clean. Reads still return them, but no later sync writes them, and `crash` loses
+   * them.
    */
   failWhen(judge: (operation: DiskOperation) => string | undefined): void {
     this.#judge = judge;
   }
 
   /**
-   * The power goes away at the operation of that number: it may still have some effect; it and everything after throws `PowerLoss`, and
-   * no sync calls back, until `crash`.
+   * Schedules a power loss at the operation with this number, which may still have a partial effect. Until `crash`,
+   * that operation and all later ones throw `PowerLoss`, and no sync calls back.
    */
   losePowerAt(operation: number): void {
     this.#losesPowerAt = operation;
@@ -99,7 +100,7 @@ export class SimulatedDisk implements Disk {
     return this.#isDark;
   }
 
-  /** Ends the process and the power: what was not synced is lost, kept or torn. Files that were open cannot be used any more. */
+  /** Simulates a power loss and a reboot. Unsynced changes are kept, lost or torn, and open files become invalid. */
   crash(): void {
     this.#life += 1;
     this.#isDark = false;
@@ -108,8 +109,8 @@ export class SimulatedDisk implements Disk {
   }
 
   /**
-   * Ends the process only: everything written is there, but for what a failed sync has left in the cache, which may be there or not.
-   * Files that were open cannot be used any more.
+   * Simulates the end of the process only. All writes are kept, except that the pages of a failed sync may be evicted.
+   * Open files become invalid.
    */
   killProcess(): void {
     this.#life += 1;
@@ -118,12 +119,12 @@ export class SimulatedDisk implements Disk {
     this.#names.evict(this.#random);
   }
 
-  /** The bytes of a file as they are now, to look at or to damage; changes are on disk at once. */
+  /** A copy of the current contents of a file. */
   contents(path: string): Uint8Array {
     return this.#file(path).bytes();
   }
 
-  /** Replaces the bytes of a file, as if they had always been so. */
+  /** Replaces the contents of a file durably, for example to corrupt it. */
   setContents(path: string, bytes: Uint8Array): void {
     this.#file(path).replace(bytes);
   }
@@ -217,7 +218,7 @@ export class SimulatedDisk implements Disk {
       },
       truncate: (bytes) => change("truncate", () => node.truncate(bytes)),
       sync: (done) => {
-        // A process that is over hears nothing any more.
+        // A process that has ended gets no callbacks.
         if (life !== this.#life || this.#isDark) return;
         if (isOpen) this.#sync(node, path, life, done);
         else this.#clock.after(0, () => done(systemError("EBADF", path)));
@@ -233,7 +234,7 @@ export class SimulatedDisk implements Disk {
     try {
       this.#perform("sync", path, () => {});
     } catch (error) {
-      // Without power nobody is there to be told.
+      // After a power loss, the sync never calls back.
       if (error instanceof PowerLoss) return;
       failure = error instanceof Error ? error : withCode("testkit/io-failed", new Error(String(error)));
     }
@@ -251,13 +252,13 @@ export class SimulatedDisk implements Disk {
     this.#clock.after(this.#options.syncMs?.() ?? 0, complete);
   }
 
-  /** Counts an operation, and lets it fail, be the last, or run. */
+  /** Counts an operation, and runs it unless an error or a power loss is injected. */
   #perform(kind: DiskOperation["kind"], path: string, run: () => void): void {
     this.#checkPower();
     this.#operations += 1;
     const operation: DiskOperation = { kind, path, number: this.#operations };
     if (this.#losesPowerAt !== undefined && this.#operations >= this.#losesPowerAt) {
-      // Half of the time the last operation still reaches the machine, where it may be torn.
+      // In half of the cases the last operation still reaches the page cache, where the crash may tear it.
       if (this.#random.chance(0.5) && kind !== "sync" && kind !== "syncDirectory") run();
       this.#isDark = true;
       this.#options.onDark?.();

@@ -1,8 +1,10 @@
+// The files and directories of a `SimulatedDisk`. Each has a cached state that the process sees, a durable state, and
+// the unsynced changes between the two. A crash applies a random subset of those changes to the durable state.
 import { assert } from "@quorate/common";
 import type { SimulatedRandom } from "./simulated-random.js";
 
 const sectorBytes = 512;
-/** What the system's cache writes and forgets as one. Systems have larger ones, too, but a small one rescues less by chance. */
+/** The unit of the page cache. It is smaller than a real page, so that fewer lost bytes are rewritten by chance. */
 const pageBytes = 512;
 
 type Change =
@@ -10,7 +12,7 @@ type Change =
   | { kind: "extend"; size: number }
   | { kind: "truncate"; size: number };
 
-/** Bytes that grow. */
+/** A growable byte array. */
 class Image {
   #bytes: Uint8Array = new Uint8Array(0);
   size = 0;
@@ -24,7 +26,9 @@ class Image {
     this.size = bytes.length;
   }
 
-  /** @param options `keepsPage`: of a file that is cut, the rest of the last page stays, to be seen when the file grows again. */
+  /**
+   * @param options with `keepsPage`, a truncation keeps the rest of the last page, which reappears when the file grows.
+   */
   apply(change: Change, options: { keepsPage: boolean } = { keepsPage: false }): void {
     if (change.kind === "write") {
       this.#reserve(change.position + change.bytes.length);
@@ -48,15 +52,15 @@ class Image {
   }
 }
 
-/** A file: what the running process sees, what is safe, and the changes in between. */
+/** A file: its cached contents, its durable contents, and the unsynced changes. */
 export class FileNode {
   readonly kind = "file";
   readonly #seen = new Image();
   readonly #durable = new Image();
   #pending: Change[] = [];
-  /** Changes made safe, or forgotten, so far. */
+  /** The number of changes that are no longer pending, because they were synced or lost. */
   #settled = 0;
-  /** Pages that a failed sync has left clean: they are read as they were written, and no later sync writes them. */
+  /** Pages that a failed sync has marked as clean. Reads return their new contents, but no later sync writes them. */
   readonly #forgotten = new Set<number>();
   #failedSyncs = 0;
 
@@ -94,7 +98,7 @@ export class FileNode {
     this.#change({ kind: "truncate", size });
   }
 
-  /** The first `upTo` changes are safe; a sync that began later may have ended before this one, so they may be so already. */
+  /** Makes the first `upTo` changes durable. A later sync that finished first may have done so already. */
   sync(upTo: number): void {
     const settling = this.#pending.splice(0, Math.max(0, upTo - this.#settled));
     for (const change of settling) this.#durable.apply(change);
@@ -102,8 +106,8 @@ export class FileNode {
   }
 
   /**
-   * A sync of the first `upTo` changes has failed, as on Linux: some sectors are on the disk and others are not, and the pages count as clean all the same.
-   * Sizes are the file system's own business, which it does not forget.
+   * Fails a sync of the first `upTo` changes as Linux does: only some sectors reach the disk, but all pages are marked
+   * as clean. Changes of size are file system metadata, and are not lost.
    */
   failSync(upTo: number, random: SimulatedRandom): void {
     const failed = this.#pending.splice(0, Math.max(0, upTo - this.#settled));
@@ -119,7 +123,7 @@ export class FileNode {
     for (const change of [...this.#pending]) this.#dirty(change);
   }
 
-  /** The system needs memory: clean pages may go, and are read from the disk again. */
+  /** Simulates memory pressure: randomly evicts pages of failed syncs, which then revert to their durable contents. */
   evict(random: SimulatedRandom): void {
     if (this.#forgotten.size === 0) return;
     const chance = random.pick([0, 0, 0.5, 1]);
@@ -139,7 +143,7 @@ export class FileNode {
     this.#seen.set(bytes);
   }
 
-  /** Keeps, loses or tears each change that was not safe. */
+  /** Keeps, loses or tears each unsynced change. */
   crash(random: SimulatedRandom): void {
     const mood = random.pick(["mixed", "all", "none"] as const);
     for (const change of this.#pending) {
@@ -171,7 +175,7 @@ export class FileNode {
     this.#dirty(change);
   }
 
-  /** A write makes the whole page dirty, with whatever of it had been forgotten. */
+  /** A write dirties its whole page, so the next sync also writes bytes of that page that a failed sync had dropped. */
   #dirty(change: Change): void {
     for (const page of this.#forgotten.size === 0 ? [] : pagesOf(change)) {
       if (!this.#forgotten.delete(page)) continue;
@@ -182,7 +186,7 @@ export class FileNode {
   }
 }
 
-/** The pages that a change writes to. A file that is cut in the middle of a page has zeros written behind its end. */
+/** The pages that a change writes to. A truncation in the middle of a page zeroes the rest of that page. */
 function* pagesOf(change: Change): Iterable<number> {
   if (change.kind === "extend") return;
   const from = change.kind === "write" ? change.position : change.size;
@@ -200,7 +204,7 @@ function* sectorParts(change: Extract<Change, { kind: "write" }>): Iterable<Extr
   }
 }
 
-/** A directory: the names the running process sees, and those that are safe. */
+/** A directory: its current entries, and its durable ones. */
 export class DirectoryNode {
   readonly kind = "directory";
   entries = new Map<string, Node>();
@@ -214,7 +218,7 @@ type NameChange =
   | { kind: "unlink"; from: Place }
   | { kind: "rename"; from: Place; to: Place; node: Node };
 
-/** The names of a disk, from the root down. */
+/** The directory tree of a disk, with its unsynced changes. */
 export class NameTree {
   readonly #root = new DirectoryNode();
   #pending: NameChange[] = [];
@@ -254,7 +258,7 @@ export class NameTree {
     this.#change({ kind: "rename", from, to, node });
   }
 
-  /** The names in a directory are safe. */
+  /** Makes the changes of a directory's entries durable. */
   sync(directory: DirectoryNode): void {
     this.#pending = this.#pending.filter((change) => {
       const touches =
@@ -275,7 +279,7 @@ export class NameTree {
     return bytes;
   }
 
-  /** Lets go of clean pages of all files. */
+  /** Calls `FileNode.evict` on all files. */
   evict(random: SimulatedRandom): void {
     const visit = (node: Node): void => {
       if (node.kind === "file") node.evict(random);
@@ -284,7 +288,7 @@ export class NameTree {
     visit(this.#root);
   }
 
-  /** Keeps or loses each change of a name that was not safe, then does the same to the files. */
+  /** Keeps or loses each unsynced directory change, and then crashes every file. */
   crash(random: SimulatedRandom): void {
     for (const change of this.#pending) if (random.chance(0.5)) applyName(change, "durable");
     this.#pending = [];

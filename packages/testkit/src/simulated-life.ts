@@ -2,28 +2,28 @@ import type { Clock, Timer } from "@quorate/common";
 
 /** How a member's clock differs from true time. */
 export type ClockFaults = Readonly<{
-  /** Of its quartz: 1.01 gains a hundredth. */
+  /** The clock's speed: 1.01 runs 1% fast. */
   rate: number;
-  /** What its wall clock shows more than the true one, in milliseconds. */
+  /** How far the wall clock is ahead of true time. */
   wallSkewMs: number;
 }>;
 
 export const trueClock: ClockFaults = { rate: 1, wallSkewMs: 0 };
 
 /**
- * One run of a member's process: what the world does to it goes through here. While it is paused everything waits at the door; when it is over nothing
- * gets in any more, and its clock is silent.
+ * One incarnation of a member's process. All timers, disk callbacks and messages reach the process through `enter`,
+ * which queues them while it is paused and drops them once it has ended.
  */
 export class SimulatedLife {
   readonly clock: Clock;
-  /** Takes what the process throws. Returns false for an error that is to end the run. */
+  /** Handles an exception that the process throws. Returns false if it should fail the simulation. */
   onUncaught: (error: unknown) => boolean = () => false;
   readonly #base: Clock;
   #faults: ClockFaults;
   #waiting: (() => void)[] | undefined;
   #isOver = false;
 
-  /** @param startMs what its monotonic clock shows at first. */
+  /** @param startMs the initial value of the process's monotonic clock. */
   constructor(base: Clock, options: { clockFaults: ClockFaults; startMs: number }) {
     this.#base = base;
     this.#faults = options.clockFaults;
@@ -44,12 +44,12 @@ export class SimulatedLife {
     return this.#waiting !== undefined;
   }
 
-  /** The wall clock of this process jumps. Durations do not notice. */
+  /** Moves the wall clock of this process. The monotonic clock is not affected. */
   jumpWall(byMs: number): void {
     this.#faults = { ...this.#faults, wallSkewMs: this.#faults.wallSkewMs + byMs };
   }
 
-  /** Runs it in the process: now, at its waking, or never. */
+  /** Runs a function in the process. It is queued during a pause, and dropped if the process has ended. */
   enter(run: () => void): void {
     if (this.#isOver) return;
     try {
@@ -60,12 +60,12 @@ export class SimulatedLife {
     }
   }
 
-  /** Stands still from now on, as under SIGSTOP: the world goes on. */
+  /** Pauses the process, like SIGSTOP. The rest of the simulation continues. */
   pause(): void {
     if (!this.#isOver) this.#waiting ??= [];
   }
 
-  /** Goes on: everything that came meanwhile happens now, in the order in which it came. */
+  /** Resumes the process, and delivers the queued events in order. */
   wake(): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = undefined;

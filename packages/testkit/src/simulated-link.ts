@@ -3,14 +3,14 @@ import type { SimulatedRandom } from "./simulated-random.js";
 
 /** A fault of one direction of a link, as it appears through TCP. `{}` is a healthy link. */
 export type LinkFault = Readonly<{
-  /** No packet passes. The sender is not told until its connection times out. */
+  /** No packet passes. The sender does not notice until its connection times out. */
   isCut?: boolean;
   delayMs?: number;
   /** The chance that a transmission is lost. The frame and all behind it wait for the retransmission. */
   lossChance?: number;
   /** A larger frame never passes, and blocks those behind it. */
   frameBytesMax?: number;
-  /** Of each connection. */
+  /** The bandwidth of each connection. */
   bytesPerSecond?: number;
   /** Urgent frames always take the second connection. Otherwise they do only while the first is backlogged. */
   hasUrgentLane?: boolean;

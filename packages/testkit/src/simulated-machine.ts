@@ -6,7 +6,7 @@ import { SimulatedDisk } from "./simulated-disk.js";
 import type { SimulatedLife } from "./simulated-life.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 
-/** How far a database file has come, as log indexes: what is in the file, and what of it the process has said to be durable. */
+/** The log indexes up to which a database has written its file, and up to which it has reported that as durable. */
 export type DatabaseMark = Readonly<{ flushed: number; durable: number }>;
 
 type Note = Readonly<{ directory: string; flushed: number }>;
@@ -14,18 +14,19 @@ type Note = Readonly<{ directory: string; flushed: number }>;
 const databaseFiles = ["db", "db-wal"];
 
 /**
- * What outlives a member's process: its simulated disk, and the directory with the files that its database opens itself. Of these a loss of power may
- * bring back an earlier state that was noted, but none older than what the database has said to be durable.
+ * The state that outlives a member's process: the simulated disk, and the real directory of the files that the database
+ * opens itself. A power loss may revert those files to a saved copy, but to none older than the database's durable
+ * index.
  */
 export class SimulatedMachine {
   readonly member: MemberId;
   disk: SimulatedDisk;
   readonly databaseDisk = new SimulatedDatabaseDisk((run) => this.life?.enter(run));
   readonly random: SimulatedRandom;
-  /** Where the process that runs now, or the next one, finds its files. */
+  /** The database directory of the current or the next process. */
   directory: string;
   life: SimulatedLife | undefined;
-  /** How long a sync takes from now on, evenly between the two. */
+  /** The range from which the duration of each sync is drawn uniformly. */
   syncMs: Readonly<{ min: number; max: number }> = { min: 0, max: 0 };
   readonly #root: string;
   readonly #onDark: () => void;
@@ -48,7 +49,7 @@ export class SimulatedMachine {
     this.disk = this.#newDisk();
   }
 
-  /** Keeps the database file as it is now for a loss of power to bring back. Call it when nothing is being written. */
+  /** Saves a copy of the database files, to which a power loss may revert. Call it when no write is in progress. */
   note(mark: DatabaseMark): void {
     this.#durable = Math.max(this.#durable, mark.durable);
     const directory = this.#newDirectory();
@@ -58,8 +59,8 @@ export class SimulatedMachine {
   }
 
   /**
-   * The database files as the next process finds them. To be called at the very moment of the end.
-   * @param mark where the database stood; undefined when it was not open.
+   * Prepares the database files that the next process will find. Call it at the moment of the crash.
+   * @param mark the database's progress, or undefined if it was not open.
    */
   loseDatabase(kind: "process" | "power", mark: DatabaseMark | undefined): void {
     this.#durable = Math.max(this.#durable, mark?.durable ?? 0);
@@ -73,24 +74,24 @@ export class SimulatedMachine {
     if (kind === "power") this.#dropNotes(() => true);
   }
 
-  /** The disk as the next process finds it. */
+  /** Applies the effects of a crash to the simulated disk. */
   crashDisk(kind: "process" | "power"): void {
     if (kind === "power") this.disk.crash();
     else this.disk.killProcess();
   }
 
-  /** Takes away what dead processes have let go of. */
+  /** Deletes the database directories of crashed processes. */
   sweep(): void {
     for (const directory of this.#left.splice(0)) rmSync(directory, { recursive: true, force: true });
   }
 
-  /** An orderly end: nothing is lost, nor by a later loss of power. */
+  /** Records a graceful stop. The database is durable, so a later power loss cannot revert it. */
   stopped(): void {
     this.#dropNotes(() => true);
     this.disk.killProcess();
   }
 
-  /** A new, empty machine of the same name. */
+  /** Replaces the disk and the database directory with empty ones. */
   wipe(): void {
     this.disk = this.#newDisk();
     this.directory = this.#newDirectory();
@@ -100,7 +101,7 @@ export class SimulatedMachine {
 
   #newDisk(): SimulatedDisk {
     const { clock } = this.#ports;
-    // What the disk calls back goes to the process that runs then; a disk forgets whom it was to call when a process ends.
+    // Disk callbacks go to the current process. The disk itself drops those of a process that has ended.
     const gated: Clock = {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs(),
@@ -127,7 +128,7 @@ export class SimulatedMachine {
 function copyFiles(from: string, to: string, isWanted: (name: string) => boolean): void {
   if (!existsSync(from)) return;
   for (const name of readdirSync(from).sort()) {
-    // SQLite makes its index of the write-ahead log anew; a copy of one that is in use would be wrong.
+    // SQLite rebuilds its WAL index (the -shm file), and a copy of one that is in use would be invalid.
     if (name.endsWith("-shm") || !isWanted(name)) continue;
     const path = join(from, name);
     if (statSync(path).isFile()) copyFileSync(path, join(to, name));

@@ -13,27 +13,27 @@ import { type LinkFault, SimulatedLink } from "./simulated-link.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 import { type SnapshotRoute, SnapshotTravel } from "./snapshot-travel.js";
 
-/** How bad the network is. Chances are from 0 to 1. */
+/** The faults of the whole network. Chances are probabilities from 0 to 1. */
 export type NetworkFaults = Readonly<{
   dropChance: number;
   repeatChance: number;
-  /** A frame travels for a time in between, so frames overtake each other. */
+  /** Each frame's delay is drawn from this range, so frames can overtake each other. */
   delayMsMin: number;
   delayMsMax: number;
-  /** So many frames (none when absent) are held up on the way and arrive up to `lateMs` later. */
+  /** The chance that a frame is delayed by up to `lateMs` more. Default 0. */
   lateChance?: number;
   lateMs?: number;
   /** How often the stream of a snapshot breaks, per chunk. Never when absent. */
   breakChance?: number;
 }>;
 
-/** A good network: nothing is lost, every frame takes a millisecond. */
+/** A network that loses nothing and delivers every frame after one millisecond. */
 export const calmNetwork: NetworkFaults = { dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 1 };
 
-/** What a member does with what arrives: run it, or, while it is held up, keep it for later. */
+/** Delivers an event to a member: runs it now, or queues it while the member is paused. */
 export type ArrivalGate = (run: () => void) => void;
 
-/** When a refusal is reported, counted from the first attempt to reconnect. */
+/** The times at which a refused connection is reported, counted from the first attempt to reconnect. */
 const refusalReportsMs = [0, 25, 100, 300];
 
 type End = {
@@ -41,7 +41,9 @@ type End = {
   readonly gate: ArrivalGate;
   receiver: PeerReceiver | undefined;
   peers: ReadonlySet<MemberId>;
-  /** Who has spoken to it: it may answer them, as the real network answers on their own streams. */
+  /**
+   * The members that have sent to this one. It may respond to them, as the real network does on their inbound streams.
+   */
   readonly callers: Set<MemberId>;
   isGone: boolean;
 };
@@ -66,14 +68,14 @@ export class SimulatedNetwork {
     this.#random = ports.random;
   }
 
-  /** Frames handed over, frames that arrived (a repeated one twice), and snapshots that arrived whole. */
+  /** Frames sent, frames delivered (a duplicate counts twice), and snapshots delivered completely. */
   get counts(): Readonly<{ sent: number; delivered: number; snapshots: number }> {
     return { sent: this.#sent, delivered: this.#delivered, snapshots: this.#snapshots };
   }
 
   /**
-   * The network as that member sees it. A member that restarts joins again: frames then go to the new one only, and what the old one still sends
-   * goes nowhere. A member speaks only to the peers it has named, and answers those who have spoken to it.
+   * Returns a member's view of the network. A restarted member joins again, which disconnects its previous incarnation.
+   * A member can send only to its configured peers, and to members that have sent to it.
    */
   join(member: MemberId, gate: ArrivalGate = (run) => run()): PeerNetwork {
     this.leave(member);
@@ -95,8 +97,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * The member is gone; frames to it are lost, also those on the way, and its peers hear of it.
-   * @param isRefusing its machine still runs, and refuses the connections of the peers that reach it.
+   * Disconnects a member. Frames to it are lost, including those in flight, and its peers are notified.
+   * @param isRefusing true if its machine still runs and refuses connections.
    */
   leave(member: MemberId, { isRefusing = false }: { isRefusing?: boolean } = {}): void {
     const end = this.#ends.get(member);
@@ -209,21 +211,21 @@ export class SimulatedNetwork {
   }
 
   #deliver(from: MemberId, to: MemberId, frame: Uint8Array): void {
-    // Looked at on arrival: what was on the way when the link broke is lost too.
+    // Check at delivery, so that frames that were in flight when the link broke are lost too.
     const end = this.#ends.get(to);
     if (this.isCut(from, to) || end === undefined) return;
     end.gate(() => {
       if (end.isGone) return;
       this.#delivered += 1;
       end.callers.add(from);
-      // A receiver has the frame during the call only, so it must not find it afterwards.
+      // A frame is valid only during the call. Overwrite it afterwards, to expose receivers that keep it.
       const lent = new Uint8Array(frame);
       end.receiver?.message(from, lent);
       lent.fill(0xee);
     });
   }
 
-  /** Who had a link that is broken now hears of it, a little later. */
+  /** Notifies the senders on all broken links, after a network delay. */
   #reportLosses(isBroken: (from: MemberId, to: MemberId) => boolean): void {
     for (const end of this.#ends.values()) {
       for (const peer of end.peers) {
@@ -321,7 +323,7 @@ export class SimulatedNetwork {
     });
   }
 
-  /** Carries a question or its answer. `run` itself finds out whether the link is down. */
+  /** Transmits a request or its response. `run` must check whether the link is cut. */
   #carry(link: SimulatedLink | undefined, bytes: number, run: () => void): void {
     const isLost = this.#random.chance(this.#faults.dropChance);
     const delayMs = this.#delayMs();

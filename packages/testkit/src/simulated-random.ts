@@ -1,7 +1,7 @@
 import { assert, type Random } from "@quorate/common";
 
 /**
- * Randomness that a seed decides: the same seed and the same calls give the same values, on every machine.
+ * A seeded generator: the same seed and the same calls give the same values on every machine.
  * @see Blackman and Vigna, Scrambled Linear Pseudorandom Number Generators, 2019 (xoshiro128**; seeded by splitmix32).
  */
 export class SimulatedRandom implements Random {
@@ -49,7 +49,7 @@ export class SimulatedRandom implements Random {
     return items[this.integer(0, items.length - 1)] as Item;
   }
 
-  /** A source of its own for one part of a run, so that what one part draws does not change what another gets. */
+  /** Returns an independent generator, so that the draws of one component do not change the values of another. */
   fork(): SimulatedRandom {
     return new SimulatedRandom(this.#next());
   }

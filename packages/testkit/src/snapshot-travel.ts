@@ -1,11 +1,11 @@
 import type { SnapshotSink, SnapshotSource } from "@quorate/common";
 
-/** The way between two members as one snapshot sees it. */
+/** The network path of one snapshot transfer. */
 export interface SnapshotRoute {
   isOpen(): boolean;
-  /** True when the stream breaks here, although the way is open. */
+  /** Randomly decides whether the stream breaks at this chunk, although the path is open. */
   breaks(): boolean;
-  /** Runs it after the time that a piece travels. */
+  /** Runs a function after the network delay of a chunk of this size. */
   travel(run: () => void, bytes?: number): void;
   atSender(run: () => void): void;
   /** The process that listens at the other end now, or undefined when there is none. */
@@ -13,7 +13,7 @@ export interface SnapshotRoute {
   delivered(): void;
 }
 
-/** One process at the receiving end. What is meant for it never reaches the one that follows it. */
+/** One incarnation of the receiving process. Its chunks never reach a later incarnation. */
 export interface SnapshotArrival {
   isGone(): boolean;
   run(run: () => void): void;
@@ -24,7 +24,7 @@ type Attempt = Readonly<{ arrival: SnapshotArrival; sink: SnapshotSink; chunks: 
 
 const attemptsMax = 3;
 
-/** One snapshot on its way: chunk by chunk, with a new attempt after a break that goes on where the last one ended. */
+/** Transfers one snapshot chunk by chunk. If the stream breaks, a new attempt resumes at the sink's `receivedBytes`. */
 export class SnapshotTravel {
   readonly #snapshot: SnapshotSource;
   readonly #route: SnapshotRoute;

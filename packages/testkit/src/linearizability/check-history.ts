@@ -6,15 +6,18 @@ type Done = Operation & { outcome: Extract<Operation["outcome"], { kind: "done" 
 const isDone = (operation: Operation): operation is Done => operation.outcome.kind === "done";
 
 /**
- * Says whether a history is that of a strictly serializable store. In general that is a search through all orders (Wing and Gong; Lowe); here every
- * answer names the revision of the store it belongs to, so the order of the writes is known, and it is left to show that
- * 1. each revision is what exactly one request makes of the state before it: one that was answered so, one whose outcome is unknown, or the end of a lease;
- * 2. each answer is what the state at its revision gives;
- * 3. whoever asks sees at least what anybody had been told before, and a write comes after all of that;
- * 4. nobody is told of a revision before that was asked for.
- * These four hold if and only if there is such an order: writes by revision, each read after the revision it belongs to.
- * @returns all faults found, the first ones first; none for a good history. Takes time in proportion to operations plus revisions nobody claims times
- *   unknown outcomes.
+ * Checks that a history is strictly serializable. In general that needs a search through all orders (Wing and Gong;
+ * Lowe). Here every response carries the store's revision, so the order of the writes is known, and four conditions
+ * remain:
+ * 1. Each revision results from applying exactly one operation to the previous state: an acknowledged request, a
+ *    request with an unknown outcome, or a lease expiry.
+ * 2. Each response matches the state at its revision.
+ * 3. A request sees at least every revision that any client had observed before it began, and a write comes later.
+ * 4. No client observes a revision before the request that created it began.
+ *
+ * These hold if and only if a valid order exists: the writes by revision, and each read after the revision that it saw.
+ * The running time is O(operations + unacknowledged revisions × unknown outcomes).
+ * @returns the violations in the order in which they were found, or none for a valid history.
  * @see Herlihy and Wing, Linearizability, 1990; Lowe, Testing for Linearizability, 2017.
  */
 export function checkHistory(history: History): HistoryFault[] {
@@ -27,9 +30,9 @@ class HistoryCheck {
   readonly #faults: HistoryFault[] = [];
   readonly #done: readonly Done[];
   readonly #unknown: Operation[];
-  /** Answers by the revision whose state they show. */
+  /** The operations that changed nothing, by the revision that they read. */
   readonly #readers = new Map<number, Done[]>();
-  /** Answers by the revision they may have made. */
+  /** The operations that may have written, by the revision in their response. */
   readonly #writers = new Map<number, Done[]>();
   /** When each revision was first seen. */
   readonly #seenAt: number[];
@@ -77,7 +80,7 @@ class HistoryCheck {
         claims.push(operation);
         if (!isSameResult(result, operation.outcome.result)) this.#wrong(operation, result);
       } else if (operation.request.kind === "revoke") {
-        // Its lease had no key: nothing changed, at this revision.
+        // The lease had no keys, so the revocation changed nothing and counts as a read of this revision.
         addTo(this.#readers, revision, operation);
       } else {
         this.#add("lost-write", revision, operation.id, `it asked for ${show(events)}, there is ${show(made.events)}`);
@@ -91,7 +94,10 @@ class HistoryCheck {
     else this.#checkUnclaimed(made);
   }
 
-  /** Ending a lease without keys, or again, changes nothing: of several that may have made a revision only one need have. */
+  /**
+   * Revoking a lease without keys, or a second time, changes nothing. Keeps at most one revocation as the revision's
+   * writer, and treats the others as reads.
+   */
   #withoutIdleRevokes(claims: readonly Done[], revision: number): Done[] {
     const isRevoke = ({ request }: Done): boolean => request.kind === "revoke";
     const firstBegun = claims.toSorted((a, b) => a.beganAt - b.beganAt);
@@ -101,7 +107,10 @@ class HistoryCheck {
     return firstBegun.filter((claim) => claim === maker || !isRevoke(claim));
   }
 
-  /** Nobody was told that he made this revision. */
+  /**
+   * Checks a revision that no acknowledged request wrote. A request with an unknown outcome or a lease expiry must
+   * explain it.
+   */
   #checkUnclaimed(made: HistoryRevision): void {
     const { revision } = made;
     let early: Operation | undefined;
@@ -112,7 +121,8 @@ class HistoryCheck {
         early = operation;
         continue;
       }
-      // Deleting what is deleted changes nothing, so who of several made it does not matter; a put shows itself by its value.
+      // A put is identified by its value and explains only one revision. Deletes are interchangeable, so they stay
+      // candidates.
       if (made.events.some((event) => event.kind === "put")) this.#unknown.splice(at, 1);
       return;
     }
@@ -137,7 +147,7 @@ class HistoryCheck {
     }
   }
 
-  /** Goes through time and keeps the highest revision that anybody has been told of. */
+  /** Checks real-time order: replays all starts and ends by time, tracking the highest revision observed so far. */
   #checkRecency(): void {
     type Moment = Readonly<{ at: number; run: () => void }>;
     const moments: Moment[] = [];
@@ -173,7 +183,7 @@ class HistoryCheck {
     return this.#seenAt[revision - this.#base] ?? Number.POSITIVE_INFINITY;
   }
 
-  /** @returns by revision after the base: when somebody was first told of it or a later one. */
+  /** @returns for each revision from the base on, the time at which a client first observed it or a later one. */
   #findFirstSights(): number[] {
     const count = this.#history.revisions.length + 1;
     const seenAt = new Array<number>(count).fill(Number.POSITIVE_INFINITY);

@@ -1,4 +1,4 @@
-/** A key as a read shows it. Keys and values are text of one character a byte, so that they compare as bytes do. */
+/** A key as returned by a read. Keys and values are latin1 strings, so that they compare as bytes do. */
 export type KeyState = Readonly<{
   key: string;
   value: string;
@@ -17,27 +17,27 @@ export type KeyEvent = Readonly<
 /** What a revision of the store changed, in order. */
 export type HistoryRevision = Readonly<{ revision: number; events: readonly KeyEvent[] }>;
 
-/** One key, or with `end` all from `key` to before `end`. */
+/** One key, or with `end` the keys in [key, end). */
 export type KeySpan = Readonly<{ key: string; end?: string | undefined }>;
 
-/** A guard of a transaction. A key that does not exist has revisions and a version of 0, and no value. */
+/** A comparison of a transaction (etcd's `Compare`). A missing key has revisions and a version of 0, and no value. */
 export type Guard = Readonly<{
   key: string;
   relation: "equal" | "greater" | "less";
   target: Readonly<{ kind: "version" | "create" | "mod"; number: number } | { kind: "value"; value: string }>;
 }>;
 
-/** What a client asks for. */
+/** A client's request. */
 export type KeyRequest = Readonly<
   | { kind: "put"; key: string; value: string; lease: bigint }
   | ({ kind: "delete" } & KeySpan)
   | ({ kind: "range" } & KeySpan)
   | { kind: "txn"; guards: readonly Guard[]; success: readonly KeyRequest[]; failure: readonly KeyRequest[] }
-  /** Ends a lease: its keys go. */
+  /** Revokes a lease, which deletes its keys. */
   | { kind: "revoke"; lease: bigint }
 >;
 
-/** What it is told. */
+/** The result of a `KeyRequest`. */
 export type KeyResult = Readonly<
   | { kind: "put" }
   | { kind: "delete"; deleted: number }
@@ -46,28 +46,28 @@ export type KeyResult = Readonly<
   | { kind: "revoke" }
 >;
 
-/** One request and how it went. Places in time come from one counter: all beginnings and ends have an order. */
+/** One request and its outcome. Times come from one counter, so all starts and ends are totally ordered. */
 export type Operation = Readonly<{
   id: number;
   beganAt: number;
   request: KeyRequest;
-  /** Of a read: an older revision it asks for. */
+  /** The past revision that a read requests, if any. */
   revisionAsked?: number | undefined;
-  /** A read that need not be the newest. */
+  /** True for a serializable read, which may be stale. */
   isSerializable?: boolean | undefined;
   outcome: Readonly<
     | { kind: "done"; endedAt: number; revision: number; result: KeyResult }
-    /** It has not happened and never will. */
+    /** The request had no effect and never will. */
     | { kind: "refused" }
-    /** It has happened, will happen, or will not. */
+    /** The request may have taken effect, or may still do so. */
     | { kind: "unknown" }
   >;
 }>;
 
-/** Somebody saw that the store had reached a revision: an event of a watch, or a header. */
+/** A client observed at time `at` that the store had reached a revision, in a watch event or a response header. */
 export type Sighting = Readonly<{ revision: number; at: number }>;
 
-/** What clients did and saw, and what the store says its revisions were. */
+/** The clients' operations and observations, and the store's own record of its revisions. */
 export type History = Readonly<{
   operations: readonly Operation[];
   /** Without gaps, from the one after `base`. */
@@ -85,17 +85,17 @@ export type HistoryFault = Readonly<{
   text: string;
 }>;
 export type HistoryRule =
-  /** Revisions follow each other. */
+  /** A revision is missing from the sequence. */
   | "gap"
-  /** Every revision has somebody who asked for it. */
+  /** No request or lease expiry explains a revision. */
   | "unexplained"
-  /** A write that was answered is in the history as it was asked for. */
+  /** An acknowledged write is missing from the revisions, or differs from its request. */
   | "lost-write"
-  /** One request makes one revision. */
+  /** Two requests were acknowledged as the writer of the same revision. */
   | "made-twice"
-  /** An answer is what the state at its revision gives. */
+  /** A response does not match the state at its revision. */
   | "wrong-answer"
-  /** Nobody sees an older state than somebody has seen before he asked. */
+  /** A request saw an older revision than a client had observed before it began. */
   | "stale"
-  /** Nobody sees what has not been asked for. */
+  /** A revision was observed before the request that wrote it began. */
   | "early";

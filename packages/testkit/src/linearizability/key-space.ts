@@ -1,6 +1,6 @@
 import type { Guard, KeyEvent, KeyRequest, KeyResult, KeySpan, KeyState } from "./history.js";
 
-/** A small store as the rules of etcd have it: what the checker compares answers with. */
+/** A sequential model of etcd's key-value store, against which the checker compares responses. */
 export class KeySpace {
   readonly #keys: Map<string, KeyState>;
 
@@ -26,7 +26,7 @@ export class KeySpace {
     return found.sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
-  /** Keys that hang on a lease, in byte order. */
+  /** The keys attached to a lease, in byte order. */
   attached(lease: bigint): KeyState[] {
     const found = [...this.#keys.values()].filter((state) => state.lease === lease);
     return found.sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -46,8 +46,8 @@ export class KeySpace {
   }
 
   /**
-   * What a request does here, and what it is answered. Nothing here changes.
-   * @param revision the one that its changes would have.
+   * Computes the events and the result of a request, without changing the model.
+   * @param revision the revision that the request's changes would get.
    */
   evaluate(request: KeyRequest, revision: number): { events: KeyEvent[]; result: KeyResult } {
     const events: KeyEvent[] = [];
@@ -98,7 +98,7 @@ function isSo<Value extends string | number>(relation: Guard["relation"], a: Val
   return relation === "equal" ? a === b : relation === "less" ? a < b : a > b;
 }
 
-/** True when a request that was answered so has changed something; undefined when the answer does not say. */
+/** Whether a result shows that the request changed the store. Undefined if the result cannot tell. */
 export function hasWritten(result: KeyResult): boolean | undefined {
   switch (result.kind) {
     case "put":

@@ -20,7 +20,7 @@ export class ReadQueue {
   #unconfirmed: UnconfirmedRead[] = [];
   readonly #acknowledged = new Map<MemberId, number>();
   #newest = 0;
-  /** Members whose last answer came when a quorum had answered already. */
+  /** The members whose last response arrived after a quorum had already confirmed the read. */
   readonly #late = new Set<MemberId>();
   /** The number of the newest read whose heartbeat went to all members. */
   #askedEverybody = 0;

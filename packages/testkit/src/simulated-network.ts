@@ -137,7 +137,7 @@ export class SimulatedNetwork {
     this.#faults = faults;
   }
 
-  /** Only members of one group reach each other; who is in none forms a group with the others that are in none. */
+  /** Partitions the network, so that members reach only their own group. Unlisted members form one more group. */
   partition(groups: readonly (readonly MemberId[])[]): void {
     const before = new Map(this.#groups);
     this.#groups.clear();
@@ -166,7 +166,7 @@ export class SimulatedNetwork {
     link.setFault(fault);
   }
 
-  /** Everybody reaches everybody again, and the faults of `impair` end; those of `setFaults` stay. */
+  /** Restores all links and ends the faults of `impair`. Those of `setFaults` stay. */
   heal(): void {
     for (const links of this.#links.values()) for (const link of links.values()) link.setFault({});
     this.#groups.clear();
@@ -174,7 +174,7 @@ export class SimulatedNetwork {
     this.#closedPorts.clear();
   }
 
-  /** True when nothing gets from one to the other. */
+  /** True if no frame can pass in this direction. */
   isCut(from: MemberId, to: MemberId): boolean {
     const isUnconnected = this.#closedPorts.has(from) && this.#closedPorts.has(to);
     if (this.#link(from, to)?.isDown === true) return true;

@@ -841,27 +841,18 @@ importers:
       '@quorate/replica':
         specifier: workspace:*
         version: link:../../packages/replica
-      '@quorate/server':
-        specifier: workspace:*
-        version: link:../../apps/server
       '@quorate/telemetry':
         specifier: workspace:*
         version: link:../../packages/telemetry
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
-      '@quorate/tests-harness':
-        specifier: workspace:*
-        version: link:../harness
       '@quorate/transport':
         specifier: workspace:*
         version: link:../../packages/transport
       '@quorate/wal':
         specifier: workspace:*
         version: link:../../packages/wal
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
 
   tests/sim:
     dependencies:

@@ -19,7 +19,7 @@ log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 export PATH="$PWD/node_modules/.bin:$PATH"
 # The build has type-checked the source of every other package. The heavy run checks their tests too.
-unbuilt="--filter=@quorate/console --filter=@quorate/tests-console --filter=@quorate/tests-released --filter=@quorate/tests-system --filter=@quorate/bench"
+unbuilt="--filter=@quorate/console --filter=@quorate/tests-console --filter=@quorate/tests-system --filter=@quorate/bench"
 # A failing step does not hide what the next ones say.
 for step in $steps; do
   echo "=== $step"

@@ -38,6 +38,5 @@ export const heavyTests = {
   "packages/wal": ["{threaded-wal,log-thread,directory-lock}"],
   "tests/certificates": ["{programs,roles}"],
   "tests/compat": ["process/{stored-data,start-and-stop}", "api/replay", "http/http-replay"],
-  "tests/released": ["programs"],
   "tests/sim": ["{starts,limits,run-plan}"],
 };

@@ -1,15 +1,12 @@
 // Each package alone, installed by pnpm: the examples of its README compile and run.
-import { spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findFreePort } from "../../../tests/harness/dist/index.js";
 import { closureOf, directoryOf, libraries, manifestOf, product, root, tarballOf } from "../pack-packages.ts";
 import { type Context, run } from "./context.ts";
+import { runExample } from "./run-example.ts";
 import { checkTrace, sdkDependencies, tracedPackages } from "./traces.ts";
 
-/** An example that serves until it is stopped has done its work when it has said so. */
-const lastWords = /^serving$/m;
-const exampleMs = 60_000;
 /** Other packages that the examples of a README import. */
 const companions: Readonly<Record<string, readonly string[]>> = { transport: ["auth"], lease: ["raft"] };
 
@@ -62,23 +59,4 @@ async function checkExamples(name: string, project: string): Promise<void> {
   writeFileSync(join(project, "tsconfig.json"), readFileSync(join(root, "examples/tsconfig.json")));
   await run(project, join(root, "node_modules/.bin/tsc"));
   for (const file of files) await runExample(project, file);
-}
-
-/** @throws when it prints nothing, ends with a failure or does not end. */
-function runExample(cwd: string, file: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [file], { cwd, timeout: exampleMs, killSignal: "SIGKILL" });
-    let output = "";
-    const take = (chunk: Buffer): void => {
-      output += chunk;
-      if (lastWords.test(output)) child.kill();
-    };
-    child.stdout.on("data", take);
-    child.stderr.on("data", take);
-    child.on("error", reject);
-    child.on("close", (code, signal) => {
-      if ((code === 0 || lastWords.test(output)) && output !== "") resolve();
-      else reject(new Error(`${file} ended with ${code ?? signal}, having printed: ${output}`));
-    });
-  });
 }

@@ -7,7 +7,7 @@ services.unary("/demo.Greeter/Greet", (call, message) => {
   else call.reply(Buffer.from(`hello ${name}`));
 });
 services.bidi("/demo.Greeter/Chat", (call) => {
-  call.onMessage((message) => call.send(Buffer.from(message).reverse())); // copied: a message is only there during the call
+  call.onMessage((message) => call.send(message.reverse()));
   call.onHalfClose(() => call.end());
 });
 

@@ -17,4 +17,4 @@ try {
   if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
   console.log("read everything again, then watch from", error.compactRevision);
 }
-console.log("next time, go on after revision", typeof watch.resumeRevision);
+console.log("next time, start at revision", typeof watch.resumeRevision);

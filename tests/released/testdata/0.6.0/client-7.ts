@@ -1,0 +1,13 @@
+import { createClient, text } from "@quorate/client";
+
+await using client = createClient({ endpoints: process.env.ENDPOINTS ?? "http://127.0.0.1:2379" });
+await using lease = await client.leases.hold({ ttlSeconds: 10 });
+const election = client.election("scheduler");
+
+{
+  await using leadership = await election.campaign(lease, "host-a"); // waits until this candidate leads
+  leadership.signal.addEventListener("abort", () => console.error("leadership lost: stop the work"));
+  const leader = await election.leader(); // any client can ask, or follow changes with `observe`
+  console.log("leader:", leader && text.decode(leader.value));
+} // leaving the block resigns
+console.log("leader:", await election.leader());

@@ -1,6 +1,6 @@
 import { CodedError, type Revision } from "@quorate/common";
 
-/** What the store refuses, or why it can not be opened. */
+/** Describes why the store rejected a call or could not be opened. */
 export type MvccFault =
   | { code: "mvcc/compacted"; requested: Revision; compacted: Revision }
   | { code: "mvcc/future-revision"; requested: Revision; current: Revision }
@@ -10,7 +10,7 @@ export type MvccFault =
   | { code: "mvcc/closed" }
   /** A `KeyValueStore` has a full write buffer. Wait for earlier writes, and try again. */
   | { code: "mvcc/too-much-pending"; pendingBytes: number }
-  /** What was asked of a file that another one has taken the place of (`install`). Ask again. */
+  /** `install` has replaced the file that the operation used. Try again. */
   | { code: "mvcc/replaced" }
   | { code: "mvcc/cannot-open"; path: string; reason: string }
   | { code: "mvcc/foreign-file"; path: string; reason: string }
@@ -23,11 +23,14 @@ export type MvccFault =
       keys?: readonly string[];
       kind?: "undecodable" | "inconsistent";
     }
-  /** A record that a store cannot hold, or not at this place. */
+  /** A record is invalid, or invalid at this position of the history. */
   | { code: "mvcc/bad-record"; revision: Revision; change: number; reason: string }
   /** `isIncomplete` is as for "mvcc/no-space". */
   | { code: "mvcc/io"; path: string; reason: string; isIncomplete?: boolean }
-  /** The disk lacks the free space for the operation. What is in the store stays, and is served. `isIncomplete`: `reason` says what was done and what was not. */
+  /**
+   * The disk lacks free space for the operation. The data is intact and readable. With `isIncomplete`, `reason` says
+   * which part was done.
+   */
   | { code: "mvcc/no-space"; path: string; reason: string; isIncomplete?: boolean }
   /** Another program has held a lock on the database for too long. */
   | { code: "mvcc/locked"; path: string; reason: string };
@@ -37,7 +40,10 @@ export class MvccError extends CodedError<MvccFault> {}
 
 const passing: ReadonlySet<MvccFault["code"]> = new Set(["mvcc/replaced", "mvcc/no-space", "mvcc/locked"]);
 
-/** True when something could not be written down for a reason that passes: the store goes on, and what it owes the disk is in the log. */
+/**
+ * True if a write failed for a temporary reason. The store continues, and the unwritten changes are still in the
+ * caller's log.
+ */
 export function isPassing(error: unknown): error is MvccError {
   return error instanceof MvccError && passing.has(error.fault.code);
 }

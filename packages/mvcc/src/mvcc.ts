@@ -1,3 +1,12 @@
+// The public interface of the store, a multi-version key-value store with etcd's semantics.
+//
+// Applying a log entry must not wait for the disk. Changes therefore go to an in-memory write buffer, which a store
+// thread flushes to a SQLite backend in one transaction with the applied index. Reads merge the two. After a crash, the
+// caller replays its log from that index.
+//
+// A "record" is an encoded `mvccpb.KeyValue`. The "history" has one row for each change, in revision order, and a row
+// ID (`seq`) is the number of that row. A method that returns `Steps` is a generator that yields between short steps,
+// so that other work can run on the same thread.
 import type {
   Clock,
   LeaseId,
@@ -19,19 +28,24 @@ import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
 /** 1: releases up to 0.1.0. 2: checksums and compression. */
 export type DataFormat = 1 | 2;
 
-/** How the store is opened. Sizes are bytes. */
+/** Options for opening a store. Sizes are in bytes. */
 export type MvccOptions = Readonly<{
   /** The database file; its directory must exist. A missing file is created with mode 0600. */
   path: string;
   /** True (the default): SQLite is written by a thread of its own. False: in the calling thread, for simulation and small tools. */
   storeThread?: boolean;
-  /** Head size from which `isHeadFull` says so. 64 MiB. */
+  /** The size of the write buffer at which `isHeadFull` becomes true. Default 64 MiB. */
   headBytesMax?: number;
-  /** Memory for the changes of one call of `write`. More of them go to the database in parts of this size. 2 MiB. */
+  /**
+   * Memory for the changes of one `write`. A larger write goes to the database in parts of this size. Default 2 MiB.
+   */
   transactionBytes?: number;
-  /** Size of a run that is worth a flush of its own; smaller ones wait for `flushDelayMs`. 16 MiB. */
+  /** Buffered changes of this size are flushed at once; fewer wait for `flushDelayMs`. Default 16 MiB. */
   flushBytes?: number;
-  /** How long a change may stay in memory only while others keep coming, in milliseconds. After an idle checkpoint interval, a lone change stays for 100. 2000. */
+  /**
+   * How long a change may remain unflushed under continuous writes. Default 2000. After an idle checkpoint interval, a
+   * single change remains unflushed for 100 ms.
+   */
   flushDelayMs?: number;
   /**
    * Memory for reading and writing the file: a quarter as page cache of the writing connection, an eighth of the reading
@@ -42,13 +56,16 @@ export type MvccOptions = Readonly<{
   caches?: Partial<CacheBounds>;
   /** The temporary file for blocks: beside the database and at most 2 GiB by default. `bytesMax: 0` switches it off. */
   blockFile?: Readonly<{ directory?: string | undefined; bytesMax?: number | undefined }>;
-  /** So much of the file is read into the page cache after opening, in the background. 0. */
+  /** How much of the file is read into the page cache in the background after opening. Default 0. */
   preloadBytes?: number;
-  /** Threads for a `PieceSink`, at most. They start when they are needed; from 2 on, `prefetch` may add one. 2. */
+  /**
+   * The maximum number of reader threads for a `PieceSink`. They start on demand. From 2 on, `prefetch` may add one.
+   * Default 2.
+   */
   readThreads?: number;
-  /** A store with fewer bytes than this, before compression, is read without those threads while it is cached. 0. */
+  /** A store with a smaller uncompressed size uses no reader threads while it is cached. Default 0. */
   readThreadsFromBytes?: number;
-  /** Memory for what those threads have read ahead. 8 MiB. */
+  /** Memory for the records that reader threads have read ahead. Default 8 MiB. */
   readAheadBytes?: number;
   /** How many copies and scrubs run at once, each in a thread of up to 30 MB. While that many run, ranges use no reader threads. No limit. */
   copyThreads?: number;
@@ -81,9 +98,9 @@ export type MvccOptions = Readonly<{
    * 3000 with a store thread. Without one there is no such bound by default, since each checkpoint blocks the caller.
    */
   checkpointIntervalMs?: number;
-  /** Rows looked at in one slice of a compaction. 1000. */
+  /** Rows examined in one slice of a compaction. Default 1000. */
   compactionBatchLimit?: number;
-  /** Pause between two slices of a compaction, in milliseconds. 10. */
+  /** Pause between two slices of a compaction, in milliseconds. Default 10. */
   compactionSleepMs?: number;
 }>;
 
@@ -93,13 +110,15 @@ type CacheUse = Readonly<{ blockBytes: number; blockIndexBytes: number; recentBy
 /** Bytes that each cache may take, SQLite's page caches included. */
 type CacheBounds = CacheUse & Readonly<{ writerPageBytes: number; readerPageBytes: number }>;
 
-/** What the store needs of the world. */
+/** The injected dependencies of the store. */
 export type MvccPorts = Readonly<{
   clock: Clock;
   logger: Logger;
   meter: Meter;
   tracer?: Tracer | undefined;
-  /** Background work has met corruption, and the store goes on without it. Absent: that is logged. */
+  /**
+   * Called when background work finds corruption and the store continues without that work. By default it is logged.
+   */
   damaged?: ((error: Error) => void) | undefined;
   /** Slows the background work of threads down. Absent: it runs at full speed. */
   pacing?: Pacing | undefined;
@@ -114,16 +133,19 @@ export type MvccPorts = Readonly<{
   freeBytes?: ((path: string) => number) | undefined;
   /** Measures the free space for copies; undefined counts as enough. It must not reject. Absent: the file system is asked. */
   measureFreeBytes?: (() => Promise<number | undefined>) | undefined;
-  /** Asked before each job on the file, which waits for a returned promise. It orders the caller's own files before the database. */
+  /**
+   * Called before each job on the file. The job waits for a returned promise, so the caller's own files reach the disk
+   * first.
+   */
   writeBarrier?: (() => Promise<void> | undefined) | undefined;
-  /** The store can not go on (files removed, I/O error, broken invariant): the process has to end. */
+  /** Called when the store cannot continue (files removed, I/O error, broken invariant). The process must exit. */
   fatal: (error: Error) => void;
 }>;
 
-/** The place of a log entry. Index 0, term 0: before all. */
+/** Identifies a log entry. Index 0 with term 0 precedes all entries. */
 export type EntryId = Readonly<{ index: LogIndex; term: Term }>;
 
-/** What is known of a key beside its value. */
+/** The metadata of a key. */
 export type KeyMeta = Readonly<{
   createRevision: Revision;
   modRevision: Revision;
@@ -140,7 +162,7 @@ export type RangeSort = Readonly<{
 /** Consecutive records of a range. While `needsValues` returns false, it may have neither `bytes` nor `records`. */
 export type RangePiece = Readonly<{
   count: number;
-  /** Of `bytes`. */
+  /** The length of `bytes`. */
   length: number;
   /** The records, encoded as the field `kvs` of a `RangeResponse`. The receiver owns this memory. */
   bytes: Uint8Array | undefined;
@@ -148,17 +170,20 @@ export type RangePiece = Readonly<{
   records: readonly Uint8Array[];
 }>;
 
-/** Takes the parts of a result that reader threads have fetched. */
+/** Receives the chunks of a result that reader threads have fetched. */
 export interface PieceSink {
   /** Called in place of `emit`, in the order of the result. */
   take(piece: RangePiece): void;
-  /** The step ends because a thread is reading. A next step that does not wait reads from the disk itself. */
+  /**
+   * The current step ends because a thread is reading. If the caller does not wait, the next step reads from the disk
+   * itself.
+   */
   waitFor(wait: Wait): void;
 }
 
-/** How the reader of a `Snapshot` wants the values of a large result. */
+/** Options that control how a `Snapshot` delivers the values of a large result. */
 export type ValueDemand = Readonly<{
-  /** Asked before each step. While it returns false, `pieces` may get lengths without records. */
+  /** Called before each step. While it returns false, `pieces` may receive lengths without records. */
   needsValues?: (() => boolean) | undefined;
   /** Called once, at the first large records of a range, with an estimate of the bytes that are still to come. */
   expect?: ((bytes: number) => void) | undefined;
@@ -182,13 +207,13 @@ export type RangeQuery = ValueDemand &
     maxMod?: Revision | undefined;
     minCreate?: Revision | undefined;
     maxCreate?: Revision | undefined;
-    /** A second limit, for `range` alone: no record follows once the result weighs this much, and `more` says so. */
+    /** A second limit, only for `range`: once the result has this size, it ends and `more` is set. */
     bytesMax?: number | undefined;
   }>;
 
-/** The answer to a range read. */
+/** The result of a range read. */
 export type RangeResult = Readonly<{
-  /** Of the store when it was read, not the one asked for. */
+  /** The store's revision at the time of the read, not the requested revision. */
   revision: Revision;
   /** Keys in the range at that revision, before filters and limit. */
   count: number;
@@ -198,7 +223,7 @@ export type RangeResult = Readonly<{
   records: readonly Uint8Array[];
 }>;
 
-/** What is known of a range when all of its result has been read. */
+/** The totals of a range, which are known once its whole result has been read. */
 export type RangeTotals = Pick<RangeResult, "count" | "more">;
 
 /** Takes the next records of a scan. @returns false when it wants no more. */
@@ -206,14 +231,14 @@ export type TakeRecords = (records: readonly Uint8Array[]) => boolean;
 
 /** The memory that a snapshot may use. No bound changes a result. */
 export interface ReadMemory {
-  /** Bytes that are read in one step. It is asked again for each step. */
+  /** The number of bytes to read in one step. Called for each step. */
   stepBytes(): number;
   /** Reserves memory for one pass of a sort. @returns its size. A larger result takes several passes. */
   reserveSort(): number;
   releaseSort(bytes: number): void;
   /** A sort of several passes is refused when its whole result would take more memory than this. */
   readonly sortedBytesMax: number;
-  /** So many bytes have been read. */
+  /** Reports that this many bytes have been read. */
   allocated(bytes: number): void;
 }
 
@@ -238,22 +263,25 @@ export interface Snapshot {
    */
   range(query: RangeQuery, emit: (records: readonly Uint8Array[]) => void, parent?: SpanContext): Steps<RangeTotals>;
   /**
-   * Repeats a write of the next revision for this reader alone, so that reads without a revision see
-   * what that transaction saw. The store does not change.
+   * Replays a write of the next revision in this snapshot only, so that reads without a revision see the state
+   * inside of that transaction. The store does not change.
    */
   put(put: KeyPut): void;
   deleteRange(range: KeyRange): void;
-  /** In place of all `put` and `deleteRange` calls of a transaction that has been committed: reads the next revision. */
+  /** Reads the next revision from now on, which is equivalent to replaying all writes of its committed transaction. */
   skipWrites(): void;
-  /** Takes back `put`, `deleteRange` and `skipWrites`. */
+  /** Undoes `put`, `deleteRange` and `skipWrites`. */
   forgetWrites(): void;
   close(): void;
 }
 
-/** One piece of a large range. Large records have memory of their own: `free` of @quorate/common gives it back sooner than the garbage collector. */
+/** One chunk of a large range. A large record has its own buffer, which `free` of @quorate/common releases early. */
 export type RangeChunk = Readonly<{ records: readonly Uint8Array[]; done: boolean }>;
 
-/** Reads a large range in bounded pieces, all at one revision, in byte order of the keys. Holds physical compaction off until closed. */
+/**
+ * Reads a large range in bounded chunks, at one revision and in key order. Blocks physical compaction until it is
+ * closed.
+ */
 export interface RangeCursor {
   /** The revision that is read. */
   readonly revision: Revision;
@@ -270,18 +298,21 @@ export interface RangeCursor {
 export interface Change {
   readonly kind: "put" | "delete";
   readonly key: Uint8Array;
-  /** The key as a string of one character a byte: ordered and equal as the bytes are. */
+  /** The key as a string with one character per byte. Such strings compare like their bytes. */
   readonly keyLatin1: string;
   readonly revision: Revision;
-  /** Place among the changes of one revision, from 0. */
+  /** The index among the changes of its revision, from 0: etcd's sub revision. */
   readonly sub: number;
-  /** Encoded mvccpb.KeyValue; of a delete: key and mod_revision. */
+  /** An encoded mvccpb.KeyValue. For a deletion it has only key and mod_revision. */
   readonly record: Uint8Array;
-  /** Bytes of the value, 0 for a delete. The store's own changes have it: to look for it in `record` may cost a copy. */
+  /**
+   * The length of the value, 0 for a deletion. The store's own changes provide it, because reading `record` may cost a
+   * copy.
+   */
   readonly valueBytes?: number;
-  /** Bytes of the key. A commit's changes have it: to make `keyLatin1` for its length costs more. */
+  /** The length of the key. The changes of a commit provide it, because that is cheaper than creating `keyLatin1`. */
   readonly keyBytes?: number;
-  /** The key's record one revision earlier, read when asked for. Undefined when there was none or it has been compacted. */
+  /** The key's record one revision earlier, read lazily. Undefined if there was none or it has been compacted. */
   readonly previous: Uint8Array | undefined;
 }
 
@@ -291,7 +322,10 @@ export type Committed = Readonly<{ revision: Revision; changes: readonly Change[
 /** A commit whose changes were too many to be kept in memory. They are in the history. */
 export type LargeCommit = Readonly<{ revision: Revision; changeCount: number }>;
 
-/** A put. "keep" needs a key that exists. `value` must not change afterwards. */
+/**
+ * A put. "keep" is etcd's ignore_value or ignore_lease, and requires an existing key. `value` must not change
+ * afterwards.
+ */
 export type KeyPut = Readonly<{ key: Uint8Array; value: Uint8Array | "keep"; lease: LeaseId | undefined | "keep" }>;
 
 /** One operation of `write`. */
@@ -300,7 +334,7 @@ export type Write =
   | Readonly<{ kind: "delete"; range: KeyRange }>
   /** Deletes the keys that are attached to a lease, in key order. It does not go together with "put" or "delete". */
   | Readonly<{ kind: "delete-leased"; lease: LeaseId }>
-  /** What follows belongs to the next revision, if there were changes. */
+  /** Starts the next revision, unless the current one has no changes. */
   | Readonly<{ kind: "next-revision" }>
   | (BucketChange & Readonly<{ kind: "bucket" }>);
 
@@ -311,24 +345,29 @@ export type WriteOptions = Readonly<{
   onPart?: ((changes: readonly Change[]) => void) | undefined;
 }>;
 
-/** What `write` did. `counts` says for each write how many keys it has changed. */
+/** The result of `write`. `counts` has the number of keys that each operation changed. */
 export type Written = Readonly<{ committed: Committed | LargeCommit; counts: readonly number[] }>;
 
-/** Reads the changes of one revision in pieces. It holds physical compaction off until it is closed. */
+/** Reads the changes of one revision in chunks. Blocks physical compaction until it is closed. */
 export interface RevisionReader {
-  /** False when the revision before was compacted at the opening: no change has a `previous` then. */
+  /**
+   * False if the preceding revision was already compacted when the reader was opened. No change has a `previous` then.
+   */
   readonly hasPrevious: boolean;
   /**
    * The changes whose `seq` lies from `first` to `last`, in order. Valid until the store changes.
    * @throws MvccError "mvcc/replaced", "mvcc/closed".
    */
   changes(first: number, last: number): Iterable<Change & Readonly<{ seq: number }>>;
-  /** Another reader of the same changes, which is closed by itself. */
+  /** Opens another reader of the same changes, which must be closed separately. */
   copy(): RevisionReader;
   close(): void;
 }
 
-/** Reads the history, including later writes, as if no later compaction had happened. It holds those off physically until it is closed. */
+/**
+ * Reads the history, including later writes, as if no later compaction had happened. Blocks those compactions
+ * physically until it is closed.
+ */
 export interface HistoryReader extends Pick<Mvcc, "revision" | "compactedRevision" | "history" | "openRevision"> {
   /** False after `close`, and when the store has been closed or replaced. */
   readonly isOpen: boolean;
@@ -338,7 +377,7 @@ export interface HistoryReader extends Pick<Mvcc, "revision" | "compactedRevisio
 /** Changes of whole revisions, ascending. */
 export type HistoryBatch = Readonly<{
   changes: readonly Change[];
-  /** First revision that was not looked at; the store's revision + 1 when all were. */
+  /** The first revision that was not examined, or the store's revision + 1 if all were. */
   next: Revision;
 }>;
 
@@ -380,7 +419,7 @@ export interface HistorySearch {
   read(from: Revision, limits: Omit<HistoryLimits, "range">): HistoryBatch;
 }
 
-/** What `put` replaced. `previous` is read when asked for, until the transaction ends. */
+/** The state that a `put` replaced. `previous` is read lazily, and only until the transaction ends. */
 export interface PutResult {
   readonly previous: Uint8Array | undefined;
   readonly previousLease: LeaseId | undefined;
@@ -395,7 +434,7 @@ export type DeleteResult = Readonly<{
 
 /** All changes of one log entry. Nothing is visible outside before `commit`. */
 export interface WriteTransaction {
-  /** The revision its changes have: the store's + 1, and one more after each `nextRevision`. */
+  /** The revision of its changes: the store's revision + 1, plus one for each `nextRevision`. */
   readonly revision: Revision;
   /** True when a key was changed since the beginning, or since the last `nextRevision`. */
   readonly hasChanges: boolean;
@@ -405,16 +444,21 @@ export interface WriteTransaction {
   /** Sees the transaction's own writes when no revision is named. */
   range(query: RangeQuery): RangeResult;
   /**
-   * Puts one key. `value` must not change afterwards: a long one stays where it is until it is written.
+   * Puts one key. `value` must not change afterwards, because a long value is not copied until it is flushed.
    * @throws MvccError "mvcc/key-not-found" for "keep" on a key that does not exist; nothing has changed then.
    */
   put(put: KeyPut): PutResult;
-  /** @param options `previousBytesMax`: no more records are gathered once they weigh this much; what is deleted does not depend on it. */
+  /**
+   * @param options `previousBytesMax` limits the size of the previous records that are returned, but not the deletion.
+   */
   deleteRange(range: KeyRange, options: { wantPrevious: boolean; previousBytesMax?: number }): DeleteResult;
   /** @throws MvccError "mvcc/compacted" at or below the last one, "mvcc/future-revision" above the current revision. */
   compact(revision: Revision): void;
   setBucket(bucket: string, key: string, value: Uint8Array | undefined): void;
-  /** What follows belongs to the next revision, if there were changes. For entries that make several revisions (lease expiry). */
+  /**
+   * Starts the next revision, unless the current one has no changes. For entries with several revisions, such as lease
+   * expiry.
+   */
   nextRevision(): void;
   commit(): Committed;
   abort(): void;
@@ -426,20 +470,26 @@ export type HashKvResult = Readonly<{
   /** The compaction the hash is relative to; undefined: never compacted. */
   compactRevision: Revision | undefined;
   hashRevision: Revision;
-  /** Of the store. */
+  /** The store's current revision. */
   revision: Revision;
 }>;
 
-/** Who gets a copy. A peer's waits only for other peers' copies. A client's also waits for a compaction that is overdue. */
+/**
+ * The recipient of a copy. A peer's copy waits only for other peers' copies. A client's also waits for an overdue
+ * compaction.
+ */
 export type CopyPurpose = "peer" | "backup" | "client";
 
 /** The purpose is "client" with `mayWait`, and otherwise "peer" by default. `client` names the receiver in the log. */
 export type CopyOptions = Readonly<{ mayWait?: boolean; purpose?: CopyPurpose; client?: string | undefined }>;
 
-/** What the store holds at one moment, in a temporary file. */
+/** A point-in-time copy of the store in a temporary file. */
 export interface StoreCopy {
   readonly sizeBytes: number;
-  /** Pieces of at most `bytes` of the file, from `fromByte` on. May be asked for several times, also at once. The reader owns them. */
+  /**
+   * Reads the file from `fromByte` on, in chunks of at most `bytes` that the caller owns. May be called repeatedly and
+   * concurrently.
+   */
   chunks(bytes: number, fromByte?: number): AsyncIterable<Uint8Array>;
   /** Removes the copy. */
   close(): void;
@@ -449,7 +499,7 @@ export interface StoreCopy {
 export interface Backup extends StoreCopy {
   /** The file, which may be read until the copy is closed. */
   readonly path?: string;
-  /** The last entry whose effect is in the copy: not older than what was applied when the backup was asked for. */
+  /** The last entry in the copy. It is at least the entry that was applied when the backup was requested. */
   readonly applied: EntryId;
   /** The revision after that entry. */
   readonly revision: Revision;
@@ -458,14 +508,14 @@ export interface Backup extends StoreCopy {
 }
 
 /**
- * The database file itself, which is verified while it is read. `chunks` withholds the last piece until
- * all bytes have passed, and throws if they fail or the store needs its file back.
+ * The database file itself, which is verified while it is read. `chunks` withholds the last chunk until all bytes
+ * are verified, and throws if verification fails or the store needs the file again.
  */
 export interface LiveBackup extends Backup {
   readonly verified: Promise<void>;
   /** Resolves when it has ended, for whatever reason, and no longer holds the file. */
   readonly released: Promise<void>;
-  /** How far any reader has come. */
+  /** The highest offset that any reader has reached. */
   readonly readBytes: number;
 }
 
@@ -486,18 +536,23 @@ export type ScrubOptions = Readonly<{
 /** A number of keys and their total length. */
 export type KeyVolume = Readonly<{ keys: number; bytes: number }>;
 
-/** A key and the lease it hangs on. */
+/** A key and the lease that it is attached to. */
 export type Attachment = Readonly<{ lease: LeaseId; key: Uint8Array }>;
 
-/** The store: revisions of keys, side tables, and the place in the log they stand for. One writer at a time, all reads synchronous. */
+/**
+ * The store: the revisions of keys, the side tables, and the log entry that they reflect. It has one writer at a time,
+ * and all reads are synchronous.
+ */
 export interface Mvcc {
-  /** 1 when fresh. */
+  /** The current revision, which is 1 in a new store. */
   readonly revision: Revision;
-  /** Logical: reads below are refused. Undefined: never compacted. */
+  /**
+   * Reads below this revision are rejected, even if the rows still exist. Undefined if the store was never compacted.
+   */
   readonly compactedRevision: Revision | undefined;
   /** The last entry applied, in memory. */
   readonly applied: EntryId;
-  /** The last entry in the database file; may be lost with the power. */
+  /** The last entry in the database file. A power failure may lose it. */
   readonly flushed: EntryId;
   /** The last entry that survived a synced checkpoint: the log may drop entries up to it. */
   readonly durable: EntryId;
@@ -520,14 +575,17 @@ export interface Mvcc {
   write(entry: EntryId, writes: readonly Write[], options?: WriteOptions): WaitingSteps<Written>;
   /** A hint that these keys will soon be written. Only while the file is known to be uncached, a thread reads the first of them ahead. */
   prefetch(keys: Iterable<Uint8Array>): void;
-  /** An entry without effect on the store. */
+  /** Advances `applied` past an entry that does not change the store. */
   markApplied(entry: EntryId): void;
   /**
    * @param parent the span of the request, if it is sampled: `mvcc.range` is its child.
    * @throws MvccError "mvcc/compacted", "mvcc/future-revision".
    */
   range(query: RangeQuery, parent?: SpanContext): RangeResult;
-  /** Byte order only; `limit`, sort, filters and `keysOnly` are not looked at: see `recordsNeeded` and `arrangeRecords`. @throws as `range`. */
+  /**
+   * Reads in key order and ignores `limit`, sort, filters and `keysOnly`: see `recordsNeeded` and `arrangeRecords`.
+   * @throws as `range`.
+   */
   openRange(query: RangeQuery, parent?: SpanContext): RangeCursor;
   /**
    * @param options `oldest`: the oldest revision that will be read; the present one by default.
@@ -553,9 +611,12 @@ export interface Mvcc {
   searchHistory(range: KeyRange, from: Revision, limits: HistorySearchLimits): HistorySearch;
   /** The key's record as of `revision`; undefined when it did not exist or that has been compacted. */
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined;
-  /** What a `Mirror` in another thread is opened with. */
+  /** The argument for opening a read replica (`Mirror`) in another thread. */
   readonly mirrorPlace: MirrorPlace;
-  /** What a mirror has to take before it is read: in parts, of which the caller makes one message. Not while a transaction is open. */
+  /**
+   * Encodes the update that brings a read replica from `seen` to the current state. The caller joins the parts into one
+   * message. No transaction may be open.
+   */
   news(seen: MirrorState): Uint8Array[];
   /** @throws MvccError "mvcc/compacted", "mvcc/future-revision". */
   hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult>;
@@ -573,24 +634,24 @@ export interface Mvcc {
   chargedBytes(): number;
   keyCount(): number;
   headBytes(): number;
-  /** True when the head has reached its limit: apply should wait for `onHeadDrained`. */
+  /** True when the write buffer has reached its limit. Apply should then wait for `onHeadDrained`. */
   isHeadFull(): boolean;
   /** True while a write to the database waits for free space. */
   isDiskFull(): boolean;
-  /** Runs once, as soon as the head is at most half full. */
+  /** Calls `run` once, as soon as the write buffer is at most half full. */
   onHeadDrained(run: () => void): void;
   /**
-   * The keys that hang on a lease, as the database file has them: for a start, before the first transaction.
+   * The keys that are attached to a lease in the database file. Call it at startup, before the first transaction.
    * @throws AssertionError when something was applied since the file was opened.
    */
   attachments(): Iterable<Attachment>;
   /** A small side table, by latin1 key. */
   bucket(name: string): ReadonlyMap<string, Uint8Array>;
-  /** A side table has had its present content after this entry, and after each later one. */
+  /** An index at and after which the side table has had its current content. */
   bucketUnchangedSince(name: string): LogIndex;
   /** Waits until all that is applied now is in the database file. */
   flush(): Promise<void>;
-  /** Flushes, and waits until that is synced; `durable` says so. */
+  /** Flushes and syncs, which advances `durable`. */
   checkpoint(): Promise<void>;
   /**
    * Physical compaction waits while a copy is made. Copies are written one at a time, and given up before the disk is full.
@@ -604,7 +665,7 @@ export interface Mvcc {
    * @returns undefined when `backup` should be used: another reader holds the file, or most of it is unused.
    */
   liveBackup(): Promise<LiveBackup | undefined>;
-  /** As `backup` with `mayWait`, in a form that the caller knows how to write: see `DatabaseReader`. */
+  /** Like `backup` with `mayWait`, but `program` writes the copy in a format of its own: see `DatabaseReader`. */
   copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy>;
   /**
    * As `copy`, but it resolves once the size is known, and the bytes are made while they are read: once, from the start.
@@ -620,18 +681,20 @@ export interface Mvcc {
    */
   usage(query: UsageQuery, options?: UsageOptions): Promise<UsageReport>;
   /**
-   * Gives the file format 2, which releases up to 0.1.0 cannot open. That takes no time worth mentioning;
+   * Switches the file to format 2, which releases up to 0.1.0 cannot open. The switch is immediate;
    * the existing rows are converted in the background.
    */
   upgradeFormat(): Promise<void>;
   /**
-   * A whole and synced database file, such as a backup that came from another member, takes the place of the present one; the file at `path` is gone
-   * then. Everything comes from it: revision, compaction, applied entry, side tables. Until then reads are answered from the old file. What is in progress on
-   * the old file (cursors, hashes, backups that are being made, those who wait for a flush) ends with "mvcc/replaced". It is durable when this resolves.
+   * Replaces the database with the complete, synced file at `path`, such as a snapshot from another member. That file
+   * is moved, and supplies the revision, compaction, applied entry and side tables. Reads use the old file until the
+   * switch. Work in progress on the old file (cursors, hashes, backups, waits for a flush) fails with "mvcc/replaced".
+   * The new state is durable when the promise resolves.
    *
-   * A crash in the middle may leave the old file without its last changes and the new one where it was: do as `replaceDatabase` at the next start.
-   * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt" about the file at `path`: nothing has changed then.
-   * AssertionError when a transaction is open.
+   * A crash in between may leave the old file without its last changes, and the new one at `path`. Call
+   * `replaceDatabase` at the next start in that case.
+   * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format" or "mvcc/corrupt" for the file at
+   * `path`; nothing has changed then. AssertionError if a transaction is open.
    */
   install(path: string): Promise<void>;
   /**
@@ -641,39 +704,39 @@ export interface Mvcc {
    * "mvcc/replaced". The data is unchanged then.
    */
   defragment(parent?: SpanContext): Promise<void>;
-  /** Frees what is kept of the file's pages and for writing: for quiet times. Reads and writes fetch what they need again. */
+  /** Frees the page caches and spare write memory, for an idle store. They fill again on demand. */
   releasePages(): void;
   /** Empties all caches that can be emptied, for a process that is short of memory. */
   evictCaches(): void;
   cacheUse(): CacheUse;
-  /** Flushes, syncs and closes. What needs the file afterwards is refused with "mvcc/closed". */
+  /** Flushes, syncs and closes. Later calls that need the file fail with "mvcc/closed". */
   close(): Promise<void>;
 }
 
 /** One change of a side table. `value` undefined: removed. */
 export type BucketChange = Readonly<{ bucket: string; key: string; value: Uint8Array | undefined }>;
 
-/** Where a store lies that is to be mirrored. Plain data, for other threads. */
+/** Tells a read replica where its store is. It is plain data, so it can be sent to another thread. */
 export type MirrorPlace = Readonly<{ path: string; guard: SharedArrayBuffer }>;
 
-/** Up to where a mirror knows its store. `file` is -1 before it has opened one. */
+/** How far a read replica has caught up with its store. `file` is -1 before it has opened a file. */
 export type MirrorState = Readonly<{
-  /** Which of the files that the store has had in its life. */
+  /** The generation of the database file, which increases whenever the file is replaced. */
   file: number;
-  /** The last change that it has found in the file. */
+  /** The row ID of the last change that the replica has found in the file. */
   flushedSeq: number;
   lastSeq: number;
 }>;
 
 /**
- * What makes a copy, in whatever form: `write` copies in the calling thread, and `thread` is a
- * module that does the same in a thread of its own, with the request as its `workerData`.
+ * Writes a copy in a format of its own. `write` does so in the calling thread. `thread` is a worker module that does
+ * the same, with the request as its `workerData`.
  */
 export type CopyProgram = Readonly<{ thread: URL; write(request: CopyRequest): void }>;
 
 /**
- * Where from and where to a database is copied. `to` is an empty file. The history of `from` only grows
- * meanwhile, so it can be read with `isFrozen`.
+ * The source and target of a copy. `to` is an empty file. The history of `from` is append-only during the copy,
+ * so it can be read with `isFrozen`.
  */
 export type CopyRequest = Readonly<{
   from: string;

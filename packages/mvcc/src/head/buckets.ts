@@ -2,7 +2,10 @@ import type { LogIndex } from "@quorate/common";
 import type { BucketChange } from "../mvcc.js";
 import { bytesFromLatin1 } from "../record/key-range.js";
 
-/** The side tables: small, wholly in memory, by latin1 key. */
+/**
+ * The side tables (etcd's buckets) for leases, members, alarms and users. They are small and held completely in memory.
+ * Keys are latin1.
+ */
 export class Buckets {
   readonly #buckets = new Map<string, Map<string, Uint8Array>>();
   readonly #changedAt = new Map<string, LogIndex>();
@@ -26,7 +29,7 @@ export class Buckets {
     else this.#get(change.bucket).set(change.key, change.value);
   }
 
-  /** All content in byte order, names included: what a hash is taken over. Empty tables do not count. */
+  /** All names, keys and values in byte order, as the input of a hash. Empty tables are omitted. */
   content(): Uint8Array {
     const parts: Uint8Array[] = [];
     for (const [name, bucket] of [...this.#buckets].sort(byName)) {

@@ -2,13 +2,13 @@ import type { Revision } from "@quorate/common";
 import { spanHas, type TextSpan } from "../record/key-range.js";
 import { countBefore } from "../record/count-before.js";
 
-/** Entries and bytes of their keys that are remembered at most; the older half goes when there are more. */
+/** Limits on the number of entries and on the size of their keys. Beyond either, the older half is dropped. */
 const entriesMax = 65_536;
 const keyBytesMax = 4 * 1024 * 1024;
 
 /**
- * The latest comings and goings of keys, in memory: what a count or a list at a recent revision needs to be corrected by. Older
- * revisions are read from the file.
+ * The recent creations and deletions of keys. A count or range at a past revision starts from the current state and
+ * undoes these changes. For a revision that this log no longer covers, they are read from the file instead.
  */
 export class CountLog {
   #keys: string[] = [];
@@ -17,7 +17,7 @@ export class CountLog {
   #keyBytes = 0;
   #since: Revision;
 
-  /** @param since the store's revision: nothing before is known. */
+  /** @param since the store's revision. The log covers only later changes. */
   constructor(since: Revision) {
     this.#since = since;
   }
@@ -39,14 +39,14 @@ export class CountLog {
     this.#changes.push(change);
   }
 
-  /** Takes the last one back. */
+  /** Removes the last entry, for an abort. */
   pop(): void {
     this.#keyBytes -= this.#keys.pop()?.length ?? 0;
     this.#revisions.pop();
     this.#changes.pop();
   }
 
-  /** Nothing is known from here on but what comes after `since`. */
+  /** Empties the log, which then covers only the changes after `since`. */
   restart(since: Revision): void {
     this.#since = since;
     this.#keys = [];
@@ -55,7 +55,7 @@ export class CountLog {
     this.#changes = [];
   }
 
-  /** Call it between transactions. */
+  /** Enforces the size limits. Call it only between transactions. */
   trim(): void {
     while (this.#keys.length > entriesMax || this.#keyBytes > keyBytesMax) {
       const half = Math.ceil(this.#keys.length / 2);

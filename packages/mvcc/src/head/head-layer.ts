@@ -6,21 +6,25 @@ import { encodeDeletion, keyEndOf, keyStartOf, valueBytesOf } from "../record/re
 import { encodeRun, type RunChange, type RunMemory } from "../record/run.js";
 import { KeyOrder, type KeyWalk, type OrderedKey } from "./key-order.js";
 
-/** Finds the record a change replaced. The store itself, as changes see it. */
+/** The part of the store through which a change finds the record that it replaced. */
 export interface PreviousRecords {
   readonly compactedRevision: Revision | undefined;
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined;
 }
 
-/** Records of deletions as events have them: they live shortly. */
+/** Memory for the short-lived records of delete events. */
 const deletions = new ByteSlab();
 
 /**
- * One version of one key in the head. Also what watchers get as a change, so that nothing is copied for them. There are tens of
- * thousands of these, and each object that belongs to them costs the garbage collector time: what can be read from the record is.
+ * One version of one key in the write buffer. Watchers receive the same object as a `Change`, which avoids a copy.
+ * There are tens of thousands of versions, and each additional object costs garbage collection time, so the key and the
+ * lengths are read from the record instead of being stored.
  */
 export class HeadVersion implements Change, RunChange {
-  /** Holds the record from `start` to `end`, or what comes before its value where that is long. Of a deletion it is the key alone. */
+  /**
+   * Holds the record from `start` to `end`. For a long value it holds only the fields before the value, and for a
+   * deletion only the key.
+   */
   readonly memory: Uint8Array;
   readonly start: number;
   readonly end: number;
@@ -28,19 +32,19 @@ export class HeadVersion implements Change, RunChange {
   readonly long: LongRecord | undefined;
   readonly revision: Revision;
   readonly sub: number;
-  /** Place in the order of all changes ever made; local to this file, from 1. */
+  /** The row ID that the change has in the history. Row IDs start at 1 and are local to this database file. */
   readonly seq: number;
-  /** The `seq` of the version this one supersedes; 0: there was none, or a deletion. */
+  /** The row ID of the version that this one supersedes, or 0 if the key did not exist. */
   readonly previousSeq: number;
   readonly createRevision: Revision;
   /** 0: a deletion. */
   readonly version: number;
   readonly lease: LeaseId | undefined;
-  /** The version before it in the same layer, once its layer is in order. */
+  /** The key's previous version in the same memtable. Set when the memtable indexes this version. */
   older: HeadVersion | undefined;
   readonly #layer: HeadLayer;
 
-  // Positions instead of an options object: one of these is made for each change, and nothing else should be.
+  // The parameters are positional, because an options object would be a second allocation for each change.
   constructor(
     layer: HeadLayer,
     memory: Uint8Array,
@@ -103,21 +107,21 @@ export class HeadVersion implements Change, RunChange {
     const before = (this.revision - 1) as Revision;
     const { source } = this.#layer;
     if (source.compactedRevision !== undefined && before < source.compactedRevision) return undefined;
-    // Mostly it is right here. Looking it up would walk all later versions of a key that is written all the time.
+    // The previous version is usually in this memtable. A lookup would walk all later versions of a hot key.
     let older = this.#layer.olderOf(this);
     while (older !== undefined && older.revision > before) older = older.older;
     if (older !== undefined) return older.version === 0 ? undefined : older.record;
     return source.recordAt(this.key, before);
   }
 
-  /** What it adds to the number of keys. */
+  /** The effect of this change on the number of keys. */
   get countChange(): -1 | 0 | 1 {
     if (this.version === 0) return -1;
     return this.previousSeq === 0 ? 1 : 0;
   }
 }
 
-/** A key of a layer. `newest` is undefined after an abort took back its only version. */
+/** A key in a memtable's index. `newest` is undefined after an abort has removed its only version. */
 export class HeadKey implements OrderedKey {
   readonly key: string;
   newest: HeadVersion | undefined;
@@ -128,14 +132,14 @@ export class HeadKey implements OrderedKey {
   }
 }
 
-/** A compaction that was applied: to which revision, and which one came before. */
+/** An applied compaction: its revision, and that of the compaction before it. */
 export type CompactionRequest = Readonly<{
   to: Revision;
   previous: Revision | undefined;
   parent?: SpanContext | undefined;
 }>;
 
-/** Where the store stands after an entry. */
+/** The state of the store after an entry. */
 export type LayerState = Readonly<{
   applied: EntryId;
   revision: Revision;
@@ -143,37 +147,40 @@ export type LayerState = Readonly<{
   lastSeq: number;
 }>;
 
-/** Links of one layer's flush at most. */
+/** The maximum number of span links for the flush of one memtable. */
 const linksMax = 128;
 
-/** Bytes a version costs beside its record: its object, and its key where somebody has looked for it. For the bound of the head, not exact. */
+/** The estimated memory of a version in addition to its record: its object and, once indexed, its key. */
 export const versionOverheadBytes = 200;
 
 /**
- * A run of changes in memory. The newest layer takes writes; sealed ones wait to be written to the body. Writers only append: the
- * keys are put in order when someone looks for one.
+ * One generation of the write buffer. Only the newest memtable takes writes; sealed ones wait for their flush. A write
+ * only appends to `log`. The index by key is built lazily by the next lookup, so a write-only load never sorts.
  */
 export class HeadLayer {
   /** All versions in order of `seq`. */
   readonly log: HeadVersion[] = [];
   readonly bucketChanges: BucketChange[] = [];
-  /** Compactions applied in this layer: their rows may go when the body knows of them. */
+  /** The compactions applied in this memtable. Their physical work may start once it has been flushed. */
   readonly compactions: CompactionRequest[] = [];
   /** Spans of sampled requests whose changes are here. */
   readonly links: SpanContext[] = [];
   readonly source: PreviousRecords;
   bytes = 0;
-  /** The state after the layer's last entry. */
+  /** The state after the memtable's last entry. */
   state: LayerState;
   #order = new KeyOrder<HeadKey>();
-  /** Versions of the log that `#order` knows of. */
+  /** The number of versions in `log` that `#order` has indexed. */
   #orderedVersions = 0;
-  /** The keys that were put with a lease, each behind its `leasePrefix`, and the versions of the log that are among them. */
+  /**
+   * A lazy index of the keys that were put with a lease, each prefixed by `leasePrefix`, and the number of versions it
+   * covers.
+   */
   #leased = new KeyOrder<OrderedKey>();
   #leasedVersions = 0;
   readonly #memory: RunMemory;
 
-  /** @param state before the layer's first entry. */
+  /** @param state the state before the memtable's first entry. */
   constructor(state: LayerState, parts: { memory: RunMemory; source: PreviousRecords }) {
     this.#memory = parts.memory;
     this.source = parts.source;
@@ -189,7 +196,7 @@ export class HeadLayer {
     this.bytes += weightOf(version);
   }
 
-  /** Takes back the last version. */
+  /** Removes the last version, for an abort. */
   undo(): HeadVersion {
     const version = this.log.pop();
     assert(version !== undefined, "a layer takes back what it holds");
@@ -204,7 +211,7 @@ export class HeadLayer {
     return version;
   }
 
-  /** Beyond the bound requests go unlinked: a span is for people to read. */
+  /** Links beyond the limit are dropped, because nobody could read a span with more. */
   link(context: SpanContext): void {
     if (this.links.length < linksMax) this.links.push(context);
   }
@@ -214,12 +221,14 @@ export class HeadLayer {
     this.bytes += change.key.length + (change.value?.length ?? 0) + versionOverheadBytes;
   }
 
-  /** Packs the changes for the store thread. Layers that wait for their flush are not held twice. */
+  /**
+   * Encodes the changes for the store thread. This happens only at the flush, so waiting memtables are not held twice.
+   */
   takeRun(): Uint8Array<ArrayBuffer> {
     return encodeRun(this.log, this.#memory);
   }
 
-  /** The body has all of it. Whoever still holds one of its versions does not keep the others. */
+  /** Called after the flush, so that a reference to one version does not keep all the others alive. */
   clear(): void {
     this.log.length = 0;
     this.#order = new KeyOrder<HeadKey>();
@@ -232,13 +241,13 @@ export class HeadLayer {
     this.#leasedVersions = 0;
   }
 
-  /** The newest version of a key here. */
+  /** The newest version of a key in this memtable. */
   newest(key: string): HeadVersion | undefined {
     this.#catchUp();
     return this.#order.find(key)?.newest;
   }
 
-  /** The version before one of this layer. */
+  /** The previous version of the same key in this memtable. */
   olderOf(version: HeadVersion): HeadVersion | undefined {
     this.#catchUp();
     return version.older;
@@ -250,7 +259,9 @@ export class HeadLayer {
     return this.#order.walk(span);
   }
 
-  /** As `walk`: the keys that were put with a lease, each behind its `leasePrefix`. They may have changed since. */
+  /**
+   * Like `walk`, over the keys that were put with a lease, each prefixed by `leasePrefix`. They may have changed since.
+   */
   walkLeased(span: TextSpan): KeyWalk<OrderedKey> {
     for (; this.#leasedVersions < this.log.length; this.#leasedVersions++) {
       const version = this.log[this.#leasedVersions] as HeadVersion;
@@ -261,23 +272,23 @@ export class HeadLayer {
     return this.#leased.walk(span);
   }
 
-  /** What the layer adds to the number of keys in a span. */
+  /** The net change that this memtable makes to the number of keys in a span. */
   countChange(span: TextSpan): number {
     this.#catchUp();
     return this.#order.countChange(span);
   }
 
-  /** Versions that the next lookup has to put in order first. */
+  /** The number of versions that the next lookup must index first. */
   get unordered(): number {
     return this.log.length - this.#orderedVersions;
   }
 
-  /** Does a part of that work now. */
+  /** Indexes up to this many of those versions now. */
   order(versions: number): void {
     this.#catchUp(Math.min(this.#orderedVersions + versions, this.log.length));
   }
 
-  /** Orders what was appended since someone last asked: writers that nobody reads after pay nothing. */
+  /** Indexes the versions that were appended since the last lookup. */
   #catchUp(end = this.log.length): void {
     const { log } = this;
     for (; this.#orderedVersions < end; this.#orderedVersions++) {
@@ -295,7 +306,7 @@ export class HeadLayer {
   }
 }
 
-/** Groups the keys of one lease in an order of strings. */
+/** A prefix that makes the keys of one lease sort together. */
 export function leasePrefix(lease: LeaseId): string {
   return `${lease}:`;
 }

@@ -13,19 +13,22 @@ import type { TextSpan } from "../record/key-range.js";
 import { RunMemory } from "../record/run.js";
 import { countBefore } from "../record/count-before.js";
 
-/** A layer that grows past this is sealed, so that no single run, sort or flush gets long. */
+/** A memtable is sealed at this size, which bounds the time to index, encode or flush it. */
 const layerBytesMax = 8 * 1024 * 1024;
-/** A flush takes no further layer beyond this: larger ones visit fewer pages per change, but take longer. */
+/** A flush takes no further memtable beyond this size. Larger flushes touch fewer pages per change, but take longer. */
 const flushBytesMax = 24 * 1024 * 1024;
-/** Versions that are put in key order in one step. */
+/** The number of versions that are indexed in one step. */
 const orderedPerStep = 1024;
 
 /**
- * The changes that are not in the body yet: layers, newest last. Only the last takes writes; the first may be on its way to the
- * body and goes when the body has it.
+ * The write buffer: all changes that have been applied but are not in the backend yet. It lets apply run without I/O,
+ * and lets one SQLite transaction cover many entries.
+ *
+ * As in an LSM tree, it is a list of memtables, newest last. Only the last one takes writes. A memtable stays readable
+ * during its flush and is dropped when the backend has committed it, so every change is always in one of the two.
  */
 export class Head {
-  /** Comings and goings of keys, in the head and some time before. */
+  /** The recent creations and deletions of keys, including some that have been flushed. */
   readonly counts: CountLog;
   readonly #layerBytesMax: number;
   readonly #flushBytesMax: number;
@@ -33,8 +36,9 @@ export class Head {
   #layers: HeadLayer[];
 
   /**
-   * @param state of the body.
-   * @param options `flushBytes`: what is worth a flush; a layer is at most half of that. `source`: finds what changes replaced.
+   * @param state the state of the backend.
+   * @param options a memtable is sealed at half of `flushBytes` at the latest. `source` finds the records that changes
+   * replaced.
    */
   constructor(state: LayerState, { flushBytes, source }: { flushBytes: number; source: PreviousRecords }) {
     this.#layerBytesMax = Math.min(layerBytesMax, flushBytes / 2);
@@ -44,7 +48,7 @@ export class Head {
     this.#layers = [new HeadLayer(state, this.#layerParts)];
   }
 
-  /** The layer that takes writes. */
+  /** The memtable that takes writes. */
   get active(): HeadLayer {
     return this.#layers[this.#layers.length - 1] as HeadLayer;
   }
@@ -64,32 +68,35 @@ export class Head {
     return this.#layers.every((layer) => layer.isEmpty);
   }
 
-  /** Adds a version that was made for the active layer. */
+  /** Adds a version that was created for the active memtable. */
   append(version: HeadVersion): void {
     this.active.append(version);
     const { countChange } = version;
     if (countChange !== 0) this.counts.push(version.keyLatin1, version.revision, countChange);
   }
 
-  /** Takes back the last version of the active layer. */
+  /** Removes the last version of the active memtable, for an abort. */
   undo(): HeadVersion {
     const version = this.active.undo();
     if (version.countChange !== 0) this.counts.pop();
     return version;
   }
 
-  /** Call it between transactions only. */
+  /** Seals the active memtable if it is full. Call it only between transactions. */
   sealLarge(): void {
     this.counts.trim();
     if (this.active.bytes >= this.#layerBytesMax) this.beginLayer();
   }
 
-  /** Starts a new layer for what comes. */
+  /** Seals the active memtable and starts a new one. */
   beginLayer(): void {
     this.#layers.push(new HeadLayer(this.active.state, this.#layerParts));
   }
 
-  /** The layers to write next, oldest first: all, unless they are too much for once. Seals the active one when it is among them. */
+  /**
+   * Selects the memtables for the next flush, oldest first and up to the size limit. Seals the active one if it is
+   * included.
+   */
   takeOldest(): readonly HeadLayer[] {
     let bytes = 0;
     let count = 0;
@@ -103,7 +110,7 @@ export class Head {
     return this.#layers.slice(0, count);
   }
 
-  /** Forgets the oldest layers: the body has them. `runs` were packed of them. */
+  /** Drops the oldest memtables after their flush, and recycles the buffers of their flush batches. */
   dropOldest(layers: readonly HeadLayer[], runs: readonly Uint8Array<ArrayBuffer>[]): void {
     this.#layerParts.memory.giveBack(runs);
     assert(layers.length < this.#layers.length, "the active layer stays");
@@ -112,22 +119,22 @@ export class Head {
     for (const layer of layers) layer.clear();
   }
 
-  /** A layer for changes that go to the body without being in the head. */
+  /** Creates a memtable outside of the write buffer, for a part of a large transaction. */
   detachedLayer(): HeadLayer {
     return new HeadLayer(this.active.state, this.#layerParts);
   }
 
-  /** The runs of a detached layer are written. */
+  /** Recycles the flush batches of a detached memtable after they have been written. */
   reuseRuns(runs: readonly Uint8Array<ArrayBuffer>[]): void {
     this.#layerParts.memory.giveBack(runs);
   }
 
-  /** Frees memory that is kept for what will be written. */
+  /** Frees the buffers that are pooled for future flush batches. */
   releaseMemory(): void {
     this.#layerParts.memory.release();
   }
 
-  /** The change with a place in the order of all, if it is still here. */
+  /** The change with this row ID, if it is still buffered. */
   change(seq: number): HeadVersion | undefined {
     for (let i = this.#layers.length - 1; i >= 0; i--) {
       const { log } = this.#layers[i] as HeadLayer;
@@ -137,7 +144,7 @@ export class Head {
     return undefined;
   }
 
-  /** The changes that follow a place in the order of all: those that fit into `bytesMax`, but at least one. */
+  /** The changes after a row ID: as many as fit into `bytesMax`, but at least one. */
   changesAfter(seq: number, bytesMax: number): HeadVersion[] {
     const changes: HeadVersion[] = [];
     let bytes = 0;
@@ -154,11 +161,11 @@ export class Head {
     return changes;
   }
 
-  /** Where layers end that take nothing more, from a place in the order of all changes on. */
+  /** The last row ID of each sealed memtable that ends at or after `seq`. */
   endsFrom(seq: number): number[] {
     const ends: number[] = [];
     for (const { state } of this.#layers) if (state.lastSeq >= seq) ends.push(state.lastSeq);
-    ends.pop(); // the active one's
+    ends.pop(); // The active memtable is not sealed.
     return ends;
   }
 
@@ -168,7 +175,10 @@ export class Head {
     return false;
   }
 
-  /** Puts a backlog of versions in key order, which the next lookup would do all at once. It ends however fast new ones arrive. */
+  /**
+   * Indexes a backlog of versions in steps, which the next lookup would do all at once. It ends however fast new ones
+   * arrive.
+   */
   *order(): Steps<void> {
     for (const layer of [...this.#layers]) {
       for (let left = layer.unordered; Math.min(left, layer.unordered) > orderedPerStep; left -= orderedPerStep) {
@@ -178,7 +188,7 @@ export class Head {
     }
   }
 
-  /** The newest version of a key in the head. */
+  /** The newest buffered version of a key. */
   newest(key: string): HeadVersion | undefined {
     for (let i = this.#layers.length - 1; i >= 0; i--) {
       const version = (this.#layers[i] as HeadLayer).newest(key);
@@ -187,7 +197,7 @@ export class Head {
     return undefined;
   }
 
-  /** The newest version of a key in the head as of a revision. */
+  /** The newest buffered version of a key as of a revision. */
   at(key: string, revision: Revision): HeadVersion | undefined {
     for (let i = this.#layers.length - 1; i >= 0; i--) {
       const layer = this.#layers[i] as HeadLayer;
@@ -219,7 +229,7 @@ export class Head {
     }
   }
 
-  /** The keys from `from` on that were put with a lease, in order. Later changes may have taken them from it. */
+  /** The keys from `from` on that were put with a lease, in order. Later changes may have detached them. */
   *leasedKeys(lease: LeaseId, from: string): Generator<string, undefined> {
     const prefix = leasePrefix(lease);
     const span = { start: prefix + from, end: `${prefix}\u0100` };
@@ -230,20 +240,20 @@ export class Head {
     }
   }
 
-  /** True when no key of the span was changed since the body was written. */
+  /** True if no key of the span has a buffered change. */
   isEmptyIn(span: TextSpan): boolean {
     for (const layer of this.#layers) if (layer.walk(span).current !== undefined) return false;
     return true;
   }
 
-  /** What the head adds to the number of keys in a span of the body. */
+  /** The net change that the write buffer makes to the backend's number of keys in a span. */
   countChange(span: TextSpan): number {
     let change = 0;
     for (const layer of this.#layers) change += layer.countChange(span);
     return change;
   }
 
-  /** The first change of each revision from `from` on, across layers. */
+  /** All buffered changes from revision `from` on, in order. */
   *changesFrom(from: Revision): Generator<HeadVersion> {
     for (const layer of this.#layers) {
       const { log } = layer;
@@ -261,7 +271,10 @@ function smallestKey(walks: readonly KeyWalk<OrderedKey>[]): string | undefined 
   return smallest;
 }
 
-/** Steps all walks past `key`. They are ordered newest layer first; the first that has a fitting version gives it. */
+/**
+ * Advances all walks past `key`, and returns its newest version as of `revision`. `walks` has the newest memtable
+ * first.
+ */
 function takeKey(
   walks: readonly KeyWalk<HeadKey>[],
   key: string,
@@ -283,7 +296,7 @@ function atRevision(newest: HeadVersion | undefined, revision: Revision): HeadVe
   return version;
 }
 
-/** Place of the first change at or after a revision. */
+/** The index of the first change at or after a revision. */
 function firstOfRevision(log: readonly HeadVersion[], revision: Revision): number {
   return countBefore(log, (version) => version.revision < revision);
 }

@@ -1,19 +1,22 @@
 import { countBefore } from "../record/count-before.js";
 import { isEmptySpan, type TextSpan } from "../record/key-range.js";
 
-/** What is ordered: something with a key. */
+/** An entry of a `KeyOrder`. */
 export interface OrderedKey {
   readonly key: string;
-  /** What it adds to the number of keys. Belongs to the order; 0 at first. */
+  /** The entry's net effect on the number of keys. It starts at 0, and only `KeyOrder` changes it. */
   counted: number;
 }
 
-/** A block that grows past this is cut in two. */
+/** A block with more entries is split in two. */
 const blockKeysMax = 256;
 
 type Block<Entry> = { entries: Entry[]; change: number };
 
-/** Keys in byte order, in blocks that know what their keys add to the number of keys. Insertion moves one block's entries only. */
+/**
+ * The sorted index of a memtable, as a list of sorted blocks. An insertion shifts the entries of only one block. Each
+ * block sums its entries' effect on the number of keys, so a count scans only the blocks at both ends.
+ */
 export class KeyOrder<Entry extends OrderedKey> {
   readonly #blocks: Block<Entry>[] = [];
 
@@ -34,7 +37,7 @@ export class KeyOrder<Entry extends OrderedKey> {
     if (block.entries.length > blockKeysMax) this.#cut(place);
   }
 
-  /** Changes what an entry that is there adds to the number of keys. */
+  /** Adds `change` to an existing entry's effect on the number of keys. */
   count(entry: Entry, change: number): void {
     if (change === 0) return;
     (this.#blocks[this.#blockOf(entry.key)] as Block<Entry>).change += change;
@@ -49,7 +52,7 @@ export class KeyOrder<Entry extends OrderedKey> {
     return new KeyWalk(this.#blocks, { block, at }, span.end);
   }
 
-  /** What the keys of a span add to the number of keys. */
+  /** The net effect of a span's entries on the number of keys. */
   countChange(span: TextSpan): number {
     if (this.#blocks.length === 0 || isEmptySpan(span)) return 0;
     const first = this.#blockOf(span.start);
@@ -78,13 +81,13 @@ export class KeyOrder<Entry extends OrderedKey> {
   }
 }
 
-/** A place in the order that moves on. */
+/** A forward iterator over a span of a `KeyOrder`. */
 export class KeyWalk<Entry extends OrderedKey> {
   readonly #blocks: readonly Block<Entry>[];
   readonly #end: string | undefined;
   #block: number;
   #at: number;
-  /** The entry at this place; undefined at the end of the span. */
+  /** The current entry, or undefined at the end of the span. */
   current: Entry | undefined;
 
   constructor(blocks: readonly Block<Entry>[], start: { block: number; at: number }, end: string | undefined) {
@@ -119,7 +122,7 @@ function changeWithin(entries: readonly OrderedKey[], span: TextSpan): number {
   return change;
 }
 
-/** The first place whose key is not below `key`. */
+/** The index of the first entry whose key is not below `key`. */
 function lowerBound(entries: readonly OrderedKey[], key: string): number {
   return countBefore(entries, (entry) => entry.key < key);
 }

@@ -36,7 +36,7 @@ type OpenedMvcc = Mvcc & Required<Pick<Mvcc, "openHistory">>;
 
 /**
  * Opens the store, or makes a new one. Reads a few thousand rows whatever the number of keys.
- * @param given ports that are left out are the machine's; the default `fatal` ends the process.
+ * @param given omitted ports default to the real ones of the system. The default `fatal` ends the process.
  * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path;
  * "mvcc/locked" when the store is already open.
  */
@@ -48,7 +48,7 @@ export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<M
 }
 
 function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
-  // Without threads the duration of work is not that of the clock, so nothing is paced.
+  // Without threads the clock may be simulated and does not measure work, so nothing is paced.
   const ports = withDefaultPorts({ ...given, pacing: options.storeThread === false ? undefined : given.pacing });
   const { path } = options;
   const telemetry = new MvccTelemetry(ports.tracer, ports.meter);

@@ -9,7 +9,7 @@ import { Store } from "./store.js";
 
 /** How the file at the store's path is opened and replaced. */
 export type StoreOpener = Readonly<{
-  /** Opens the file as it is then, or takes the body that `replaceInThread` has opened. */
+  /** Opens the current file, or adopts the backend that `replaceInThread` has opened. */
   open(found: { guard: FileGuard; isSynced: boolean; body?: Body }): Store;
   /** Puts another file in its place without blocking the caller. Absent without a store thread. */
   replaceInThread: ((by: string) => Promise<Body>) | undefined;
@@ -23,7 +23,10 @@ export function internalsOf(store: Mvcc): Copies & Pick<Store, "owner" | "files"
   return store as Mvcc & Store;
 }
 
-/** A store whose file can be replaced by another while those who hold it go on holding it. */
+/**
+ * Keeps one stable store object for callers while `install` replaces the file, and with it the `Store` behind the
+ * object.
+ */
 export class ReplaceableStore {
   readonly #path: string;
   readonly #opener: StoreOpener;
@@ -63,7 +66,7 @@ export class ReplaceableStore {
   }
 
   async close(): Promise<void> {
-    await this.#installing?.catch(() => {}); // told to whoever installs
+    await this.#installing?.catch(() => {}); // The caller of `install` receives this error.
     await this.#store.close();
   }
 
@@ -78,12 +81,13 @@ export class ReplaceableStore {
     }
   }
 
-  /** Reads go on in the old file until it is let go of; then, in one turn, the new one is there. */
+  /** Reads use the old file until it is released. The new file is opened in the same event loop iteration. */
   async #install(path: string): Promise<void> {
     const old = this.#store;
     await old.retire(new MvccError({ code: "mvcc/replaced" }));
     const { open, replaceInThread } = this.#opener;
-    // Whoever closes a removed file last waits until its space is freed, which takes long for a large one.
+    // The last close of a removed file blocks until its space is freed, which is slow for a large file. Holding the
+    // files open keeps that close out of this thread.
     const letGo = replaceInThread && holdFiles(this.#path, `${this.#path}-wal`);
     let waiters: (() => void)[];
     this.#guard.hold();

@@ -92,7 +92,7 @@ import type { LargeHost } from "../write/large-transaction.js";
 import { LargeWrites } from "../write/large-writes.js";
 import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "../write/write-transaction.js";
 
-/** What the store is put together from. */
+/** The dependencies of a `Store`. */
 export type StoreParts = Readonly<{
   body: Body;
   reader: BodyReader;
@@ -104,9 +104,9 @@ export type StoreParts = Readonly<{
   owner: FileOwner;
   telemetry: MvccTelemetry;
   backups: Backups;
-  /** Where blocks go that have no room in memory. */
+  /** Holds the cached blocks that do not fit into memory. */
   blockFile: BlockFile | undefined;
-  /** The file is known to be on disk as a whole. */
+  /** True if the whole file is known to be synced. */
   isSynced: boolean;
   settings: FlushSettings &
     CompactionSettings &
@@ -118,16 +118,23 @@ export type StoreParts = Readonly<{
     }>;
   ports: MvccPorts;
   path: string;
-  /** The body cannot go on. */
+  /** Called when the backend cannot continue. */
   fatal: (error: Error) => void;
 }>;
 
 type SnapshotOptions = Parameters<Mvcc["openSnapshot"]>[0];
 
-/** With more than this in the head much is being written. */
+/** A write buffer above this size indicates a heavy write load. */
 const writingBytes = 1024 * 1024;
 
-/** The store: head, body and the work between them. */
+/**
+ * The store for one database file. It connects the write buffer, the SQLite backend and the background jobs.
+ *
+ * A transaction appends to the write buffer, and a read merges the buffer with the backend (`ReadView`). The
+ * `Scheduler` sends flushes and all other writes to the store thread, one job at a time. This thread's connection stays
+ * on one SQLite snapshot, and moves to the next only when a job's result arrives. The key partitions, the caches and
+ * the write buffer are updated at the same moment, so a read sees each change exactly once.
+ */
 export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, TransactionHost, LargeHost, SnapshotHost {
   readonly head: Head;
   readonly view: ReadView;
@@ -163,7 +170,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #failure: Error | undefined;
   #isClosed = false;
   #isFindingDeletions = false;
-  /** The work that cannot be done at the moment, and why. */
+  /** The kinds of jobs whose last attempt failed temporarily, with their errors. */
   readonly #failing = new Map<BodyJob["kind"], MvccError>();
 
   constructor(parts: StoreParts) {
@@ -229,7 +236,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#scheduler = new Scheduler(parts.body, ports, urgent, {
       changed: (result, kind) => this.#takeChanged(result, kind),
       failed: (kind, consequence, cause) => this.#takeFailed(kind, consequence, cause),
-      // Whoever closes a store after deleting its files has no use for the last checkpoint.
+      // If the caller deleted the files before it closed the store, it does not need the last checkpoint.
       fatal: (cause) =>
         this.#isClosed && isRemoval(cause)
           ? this.fail(new MvccError({ code: "mvcc/closed" }, { cause }))
@@ -496,7 +503,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.view.recordAt(key, latin1FromBytes(key), revision);
   }
 
-  /** @param file number of this file among those that the store has had. */
+  /** @param file the generation of this database file. */
   news(seen: MirrorState, file: number): Uint8Array[] {
     const { averageRecordBytes, lastSeq: flushedSeq } = this.view.body;
     const [revision, compacted, lastSeq] = [this.#revision, this.#compacted, this.#lastSeq];
@@ -681,7 +688,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#scheduler.add({ nextJob: () => ({ kind: "release-pages" }), take: () => true, fail: () => {} });
   }
 
-  /** The body can not go on: nothing is written any more, whoever waits is told. */
+  /** Stops all writing after a fatal error, and rejects all waiting operations. */
   fail(error: Error): void {
     this.#failure = error;
     this.#scheduler.fail(error);
@@ -689,7 +696,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.owner.attach(undefined);
   }
 
-  /** Writes nothing more and starts nothing more; whoever waits is told why. Reads are answered until `release`. Resolves when the file rests. */
+  /**
+   * Stops all writing and rejects waiting operations with `error`. Reads work until `release`. Resolves when no job
+   * uses the file.
+   */
   async retire(error: MvccError): Promise<void> {
     assert(this.#transaction === undefined, "no transaction is open when the store is replaced");
     if (this.#failure !== undefined) throw this.#failure;
@@ -706,7 +716,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return Promise.all([isIdle, this.#parts.backups.stop(error), this.readPool.close(), this.#live.close(error)]);
   }
 
-  /** Lets go of the file after `retire`. @returns those who wait for room in the head. */
+  /** Closes the file after `retire`. @returns the callbacks that still wait for the write buffer to drain. */
   release(): (() => void)[] {
     this.#isClosed = true;
     this.#blocks.close();
@@ -720,12 +730,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#isClosed = true;
     const closed = new MvccError({ code: "mvcc/closed" });
     this.#largeWrites.fail(closed);
-    // Their transactions would hold the last checkpoint back.
+    // The read transactions of backups would block the last checkpoint.
     const isReleased = Promise.all([this.#live.close(closed), this.#parts.backups.stop(closed)]);
     try {
       if (this.#failure === undefined) await this.checkpoint();
     } catch (error) {
-      // What cannot be written for want of room is in the log, and the next start writes it.
+      // Changes that cannot be written now are in the caller's log, which is replayed at the next start.
       if (!isPassing(error) && (error as MvccError).fault?.code !== "mvcc/closed") throw error;
     }
     this.#failure ??= closed;
@@ -749,18 +759,21 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return this.#parts.backups;
   }
 
-  /** A program's format is taken to be like etcd's, which is not compressed and leaves part of each page empty. */
+  /** The size estimate assumes a format like etcd's, which is not compressed and leaves part of each page empty. */
   #order(signal: AbortSignal | undefined, client: string | undefined): CopyOrder {
     const bytes = 1.25 * (this.uncompressedBytes() + this.head.bytes);
     return { purpose: "client", client, bytes, signal, whenQuiet: () => this.#scheduler.afterRunningJob() };
   }
 
-  /** What fits into memory is soon there without help. */
+  /** Prefetches only for a store that exceeds the block cache. Ordinary reads soon cache a smaller one. */
   #wantBlock(at: number): void {
     if (this.uncompressedBytes() > this.#parts.settings.blockBytesMax) this.#gathering.want(at);
   }
 
-  /** Outside an open transaction the newest state is the store's; inside, readers are held to the store's revision. */
+  /**
+   * Undefined selects the faster read of the newest state. During a transaction that state is uncommitted, so readers
+   * get the store's revision.
+   */
   #readRevision(asked: Revision | undefined): Revision | undefined {
     if (this.#transaction === undefined) return asked === this.#revision ? undefined : asked;
     return asked ?? this.#revision;
@@ -807,7 +820,9 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (edits.splices.length > 0) this.#gathering.forget();
   }
 
-  /** Tells once that the file cannot be written, and once that it can be again. Whoever waits for that is refused meanwhile. */
+  /**
+   * Handles a failed job. A temporary failure is logged once per outage, and rejects the callers that wait for a flush.
+   */
   #takeFailed(kind: BodyJob["kind"], consequence: Consequence, cause: Error): MvccError {
     const { path, ports } = this.#parts;
     const error = new MvccError(failureFault(path, cause), { cause });
@@ -831,7 +846,9 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     else ports.logger.error("the database is corrupt", { path, job, error: error.fault.reason });
   }
 
-  /** The reader moves on after every job, so that it never holds a checkpoint back. */
+  /**
+   * Handles a finished job. The reader moves to a new SQLite snapshot each time, so that it never blocks a checkpoint.
+   */
   #takeChanged(result: BodyResult, kind: BodyJob["kind"]): void {
     if (this.#failing.delete(kind) && this.#failing.size === 0) {
       this.#parts.ports.logger.info("the database is written again", { path: this.#parts.path });

@@ -4,8 +4,8 @@ import { type ParsedRecord, parseRecord, withoutValue } from "../record/record.j
 import { sortValueOf } from "./selection.js";
 
 /**
- * How many records, in byte order of the keys, decide the answer to a query: all of them (`Infinity`) when filters or a sort order must see each, else one
- * more than the limit.
+ * The number of records, in key order, that determine a query's result: `Infinity` if filters or a sort must see all of
+ * them, and otherwise one more than the limit.
  */
 export function recordsNeeded(query: RangeQuery): number {
   const sort = query.sort ?? byKey;
@@ -13,7 +13,10 @@ export function recordsNeeded(query: RangeQuery): number {
   return needsAll ? Number.POSITIVE_INFINITY : (query.limit ?? Number.POSITIVE_INFINITY) + 1;
 }
 
-/** Filters, sorts, cuts and strips the records a query needs, given in byte order of the keys. For callers that read a range in pieces. */
+/**
+ * Filters, sorts and limits records that are in key order, and removes values for `keysOnly`. For callers that use a
+ * cursor.
+ */
 export function arrangeRecords(
   query: RangeQuery,
   found: readonly Uint8Array[],
@@ -55,7 +58,7 @@ export function passes(record: ParsedRecord, query: RangeQuery): boolean {
   return query.minCreate === undefined || create >= query.minCreate;
 }
 
-/** Stable in both directions; etcd's order of equal ones is unspecified. Order "none" with a target means ascending. */
+/** The sort is stable in both directions; etcd leaves ties unspecified. Order "none" with a target means ascending. */
 function sortRecords(records: readonly Uint8Array[], sort: RangeSort): Uint8Array[] {
   const sign = sort.order === "descend" ? -1 : 1;
   const valued = records.map((record, position) => ({ record, value: sortValueOf(record, position, sort) }));

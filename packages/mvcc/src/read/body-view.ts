@@ -19,39 +19,49 @@ import {
 import { FenceChecks } from "./fence-checks.js";
 import { type Located, mergeByKey, type StoredKey } from "./located.js";
 
-/** Bytes meant to be read from the body in one piece: a few milliseconds. */
+/** The target size of one read from the backend, which takes a few milliseconds. */
 const pieceBytes = 2 * 1024 * 1024;
 
-/** What counting within a fence costs, in rows that are read: it only walks keys. */
+/** The cost of a count within a partition, in rows read. It is low because a count only walks keys. */
 const rowsOfCount = 16;
 
-/** Rows read in one piece at most, and the least part of a piece that is read. */
+/** The maximum rows in a chunk, and the minimum fraction of a chunk that one query reads. */
 const pieceRowsMax = 512;
 const pieceShareMin = 1 / 16;
 
-/** What a row of the history costs to count, in bytes, at least and at most. */
+/** Bounds on the cost of counting one history row, in bytes of work. */
 const rowBytesMin = 256;
 const rowBytesMax = 1024;
 
-/** Deleted keys are picked from at most this many entries of the count log, or signposts, at a time. */
+/** A search for deleted keys examines at most this many entries of the count log or sparse index at a time. */
 const siftedRowsMax = 1024;
 
 /** How much of a span is read. */
 export type ReadLimits = Readonly<{ limit: number; bytesMax: number }>;
 
 /**
- * What a walk over a span finds at a key: its record, or the key alone when it does not exist at the
- * revision. Reporting those too lets the caller bound its work and continue behind them.
+ * One item of a walk over a span: a record, or only the key if it does not exist at the revision. Yielding absent keys
+ * too lets the caller bound its work and resume after them.
  */
 export type Walked = Uint8Array | string;
 
 /** How a span is walked. `rows`: about how many are read at first. `keysOnly`: records come without values. */
 export type WalkOptions = Readonly<{ rows: number; keysOnly: boolean }>;
 
-/** A key that may have been deleted since a revision. `seq` is its first signpost after that, where it is known. */
+/**
+ * A key that may have been deleted since a revision. `seq`, if known, is the row of its first sparse index entry after
+ * that.
+ */
 type GoneKey = Readonly<{ key: string; seq?: number }>;
 
-/** The body alone, as of the last confirmed flush: SQL, fences and blocks together. */
+/**
+ * Reads the backend as of the last confirmed flush, without the write buffer.
+ *
+ * The key space is divided into partitions of up to 512 keys with stored counts. A count therefore sums whole
+ * partitions and scans at most two. A range reads partition by partition, from cached blocks where possible. A read at
+ * a past revision starts from the latest state, follows each newer key's chain of superseded rows, and adds the keys
+ * that have been deleted since.
+ */
 export class BodyView {
   readonly #reader: BodyReader;
   readonly #fences: Fences;
@@ -60,15 +70,15 @@ export class BodyView {
   readonly #counts: CountLog;
   readonly #lent = new LentRecords();
   readonly #slab = new ByteSlab();
-  /** The last key that was looked for in the file, and the state of the body in which it was. */
+  /** Caches the last lookup in the file. It is valid while `lastSeq` is unchanged. */
   #asked: Readonly<{ key: string; lastSeq: number; found: FoundKey | undefined }> = {
     key: "",
     lastSeq: -1,
     found: undefined,
   };
-  /** The revision up to which the body holds everything. */
+  /** The last revision in the backend. */
   revision: Revision;
-  /** The last `seq` in the body. */
+  /** The last row ID in the backend. */
   lastSeq: number;
   /** Bytes of the file for each record in it, before compression. */
   averageRecordBytes = 1;
@@ -99,7 +109,7 @@ export class BodyView {
   /** The newest state of a key. */
   find(key: Uint8Array): FoundKey | undefined {
     const keyLatin1 = latin1FromBytes(key);
-    // A transaction compares a key and then writes it: the same question twice.
+    // A transaction often compares a key and then writes it, which repeats the lookup.
     const { lastSeq } = this;
     if (this.#asked.key !== keyLatin1 || this.#asked.lastSeq !== lastSeq) {
       this.#asked = { key: keyLatin1, lastSeq, found: this.#meta(key, keyLatin1) };
@@ -113,7 +123,7 @@ export class BodyView {
     return found;
   }
 
-  /** The record in a place that was read just now. */
+  /** The record with a row ID that was just looked up. */
   record(seq: number): Uint8Array {
     return this.#reader.record(seq);
   }
@@ -135,13 +145,16 @@ export class BodyView {
     return seq === undefined ? undefined : this.#blocks.large(seq);
   }
 
-  /** The first `seq` of the body at or after a revision, `lastSeq + 1` when there is none. */
+  /** The row ID of the first change at or after a revision, or `lastSeq + 1` if there is none. */
   seqOf(revision: Revision): number {
     const end = { lastSeq: this.lastSeq, lastRevision: this.revision };
     return seqOfRevision(end, revision, (seq) => this.#reader.mainAt(seq));
   }
 
-  /** The record of a key as of a revision that is still kept: along the chain of what supersedes what, from the first signpost after it. */
+  /**
+   * A key's record as of an uncompacted revision. It follows `previous` links from the first sparse index entry after
+   * that revision.
+   */
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {
     const latest = this.#meta(key, latin1FromBytes(key));
     if (latest !== undefined && latest.revision <= revision) return this.record(latest.seq);
@@ -163,7 +176,7 @@ export class BodyView {
   #rowBefore(from: number, revision: Revision): BodyRow | undefined {
     for (let seq = from; seq !== 0; ) {
       const row = this.#reader.row(seq);
-      // A superseded row that is gone was a deletion that compaction removed, or nothing that this revision may see.
+      // A missing row was removed by a compaction, so the key was deleted or is not visible at this revision.
       if (row === undefined) return undefined;
       if (row.revision <= revision) return row.isDeletion ? undefined : row;
       seq = row.previous;
@@ -171,7 +184,7 @@ export class BodyView {
     return undefined;
   }
 
-  /** Adds the first records of a span to `records`: whole pieces, until they weigh `bytesMax`. */
+  /** Appends the first records of a span to `records`, in whole chunks, until they reach `bytesMax`. */
   first(records: Uint8Array[], span: TextSpan, limits: ReadLimits): void {
     const { limit, bytesMax } = limits;
     let bytes = 0;
@@ -213,7 +226,7 @@ export class BodyView {
     for (; !gone.done; gone = goneKeys.next()) yield older(gone.value);
   }
 
-  /** As `walk`, but it names the rows instead of reading their records. */
+  /** Like `walk`, but yields row IDs instead of reading the records. */
   *locate(span: TextSpan, revision: Revision | undefined, rows: number): Generator<Located> {
     if (revision === undefined || revision >= this.revision) return yield* this.keys(span, rows);
     for (const found of mergeByKey(this.keys(span, rows), this.#deletedAfter(span, revision))) {
@@ -239,7 +252,7 @@ export class BodyView {
     return last > first + 1 ? fences.sum(first, last) : this.#reader.count(span);
   }
 
-  /** The keys of a span with their numbers, in order, the newest state. */
+  /** The current keys of a span with their metadata, in order. */
   keys(span: TextSpan, rows: number): Generator<BodyKey> {
     return inPieces(span.start, rows, (start, limit) => {
       this.#fenceChecks.verifyScan(start, span.end, limit);
@@ -252,7 +265,9 @@ export class BodyView {
     return inPieces(from, rows, (start, limit) => this.#reader.leasedKeys(lease, start, limit));
   }
 
-  /** Exact for the fences at both ends. In between, the first key of each fence stands for its other keys. */
+  /**
+   * Exact for the partitions at both ends. In between, each partition's start key serves as a sample of its key length.
+   */
   volume({ start, end }: TextSpan): KeyVolume {
     const fences = this.#fences;
     const first = fences.find(start) + 1;
@@ -275,7 +290,7 @@ export class BodyView {
     return this.#fences.keyAt(Math.max(place - 1, 0));
   }
 
-  /** Whole fences are summed; of the two at the ends the keys inside are counted. */
+  /** Sums the stored counts of whole partitions, and counts keys only in the two at the ends. */
   count(span: TextSpan): number {
     const fences = this.#fences;
     const first = fences.find(span.start);
@@ -294,7 +309,7 @@ export class BodyView {
   }
 
   /**
-   * How the number of keys in a span has changed in the places `from` to `to` of the history.
+   * The net change in a span's number of keys over the history rows `from` to `to`.
    * It yields the bytes that it has read, and may be continued after a flush.
    */
   *changeSince(span: TextSpan, from: number, to: number): Generator<number, number> {
@@ -320,7 +335,7 @@ export class BodyView {
       return;
     }
     const after = { revision, seq: this.seqOf((revision + 1) as Revision) };
-    // Any number of older signposts may lie before the next match. Naming a key among them lets the caller pause.
+    // Any number of older index entries may precede the next match. Yielding a key among them lets the caller pause.
     for (let rest: TextSpan | undefined = span; rest !== undefined; ) {
       const stop = this.#reader.signedKeyAfter(rest, siftedRowsMax);
       const end = stop ?? span.end;
@@ -344,9 +359,10 @@ export class BodyView {
   }
 
   /**
-   * The first `limit` records of a span in the body. A fence that lies in the span is read as a whole and kept as a block; one that is
-   * cut by the span comes from its block, if it has one, or from SQL; half of it is taken to be wanted. `hint` says how many records will
-   * probably be read in all. A piece with large records among them is given out one by one, each read when it is its turn.
+   * Yields the first `limit` records of a span in chunks. A partition that lies within the span is read completely and
+   * cached as a block. A partly covered one comes from its block if it has one, or else from SQL; the cache assumes
+   * that half of it is needed. `hint` is the expected total number of records. A chunk with large records is yielded
+   * one record at a time, so that each is read only when it is needed.
    */
   *#pieces(span: TextSpan, limit: number, hint: number): Generator<Uint8Array[]> {
     const fences = this.#fences;
@@ -384,7 +400,8 @@ export class BodyView {
         for (const record of piece) {
           const whole = this.#whole(record);
           this.#reader.verifyInSpan(whole, span);
-          if (isCut && record === last) last = Uint8Array.from(whole.subarray(0, keyEndOf(whole))); // Its taker may free it.
+          // The consumer may free the record.
+          if (isCut && record === last) last = Uint8Array.from(whole.subarray(0, keyEndOf(whole)));
           yield [whole];
         }
       } else if (piece.length > 0) yield piece;
@@ -398,7 +415,7 @@ export class BodyView {
     }
   }
 
-  /** The record itself, when a stand-in was read for it, to be given to one answer. */
+  /** Resolves a placeholder to its large record, for use by one response. Other records are returned unchanged. */
   #whole(record: Uint8Array): Uint8Array {
     if (!isStandIn(record)) return record;
     const seq = seqOfStandIn(record);
@@ -425,7 +442,7 @@ export class BodyView {
   }
 }
 
-/** Rows of a size that make a piece. */
+/** The number of rows of this size in one chunk. */
 function rowsOfSize(bytes: number): number {
   return Math.min(Math.max(Math.floor(pieceBytes / bytes), 1), pieceRowsMax);
 }

@@ -7,18 +7,18 @@ import { encodeRecord, parseRecord, recordValue, withoutValue } from "../record/
 import type { RangeSource, ScanOptions } from "./range-source.js";
 import type { ReadPace } from "./read-pace.js";
 
-/** A put, and what the key was before it. Its record is made when it is read. */
+/** A put and the key's state before it. Its record is encoded when it is read. */
 type DraftPut = Readonly<{ put: KeyPut; before: DraftPut | "deleted" | "untouched" }>;
 
 const slab = new ByteSlab();
 
-/** A state of the store with the writes of the next revision laid over it: what a transaction saw halfway through. */
+/** A revision of the store with some writes of the next revision overlaid: the state in the middle of a transaction. */
 export class DraftSource implements RangeSource {
   readonly #base: RangeSource;
   readonly #revision: Revision;
   readonly #overlay = new Overlay<DraftPut>();
 
-  /** @param revision the one that the writes have. */
+  /** @param revision the revision of the writes. */
   constructor(base: RangeSource, revision: Revision) {
     this.#base = base;
     this.#revision = revision;

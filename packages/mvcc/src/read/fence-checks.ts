@@ -2,14 +2,14 @@ import type { Fences } from "../body/format/fences.js";
 import type { BodyReader } from "../body/query/reader.js";
 
 /**
- * Verifies the number of keys in each fence when a read first depends on it. That finds what leaves
- * no corrupt entry behind: a page that has lost a write, or whose header or pointers are corrupt.
+ * Compares a key partition's stored count with its actual keys when a read first depends on it. Checksums cannot detect
+ * a missing entry, as after a lost page write or a corrupt page header or pointer; the count does.
  * All methods throw "mvcc/corrupt".
  */
 export class FenceChecks {
   readonly #fences: Fences;
   readonly #reader: BodyReader;
-  /** The first keys of the fences that have been verified. */
+  /** The start keys of the partitions that have been verified. */
   readonly #verified = new Set<string>();
 
   constructor(fences: Fences, reader: BodyReader) {
@@ -23,12 +23,12 @@ export class FenceChecks {
     if (this.#verified.has(start)) return;
     const end = place + 1 < fences.length ? fences.keyAt(place + 1) : undefined;
     this.#reader.verifyCount({ start, end }, fences.countAt(place));
-    // Fences that have been merged leave their keys behind.
+    // Merged partitions leave stale entries in the set.
     if (this.#verified.size > 2 * fences.length) this.#verified.clear();
     this.#verified.add(start);
   }
 
-  /** Verifies the fences in which the first `rows` keys from `start` on, and before `end`, can lie. */
+  /** Verifies the partitions that can contain the first `rows` keys in [start, end). */
   verifyScan(start: string, end: string | undefined, rows: number): void {
     const fences = this.#fences;
     const first = fences.find(start);

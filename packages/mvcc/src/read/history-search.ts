@@ -4,20 +4,21 @@ import type { HistoryBatch, HistoryLimits, HistorySearch, HistorySearchLimits } 
 import { bytesFromLatin1, isEmptySpan, spanAfter, type TextSpan } from "../record/key-range.js";
 import { changesAt, collectBatch, type HistorySource } from "./history.js";
 
-/** A row costs once more for each this many bytes, because its checksum lies behind its record. */
+/** A row costs one more unit of work for each this many bytes, because its checksum is stored after its record. */
 const bytesPerRow = 4096;
 /** Versions in the write buffer that cost as much as one row of the database. */
 const bufferedVersionsPerRow = 16;
 
-/** `bounds` gives the store's current ones, and throws when it cannot be read any more. */
+/** `bounds` returns the store's current and compacted revisions, and throws if the store can no longer be read. */
 type SearchHost = Omit<HistorySource, "bounds"> & Readonly<{ bounds(): HistorySource["bounds"] }>;
 
 /**
- * Finds the changes of a span through the indexes. Every row of the history is a key's latest
- * one, has a signpost in `versions`, or is reached from one of those by a few `previous` links.
+ * Finds the changes of a span through the indexes, so that a watcher of few keys need not scan the whole history. Every
+ * history row is the latest of its key, has an entry in the sparse index `versions`, or is a few `previous` links away
+ * from such a row.
  *
- * A flush between two steps only moves a change from the write buffer to `latest`, and from there
- * behind a signpost. The search looks in that order, so it may find a change twice but misses none.
+ * A flush between two steps only moves a change from the write buffer to `latest`, and from there to a chain that
+ * starts at a sparse index entry. The search looks in that order, so it may find a change twice but misses none.
  */
 export class IndexSearch implements HistorySearch {
   work = 0;
@@ -44,7 +45,8 @@ export class IndexSearch implements HistorySearch {
   }
 
   step(): ReturnType<HistorySearch["step"]> {
-    // A compaction removes the signposts of its own revision too, although its deletions remain.
+    // A compaction also removes the sparse index entries of its own revision, although that revision's deletions
+    // remain.
     if (this.#from <= (this.#store.bounds().compacted ?? 0)) this.#state = "abandoned";
     if (this.#state !== "searching") return this.#state;
     this.#stepRows = 0;
@@ -134,7 +136,7 @@ export class IndexSearch implements HistorySearch {
     }
   }
 
-  /** Adds a row and the older ones of its key, back to the previous signpost. */
+  /** Adds a row and the older rows of its key, back to the previous one with a sparse index entry. */
   *#followLinks(newest: number): Steps<void> {
     const { reader, view } = this.#store;
     for (let seq = newest; seq >= this.#firstSeq; ) {
@@ -159,7 +161,10 @@ export class IndexSearch implements HistorySearch {
     if (this.#seqs.push(seq) > 2 * this.#limits.changesMax) this.#keepFirst();
   }
 
-  /** Sorts what was found, and ends the search's interval before the first change that has no room. */
+  /**
+   * Sorts and deduplicates the row IDs. If there are more than `changesMax`, the search ends before the first excess
+   * one.
+   */
   #keepFirst(): void {
     const { head, reader } = this.#store;
     const sorted = new Float64Array(this.#seqs).sort();

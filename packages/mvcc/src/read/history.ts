@@ -11,10 +11,13 @@ import type { ReadBounds } from "./range.js";
 import type { ReadView } from "./read-view.js";
 import { encodeDeletion, isBlank, keyLatin1Of, keyOf, modRevisionOf, valueBytesOf } from "../record/record.js";
 
-/** Rows of the body's history read at a time at most, and about how many bytes. */
+/** The maximum number of rows, and the approximate bytes, in one read of the backend's history. */
 const pieceRowsMax = 256;
 const pieceBytes = 256 * 1024;
-/** Rows looked at in one call, those of other keys included: a few milliseconds. Whole revisions, so it may be a little more. */
+/**
+ * The rows that one call examines, including those of other keys: a few milliseconds. A revision is never split, so it
+ * may be more.
+ */
 const rowsMax = 10_000;
 
 /** What a history read needs. */
@@ -28,10 +31,10 @@ export type HistorySource = Readonly<{
 
 type RowSource = Omit<HistorySource, "bounds">;
 
-/** A change with its place in the history, and that of the row which it supersedes. */
+/** A change with its row ID, and that of the row which it supersedes. */
 export type StoredChange = Change & Readonly<{ seq: number; previousSeq: number }>;
 
-/** A change read back from the body. */
+/** A change that was read from the backend. */
 class PastChange implements Change {
   readonly kind: "put" | "delete";
   readonly key: Uint8Array;
@@ -71,7 +74,9 @@ class PastChange implements Change {
   }
 }
 
-/** A put whose value does not decode. It fails only those who want its record. */
+/**
+ * A put whose value does not decode. It throws only when `record` is read, so watchers of other keys are unaffected.
+ */
 class UndecodableChange extends PastChange {
   /** @param placeholder the record, with zeros for its value. */
   constructor(row: HistoryRow, placeholder: Uint8Array, store: RowSource, error: unknown) {
@@ -87,8 +92,8 @@ class UndecodableChange extends PastChange {
 const weightOf = (change: Change): number => (change instanceof UndecodableChange ? 0 : change.record.length);
 
 /**
- * Reads the changes of whole revisions from `from` on, from body and head. Stops before the revision that would go over a limit, but
- * never before it has one.
+ * Reads the changes of whole revisions from `from` on, first from the backend and then from the write buffer. It stops
+ * at a revision boundary once a limit is reached: see `HistoryLimits`.
  * @throws MvccError "mvcc/compacted" when `from` is below the compacted revision.
  */
 export function readHistory(store: HistorySource, from: Revision, limits: HistoryLimits): HistoryBatch {
@@ -127,7 +132,10 @@ class BatchBuilder {
     this.#limits = limits;
   }
 
-  /** Takes note of a change of any key. False: a limit has been reached, and its revision is left out. */
+  /**
+   * Counts a change of any key against the limits. @returns false if a limit is reached, which excludes the change's
+   * revision.
+   */
   look(change: Change): boolean {
     const { revision } = change;
     this.#rows++;
@@ -138,7 +146,7 @@ class BatchBuilder {
       this.#next = revision;
       return false;
     }
-    // A single change is never too large: reading it in pieces would take no less.
+    // A single change is never too large, because reading it in chunks would take as much memory.
     this.#revisionBytes = 0;
     const isFull =
       this.#rows > (this.#limits.rowsMax ?? rowsMax) ||
@@ -171,11 +179,11 @@ function* changesFrom(store: HistorySource, from: Revision): Generator<Change> {
   yield* store.head.changesFrom(from);
 }
 
-/** The changes of the body whose `seq` lies from `firstSeq` to `last`. */
+/** The backend's changes with row IDs from `firstSeq` to `last`. */
 export function* bodyChanges(store: RowSource, firstSeq: number, last: number): Generator<StoredChange> {
   const slab = new ByteSlab();
   const lastSeq = Math.min(last, store.view.body.lastSeq);
-  // Compaction leaves gaps only up to its revision.
+  // Compaction leaves gaps in the row IDs only up to its revision. A later gap means that rows were lost.
   let keptSeq: number | undefined;
   for (let seq = firstSeq; seq <= lastSeq; ) {
     const limit = Math.min(pieceRowsOf(store), lastSeq + 1 - seq);
@@ -191,7 +199,7 @@ export function* bodyChanges(store: RowSource, firstSeq: number, last: number): 
   }
 }
 
-/** The changes with these ascending numbers, which an index has named for a span. */
+/** The changes with these ascending row IDs, which an index search has found for `span`. */
 export function* changesAt(store: RowSource, seqs: readonly number[], span: TextSpan): Generator<Change> {
   const slab = new ByteSlab();
   const flushed = seqs.filter((seq) => seq <= store.view.body.lastSeq);
@@ -225,7 +233,7 @@ function pieceRowsOf({ view }: RowSource): number {
   return Math.min(pieceRowsMax, Math.ceil(pieceBytes / view.body.averageRecordBytes));
 }
 
-/** If one value does not decode, the piece comes without values. */
+/** If one value does not decode, the whole chunk is read again without values. */
 function readPiece(read: (options?: DecodeOptions) => HistoryRow[]): { rows: HistoryRow[]; hasValues: boolean } {
   try {
     return { rows: read(), hasValues: true };

@@ -7,7 +7,7 @@ import type { ReadPace } from "./read-pace.js";
 import type { PendingPiece, ReadPool } from "./read-pool.js";
 import type { ReadView } from "./read-view.js";
 
-/** Keys that are located at a time, and measured in one piece. */
+/** The maximum number of keys that are resolved to rows at a time, and of rows in one chunk. */
 const locatedKeysMax = 128;
 /** A thread reads the key index ahead of the scan, each time after so many keys. */
 const indexKeys = 1024;
@@ -33,13 +33,13 @@ type Row = StoredKey | Uint8Array;
 type Requested = Readonly<{ rows: readonly Row[]; pending: PendingPiece }>;
 
 /**
- * Reads a long range of large records. This thread only finds out which rows belong to the revision.
- * Reader threads fetch them, several pieces ahead. The caller's pin keeps the rows in the file.
+ * Reads a long range of large records. The calling thread only determines which rows belong to the revision.
+ * Reader threads fetch them, several chunks ahead. The caller's pin keeps a compaction from deleting the rows.
  */
 export class PieceScan {
   /** The part of the span that has not been located. */
   rest: TextSpan | undefined;
-  /** The average in the last piece. */
+  /** The average record size in the last chunk. */
   recordBytes: number;
   readonly #parts: Parts;
   readonly #options: Options;
@@ -56,7 +56,7 @@ export class PieceScan {
     this.recordBytes = options.recordBytes;
   }
 
-  /** Ends early, with a `rest`, where the records become small. @returns how many it has handed over. */
+  /** Ends early, leaving `rest` set, if the records become small. @returns the number of records delivered. */
   *run(): Steps<number> {
     const { pace, pool } = this.#parts;
     const [located, requested] = [this.#located, this.#requested];
@@ -88,7 +88,7 @@ export class PieceScan {
     this.#parts.revision(); // It throws if the store has been replaced meanwhile.
   }
 
-  /** Each request covers two stretches, so the scan waits only for the one before. */
+  /** Each request covers twice `indexKeys`, so the scan only has to wait for the previous request. */
   *#readIndexAhead({ start }: TextSpan): Steps<void> {
     const keys = Math.min(2 * indexKeys, this.#options.limit - this.#count);
     const isFirst = this.#index === undefined;
@@ -155,7 +155,7 @@ export class PieceScan {
     sink.take({ count, length, bytes, records: this.#complete(piece, rows) });
   }
 
-  /** Fills the gaps of a piece, and checks that its other records are the ones that the index has named. */
+  /** Copies buffered records into the gaps left for them in a chunk, and verifies that the others match the index. */
   #complete({ lengths, bytes }: Piece, rows: readonly Row[]): Uint8Array[] {
     if (bytes === undefined) return [];
     let end = 0;

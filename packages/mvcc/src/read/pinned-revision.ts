@@ -3,7 +3,7 @@ import type { Head } from "../head/head.js";
 import type { Change, RevisionReader } from "../mvcc.js";
 import { bodyChanges, type HistorySource, type StoredChange } from "./history.js";
 
-/** The changes of one revision, by their places in the history, which a flush does not change. */
+/** Reads the changes of one revision by their row IDs, which remain valid across a flush. */
 export class PinnedRevision implements RevisionReader {
   readonly hasPrevious: boolean;
   readonly close: () => void;

@@ -3,8 +3,8 @@ import type { RangeChunk, RangeCursor, Snapshot } from "../mvcc.js";
 import type { KeyRange } from "../record/key-range.js";
 
 /**
- * Reads a range in pieces at one revision. Each piece is a read of its own, so the store goes on between them. A read often gives more than
- * was asked for; since a revision does not change, that is kept for the next piece instead of being read once more.
+ * Reads a range in chunks at one revision. Each chunk is a separate read, so the store may change between them. A read
+ * often returns more than was requested. The surplus is kept for the next chunk, since a revision is immutable.
  */
 export class Cursor implements RangeCursor {
   readonly revision: Revision;
@@ -13,7 +13,7 @@ export class Cursor implements RangeCursor {
   readonly #snapshot: Snapshot;
   readonly #check: () => void;
   readonly #steps: Steps<unknown>;
-  /** What is read and not given out yet. */
+  /** Records that have been read but not returned yet. */
   #ahead: Uint8Array[] = [];
   #given = 0;
   #isClosed = false;

@@ -10,11 +10,13 @@ import type { ReadPool } from "./read-pool.js";
 /** Keys that are looked at in one batch at most. */
 const batchRowsMax = 1000;
 
-/** From this size on, a batch reads no more records than its step takes: none of them comes from a block. */
+/**
+ * From this record size on, a batch reads no more than one step's bytes, because such records are not in cached blocks.
+ */
 const largeRecordBytes = 2048;
-/** Large records that fill this many steps are worth the way through the reader threads. */
+/** Reader threads pay off for large records that fill at least this many steps. */
 const longScanSteps = 4;
-/** Where a scan may be such a one, it first reads so many records to learn their size. */
+/** A scan that may be that long first samples this many records to learn their size. */
 const sampledRows = 4;
 
 /** `keysOnly`: records come without values. `limit`: no more records are wanted. */
@@ -45,7 +47,7 @@ export type CurrentRevision = () => Revision | undefined;
 /** The store at one revision. Every batch is a read of its own, so the store may change between steps. */
 export class RevisionSource implements RangeSource {
   readonly pace: ReadPace;
-  /** Lower after a batch that its lookups have ended, so that the next one does not fetch rows in vain. */
+  /** Reduced after a batch that hit the lookup limit, so that the next batch does not fetch rows that it cannot use. */
   #rowsMax = batchRowsMax;
   readonly #view: ReadView;
   readonly #revision: CurrentRevision;
@@ -83,7 +85,7 @@ export class RevisionSource implements RangeSource {
     let skippedRows = 0;
     // A function of its own, so that no batch stays referenced while the generator is suspended.
     const readBatch = (from: TextSpan, rowsMax: number): TextSpan | undefined => {
-      // Reading beyond the limit is only worth it behind keys that do not exist at the revision.
+      // Read beyond the limit only to make up for keys that did not exist at the revision.
       const wanted = limit - taken;
       const rows = Math.min(wanted + skippedRows, rowsMax);
       const batch = this.#batch(from, { rows, recordBytes, keysOnly });
@@ -121,7 +123,8 @@ export class RevisionSource implements RangeSource {
     this.pace.spend(rowsOfCount, 0);
     const known = revision === undefined ? view.count(span) : view.countRecent(span, revision);
     if (known !== undefined) return known;
-    // Both ways are exact, and nothing says in advance which is shorter. They get equal shares of the work.
+    // Walking the keys and correcting the current count from the history are both exact, and either may be much faster.
+    // They run alternately with equal shares of work, and the first to finish wins.
     const byHistory = view.countByHistory(span, revision as Revision);
     let rest: TextSpan | undefined = span;
     let [walked, credit] = [0, 0];
@@ -167,8 +170,8 @@ export class RevisionSource implements RangeSource {
 
 const always = (): boolean => true;
 
-/** What a count costs, in keys that are looked at. */
+/** The cost of a count, in units of one examined key. */
 const rowsOfCount = 16;
-/** A count walks so many keys at a time. Each costs about as much as so many bytes of history do. */
+/** A count walks `walkRows` keys at a time. Each key costs about as much as reading `walkedRowBytes` of history. */
 const walkRows = 128;
 const walkedRowBytes = 1024;

@@ -18,7 +18,7 @@ import { type Rank, type Selected, Selection, selectedBytes } from "./selection.
 /** Where records are larger than this, filters and sorts scan only keys, and fetch the values that they return. */
 const scannedRecordBytesMax = 2048;
 
-/** What taking a record from a large selection costs, in keys that are looked at. */
+/** The cost of removing a record from a large heap, in units of one examined key. */
 const rowsOfHeapRemoval = 3;
 
 /** Takes the next records of a result. */
@@ -55,7 +55,7 @@ export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit)
         return true;
       },
     );
-    // What was read to its end has been counted.
+    // A scan that reached the end of the span has already counted its keys.
     const count = taken < limit ? taken : yield* source.count(span);
     return { count, more: count > limit };
   }
@@ -181,7 +181,7 @@ class ArrangedRead {
     return false;
   }
 
-  /** Emits scanned records that were kept as strings, the last first. */
+  /** Emits the scanned records that were kept as latin1 strings. `reversed` has them in reverse order. */
   *#emitAll(reversed: string[]): Steps<void> {
     const { pace } = this.#source;
     while (reversed.length > 0) {

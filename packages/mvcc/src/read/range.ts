@@ -7,7 +7,7 @@ import { ReadPace, unboundedMemory } from "./read-pace.js";
 import type { ReadView } from "./read-view.js";
 import { textSpanOf } from "../record/key-range.js";
 
-/** The revisions of the store that a read is judged by. */
+/** The newest and oldest revisions that can be read. */
 export type ReadBounds = Readonly<{ current: Revision; compacted: Revision | undefined }>;
 
 /** @throws MvccError "mvcc/future-revision", "mvcc/compacted", in this order, as etcd checks. */
@@ -21,9 +21,9 @@ export function checkReadable(revision: Revision, bounds: ReadBounds): void {
 }
 
 /**
- * Answers a range read at `revision` (undefined: the newest, an open transaction's writes included).
+ * Executes a range read at `revision`. Undefined means the newest state, including the writes of an open transaction.
  * As in etcd 3.7.1, records are filtered, then sorted, then limited; but limited first when the order is "none".
- * @param storeRevision what the answer names as the store's revision.
+ * @param storeRevision the revision to report in the result.
  */
 export function readRange(
   view: ReadView,

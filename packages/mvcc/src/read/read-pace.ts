@@ -1,8 +1,8 @@
 import type { ReadMemory } from "../mvcc.js";
 
-/** What looking at a key costs, in bytes of work, beside the bytes of its record. */
+/** Work is measured in bytes. Examining a key costs this much in addition to its record. */
 const rowBytes = 96;
-/** What SQLite adds to that: for a row of a scan, and for a statement that looks up one row. */
+/** The additional cost of SQLite: for each scanned row, and for each single-row lookup. */
 const scannedRowBytes = 192;
 const lookupBytes = 1024;
 
@@ -15,7 +15,7 @@ export const unboundedMemory: ReadMemory = {
   allocated: () => {},
 };
 
-/** Divides reading into steps of about equal work, over all ranges that share it. */
+/** The work budget of a read. It divides all ranges that share it into steps of about equal cost. */
 export class ReadPace {
   readonly memory: ReadMemory;
   #spent = 0;
@@ -29,7 +29,7 @@ export class ReadPace {
     this.memory.allocated(bytes);
   }
 
-  /** Counts work that no cache has saved. */
+  /** Charges for the queries that reached SQLite. */
   spendQueries(lookups: number, scannedRows: number): void {
     this.#spent += lookups * lookupBytes + scannedRows * scannedRowBytes;
   }

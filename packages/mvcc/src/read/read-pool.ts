@@ -9,7 +9,7 @@ import { latin1FromBytes } from "../record/key-range.js";
 export interface PendingPiece {
   /** Undefined once there is nothing to wait for. */
   readonly wait: Wait | undefined;
-  /** The thread's result. Without one it reads in the calling thread. @throws as `PieceReader.read`. */
+  /** Returns the thread's result, or reads in the calling thread if there is none. @throws as `PieceReader.read`. */
   take(): Piece;
   drop(): void;
 }
@@ -18,7 +18,7 @@ type Threads = Readonly<{ startThread(): ReadThread; hasSpareThread(): boolean }
 type Parts = Threads & Readonly<{ reader: BodyReader; blocksRead(): number; clock: Clock }>;
 type Limits = Readonly<{ bytes: number; threads: number; cores: number; fromBytes: number }>;
 
-/** Memory that is set aside for a read. `piece` is its result, from `readAtMs` on. */
+/** The memory reserved for a read. `piece` is its result, which arrived at `readAtMs`. */
 type Slot = { bytes: number; piece: Piece | undefined; readAtMs: number | undefined };
 
 /** A result that has not been taken for this long belongs to a paused client, and gives way to other reads. */
@@ -32,25 +32,28 @@ const cachedThreadsMax = 2;
 /** A thread that is blocked for longer for each record, several times in a row, is waiting for the disk. */
 const slowRecordMs = 0.1;
 const slowPiecesMin = 8;
-/** In the calling thread, one piece that needs the disk for this long is enough. */
+/** In the calling thread, a single chunk that waits this long for the disk marks the disk as slow. */
 const slowInlineMs = 4;
 /** The disk counts as slow for this long afterwards, and while a preload has more than this left. */
 const slowMs = 1000;
 const slowPreloadBytes = 16 * 1024 * 1024;
 /** Bounds the keys in one prefetch, and the prefetches that wait. Further ones would come too late. */
 const prefetchesMax = 16;
-/** Writes compete for the disk while their prefetches take more than this part of the time. The excess is remembered within these bounds. */
+/**
+ * Writes count as competing for the disk once their prefetches block for more than `share` of the time. The excess
+ * accumulates up to `msMax`, and takes effect from `fromMs`.
+ */
 const competing = { share: 1 / 4, fromMs: 250, msMax: 3000 };
 const largePieces = { stepBytesMin: 128 * 1024, steps: 4, share: 1 / 16 } as const;
-/** A disk reads about this much in order while it would fetch one large record. */
+/** A disk reads about this much sequentially in the time of one random read of a large record. */
 const recordCostBytes = 256 * 1024;
 
 /**
- * The reader threads of a store, and the memory for what they have read ahead. Their results are only a
- * cache: a read that has no memory, has failed or was evicted runs on the store's own connection.
+ * The reader threads of a store, which keep the disk reads and decompression of long ranges off the main thread. Their
+ * results are only a cache: a read that gets no memory, fails or is evicted runs on the store's own connection.
  */
 export class ReadPool {
-  /** Before compression. */
+  /** The uncompressed size of the store. */
   storeBytes = 0;
   readonly #parts: Parts;
   readonly #limits: Limits;
@@ -60,7 +63,7 @@ export class ReadPool {
   #preloading: Preloading | undefined;
   #slowPieces = 0;
   #slowUntilMs = Number.NEGATIVE_INFINITY;
-  /** A thread of its own, because a prefetch is useless behind the pieces of a list. */
+  /** Prefetches have their own thread, because they would come too late if they queued behind the chunks of a range. */
   #prefetcher: ReadThread | undefined;
   #competingUntilMs = Number.NEGATIVE_INFINITY;
   #idleTimer: Timer | undefined;
@@ -79,7 +82,10 @@ export class ReadPool {
     return !this.isInline && this.#makeRoom(this.#limits.bytes / 2);
   }
 
-  /** Each piece costs two messages and a step, so it takes several steps' bytes, unless small steps show that memory is short. */
+  /**
+   * The size of a chunk. Each costs two messages and a step, so it is several steps large, unless small steps show that
+   * memory is short.
+   */
   pieceBytes(stepBytes: number): number {
     if (stepBytes < largePieces.stepBytesMin || this.isInline) return stepBytes;
     return Math.max(stepBytes, Math.min(largePieces.steps * stepBytes, largePieces.share * this.#limits.bytes));
@@ -90,7 +96,10 @@ export class ReadPool {
     void preloading?.ended.then(() => this.notePreload(undefined));
   }
 
-  /** Defined if the preload ends sooner than so many single reads would. They would also split its large reads. */
+  /**
+   * Returns a wait for the preload if that ends sooner than `records` random reads would. They would also interrupt its
+   * sequential reads.
+   */
   waitForPreload(records: number): Wait | undefined {
     const preloading = this.#preloading;
     if (preloading === undefined || preloading.restBytes > records * recordCostBytes) return undefined;
@@ -160,7 +169,7 @@ export class ReadPool {
     return reads.length === 0 ? undefined : Promise.all(reads);
   }
 
-  /** Ends the threads after their pending reads. Later reads start new ones, on the file that has the name then. */
+  /** Ends the threads after their pending reads. Later reads start new threads, which open the file anew. */
   endThreads(): void {
     this.#idleTimer?.cancel();
     this.#idleTimer = undefined;
@@ -223,7 +232,8 @@ export class ReadPool {
     this.#noteUse();
     this.#dropDeadThreads();
     const threads = this.#threads;
-    // Apply reads one page at a time. Beside several threads it would get too few of a volume's operations.
+    // Apply reads one page at a time. Next to several reader threads it would get too small a share of the volume's
+    // IOPS.
     const areWritesCompeting = this.#competingUntilMs > this.#parts.clock.monotonicMs() + competing.fromMs;
     if (areWritesCompeting && threads.length > 0) return threads[0];
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);

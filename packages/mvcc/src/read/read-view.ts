@@ -15,7 +15,7 @@ import {
 } from "../record/key-range.js";
 import { encodeKeyRecord, type FoundKey, keyLatin1Of, keyOf } from "../record/record.js";
 
-/** The first records of a span. Whatever a bound has cut off is named in `rest`. */
+/** The first records of a span. */
 export type Batch = Readonly<{
   records: Uint8Array[];
   /** The part of the span that was not looked at; undefined when there is none. */
@@ -28,16 +28,20 @@ export type Batch = Readonly<{
 /** A batch ends after `rows` keys, or when `bytes` have been read. */
 export type BatchBounds = WalkOptions & Readonly<{ bytes: number }>;
 
-/** A batch takes what was read in one piece with its last record, up to this many times its bytes. */
+/** A batch may exceed its byte limit by this factor, to keep records that have already been read in the same chunk. */
 export const overshootMax = 8;
 
 /** A batch also ends after this many lookups: a key at an old revision takes about ten. */
 export const batchLookupsMax = 256;
 
-/** Keys that are read at first where nothing is known of their number and length. */
+/** The size of the first read when the number and length of the keys are unknown. */
 const firstKeyRows = 16;
 
-/** Head and body as one: the head wins. All reads of the store and of its transactions go through here. */
+/**
+ * Merges the write buffer and the backend into one view, through which all reads of the store and its transactions go.
+ * A buffered version is always newer than the backend's, so it wins, and a buffered deletion hides the backend's key.
+ * Point reads of the newest state try the cache of recently written keys first.
+ */
 export class ReadView {
   readonly #head: Head;
   readonly #recent: RecentKeys;
@@ -61,7 +65,7 @@ export class ReadView {
     return found?.version === 0 ? undefined : found;
   }
 
-  /** The first `seq` at or after a revision, or the next one that will be given away. */
+  /** The row ID of the first change at or after a revision, or the next one to be assigned. */
   seqOf(revision: Revision): number {
     if (revision <= this.body.revision) return this.body.seqOf(revision);
     return this.#head.changesFrom(revision).next().value?.seq ?? this.#head.active.state.lastSeq + 1;
@@ -99,7 +103,7 @@ export class ReadView {
     const lookupsMax = body.effort.lookups + batchLookupsMax;
     let last: Walked | undefined;
     if (isPlain && this.#head.isEmptyIn(span)) {
-      // The common case goes without a generator for each record.
+      // Fast path for the common case, which avoids a generator step for each record.
       body.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes });
       for (; rows < records.length && bytes < bounds.bytes * overshootMax; rows++) {
         last = records[rows] as Uint8Array;
@@ -111,7 +115,7 @@ export class ReadView {
       for (last of this.#walk(span, revision, bounds)) {
         if (typeof last !== "string") records.push(last);
         bytes = Math.max(bytes + last.length, body.recordBytesRead - readBefore);
-        // Not one step further: the next record may cost another read.
+        // Stop before advancing the iterator, because the next record may cost another read.
         if (++rows >= bounds.rows || bytes >= bounds.bytes || body.effort.lookups >= lookupsMax) break;
       }
     }
@@ -120,7 +124,10 @@ export class ReadView {
     return { records, rest, rows, bytes };
   }
 
-  /** The keys of a span in order, as of a revision, with where their records are. About `rows` are wanted. */
+  /**
+   * The keys of a span in order as of a revision, with the locations of their records. `rows` hints how many are
+   * needed.
+   */
   locate(span: TextSpan, revision: Revision | undefined, rows: number): Iterable<Located> {
     return mergeByKey(this.#locateInHead(span, revision), this.body.locate(span, revision, rows));
   }
@@ -205,12 +212,12 @@ export class ReadView {
     return encodeKeyRecord(this.#slab, version.key, { createRevision, modRevision, version: version.version, lease });
   }
 
-  /** Keys in a span now, the writes of an open transaction included. Walks two fences at most. */
+  /** The current number of keys in a span, including an open transaction's writes. Scans at most two key partitions. */
   count(span: TextSpan): number {
     return this.body.count(span) + this.#head.countChange(span);
   }
 
-  /** Keys in a span as of a revision, if what was created and deleted since is still in memory. */
+  /** The number of keys in a span as of a revision, or undefined if the `CountLog` no longer covers it. */
   countRecent(span: TextSpan, revision: Revision): number | undefined {
     const { counts } = this.#head;
     return counts.covers(revision) ? this.count(span) - counts.changeAfter(span, revision) : undefined;
@@ -227,7 +234,10 @@ export class ReadView {
     return flushed - (yield* body.changeSince(span, body.seqOf((revision + 1) as Revision), body.lastSeq));
   }
 
-  /** The newest version in the head of a key that is not among the recent ones. Mostly that says that there is none. */
+  /**
+   * The newest buffered version of a key that `RecentKeys` lacks. Usually that cache covers the whole buffer, which
+   * saves the lookup.
+   */
   #newestInHead(key: Uint8Array): HeadVersion | undefined {
     return this.#recent.knowsAllSince(this.body.lastSeq) ? undefined : this.#head.newest(latin1FromBytes(key));
   }

@@ -2,13 +2,13 @@ import type { RangeSort } from "../mvcc.js";
 import { latin1FromBytes, latin1FromSlice } from "../record/key-range.js";
 import { parseRecord } from "../record/record.js";
 
-/** A record's place in a sort order. `position` is its place in key order, which breaks ties. */
+/** A record's sort key. `position` is its index in key order, which breaks ties. */
 export type Rank = Readonly<{ value: number | string; position: number }>;
 
 /** The record is a latin1 string: a view would keep alive the buffer that it was read into. */
 export type Selected = Rank & Readonly<{ record: string }>;
 
-/** What an entry takes beside its record. */
+/** The memory of an entry in addition to its record. */
 const entryBytes = 112;
 
 /** Bytes that a record takes in a selection. */
@@ -17,9 +17,9 @@ export function selectedBytes(record: Uint8Array | string, { target }: RangeSort
 }
 
 /**
- * Keeps the first records of a sort order, out of records that are offered in key order: as many as
- * are wanted and fit, but at least one. A larger result takes several selections, each of which
- * begins after the last record of the one before.
+ * A top-k selection in bounded memory. Records are offered in key order, and it keeps the first ones of the sort order:
+ * up to `count` and `bytes`, but at least one. A larger result takes several passes, each of which begins after the
+ * last record of the previous one.
  */
 export class Selection {
   readonly #sort: RangeSort;
@@ -86,7 +86,7 @@ export class Selection {
   }
 }
 
-/** What a record is sorted by. `position` is its place in key order. */
+/** The value by which a record is sorted. `position` is its index in key order. */
 export function sortValueOf(record: Uint8Array, position: number, { target }: RangeSort): Rank["value"] {
   if (target === "key") return position;
   const parsed = parseRecord(record);

@@ -25,7 +25,7 @@ export interface SnapshotHost {
   readonly readPool: ReadPool;
   /** @see CurrentRevision. */
   readAt(revision: Revision): Revision | undefined;
-  /** Puts a span around a range. */
+  /** Wraps a range read in a tracing span. */
   traced(steps: TracedRange, query: RangeQuery, parent: SpanContext): Steps<RangeTotals>;
 }
 
@@ -45,7 +45,7 @@ export class StoreSnapshot implements Snapshot {
   readonly #base: RangeSource;
   readonly #release: () => void;
   #draft: DraftSource | undefined;
-  /** The base, the draft, or the next revision. */
+  /** The source of reads without a revision: `#base`, `#draft`, or the next revision after `skipWrites`. */
   #source: RangeSource;
 
   /** @param pin `oldest` is kept from physical compaction until `release` is called. */

@@ -5,8 +5,8 @@ const keyTag = 0x0a;
 const valueTag = 0x2a;
 
 /**
- * Finds where each of many records begins that stand one after the other. No lengths are needed: each begins with its key, field 1,
- * and no other field is numbered so. The last entry is the end of all.
+ * Finds the offsets of concatenated records, followed by the end of the last one. No length prefixes are needed,
+ * because each record begins with its key, which is the only field with number 1.
  */
 export function recordStarts(bytes: Uint8Array): number[] {
   const starts: number[] = [];
@@ -32,15 +32,15 @@ export function recordStarts(bytes: Uint8Array): number[] {
   return starts;
 }
 
-/** Records in key order, one after the other in one piece of memory. */
+/** Records in key order, concatenated in one buffer. The block cache holds one block for each cached key partition. */
 export class Block {
   readonly #bytes: Uint8Array;
   readonly #starts: Uint32Array;
   readonly #isLent: boolean;
 
   /**
-   * @param starts where each record begins, and the end of all, when that is known already.
-   * @param options `isLent`: the memory will soon hold something else, so the block gives out copies and is used at once.
+   * @param starts the result of `recordStarts`, if it is already known.
+   * @param options `isLent`: the buffer will soon be reused, so the block returns copies and must not be retained.
    */
   constructor(
     bytes: Uint8Array,
@@ -52,7 +52,7 @@ export class Block {
     this.#isLent = options.isLent;
   }
 
-  /** All that is needed to make the same block again. */
+  /** The constructor arguments that recreate this block. */
   get parts(): Readonly<{ bytes: Uint8Array; starts: Uint32Array }> {
     return { bytes: this.#bytes, starts: this.#starts };
   }
@@ -61,12 +61,12 @@ export class Block {
     return this.#starts.length - 1;
   }
 
-  /** Memory it takes, about. */
+  /** The approximate memory use in bytes. */
   get weight(): number {
     return this.#bytes.length + this.#starts.byteLength + 300;
   }
 
-  /** True when some of the records are only stand-ins for larger ones. */
+  /** True if the block has placeholders, which hold the row ID of a large record instead of the record. */
   get hasStandIns(): boolean {
     for (let place = 0; place < this.length; place++) {
       if (this.#bytes[(this.#starts[place] as number) + 1] === 0) return true;
@@ -98,7 +98,7 @@ export class Block {
   }
 
   /**
-   * This block with newer records: they take the place of those with the same keys, or come between the others.
+   * Merges newer records into a copy of this block. They replace the records with the same keys.
    * @returns the new block, and how many records were replaced.
    */
   with(newer: Block): { block: Block; replaced: number } {
@@ -129,7 +129,7 @@ export class Block {
     return { block: new Block(bytes, starts), replaced };
   }
 
-  /** The first place whose key is not below `key` (latin1). */
+  /** The index of the first record whose key is not below `key` (latin1). */
   lowerBound(key: string): number {
     if (this.length === 0) return 0;
     let below = this.#compare(0, key, 0);
@@ -140,7 +140,7 @@ export class Block {
     if (above < 0) return this.length;
     while (low < high && above > 0) {
       const middle = (low + high) >>> 1;
-      // Keys have long common prefixes. What both bounds share with the key, all keys between them do.
+      // Keys have long common prefixes. A prefix that both bounds share with the key need not be compared again.
       const order = this.#compare(middle, key, Math.min(-below, above) - 1);
       if (order < 0) {
         low = middle + 1;

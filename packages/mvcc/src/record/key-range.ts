@@ -43,13 +43,14 @@ export function textSpanOf(range: KeyRange): TextSpan {
   }
   const start = latin1FromBytes(range.start);
   return {
-    // No key is empty, so what begins at the first possible key begins at the beginning: no fence is cut there.
+    // No key is empty, so "\0" is equivalent to "". That is where the first key partition starts, so it counts as fully
+    // covered.
     start: start === "\0" ? "" : start,
     end: range.end === undefined ? undefined : latin1FromBytes(range.end),
   };
 }
 
-/** What is left of a span after one of its keys; undefined when nothing can be. */
+/** The remainder of a span after one of its keys, or undefined if it is empty. */
 export function spanAfter(span: TextSpan, key: string): TextSpan | undefined {
   const rest = { start: `${key}\0`, end: span.end };
   return isEmptySpan(rest) ? undefined : rest;

@@ -1,17 +1,17 @@
-/** A value from this length on is not copied into its record before somebody wants that in one piece. */
+/** From this length on, a value is copied into its record only when a reader needs the record in one buffer. */
 const valueBytesMin = 65_536;
 
 /**
- * True when a value may stay where it is until it is in the body: it is long, and its memory holds little else, which it would
- * keep alive.
+ * True if the write buffer may reference a value until its flush instead of copying it. The value must be long, and
+ * fill at least half of its buffer, because the reference keeps the whole buffer alive.
  */
 export function mayStay(value: Uint8Array): boolean {
   return value.length >= valueBytesMin && value.length * 2 >= value.buffer.byteLength;
 }
 
-/** The record of a long value in pieces. Together they are what `encodeRecord` makes. */
+/** The record of a long value in three parts, which together equal the output of `encodeRecord`. */
 export class LongRecord {
-  /** Of the whole record. */
+  /** The length of the whole record. */
   readonly length: number;
   readonly valueBytes: number;
   #pieces: readonly Uint8Array[];
@@ -22,7 +22,7 @@ export class LongRecord {
     this.#pieces = [front, value, end];
   }
 
-  /** In one piece, which is made when it is first asked for. */
+  /** The record in one buffer, which is created on first use. */
   get whole(): Uint8Array {
     const [first] = this.#pieces;
     if (this.#pieces.length === 1 && first !== undefined) return first;

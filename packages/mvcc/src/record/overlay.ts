@@ -8,8 +8,8 @@ type Segment<Put> = TextSpan & Readonly<{ put: Put | undefined }>;
 export type OverlayPart<Put> = Readonly<{ span: TextSpan; put: Put | undefined }>;
 
 /**
- * The writes of one transaction, as they cover the state before it. A deletion takes one segment
- * however many keys it deletes, so the size follows the number of operations.
+ * The writes of one transaction, as an overlay on the state before it. A deletion is one range tombstone however many
+ * keys it deletes, so the size depends only on the number of operations.
  */
 export class Overlay<Put> {
   /** Disjoint, in key order. */
@@ -56,7 +56,7 @@ export class Overlay<Put> {
     while (to < segments.length && (added.end === undefined || (segments[to] as Segment<Put>).start < added.end)) to++;
     const replacement = [added];
     if (to > from) {
-      // Only a deletion is wider than one key, so only a deletion can stick out.
+      // Only a deletion is wider than one key, so only a deletion can extend beyond the added segment.
       const [first, last] = [segments[from], segments[to - 1]] as [Segment<Put>, Segment<Put>];
       if (first.start < added.start) replacement.unshift({ start: first.start, end: added.start, put: undefined });
       if (added.end !== undefined && (last.end === undefined || added.end < last.end)) {

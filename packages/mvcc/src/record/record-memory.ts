@@ -5,18 +5,21 @@ const chunkBytes = 131_072;
 const sharedBytesMax = chunkBytes / 8;
 
 /**
- * Memory into which records are written one after the other, each behind room for what a run says of it. So a run is made of them
- * with a few large copies.
+ * An arena for the records of the write buffer. Each record is preceded by space for its change header, which is the
+ * layout of a flush batch. Encoding a batch therefore takes only a few large copies.
  */
 export class RecordMemory {
-  /** Holds the place that was given last. */
+  /** The buffer of the last reservation. */
   bytes = new Uint8Array(0);
   view = new DataView(this.bytes.buffer);
   #chunk = this.bytes;
   #chunkView = this.view;
   #used = chunkBytes;
 
-  /** Gives a record its place. @returns where it begins in `bytes`; its `runHeadBytes` lie before it. The caller writes all of them. */
+  /**
+   * Reserves space for a header of `runHeadBytes` and a record. The caller fills both. @returns the record's offset in
+   * `bytes`.
+   */
   reserve(length: number): number {
     const needed = runHeadBytes + length;
     if (needed > sharedBytesMax) {

@@ -3,8 +3,9 @@ import { latin1FromSlice } from "./key-range.js";
 import { LongRecord } from "./long-record.js";
 
 /**
- * The stored form of one version of a key: mvccpb.KeyValue in protobuf, fields in number order, zero and empty ones left out.
- * Written and read by hand because it is the storage format and the hottest code: replies frame it as it is, HashKV hashes it as it is.
+ * The stored form of one version of a key: a protobuf mvccpb.KeyValue with its fields in order and without empty ones.
+ * Responses embed these bytes unchanged, and HashKV hashes them. The codec is hand-written because it defines the
+ * storage format and is on the hottest path.
  */
 const keyTag = 0x0a;
 const createTag = 0x10;
@@ -14,8 +15,9 @@ const valueTag = 0x2a;
 const leaseTag = 0x30;
 
 /**
- * The record of a revision in which no key has changed: the empty key and nothing else. etcd's restore makes such a revision to raise the number,
- * with no bytes at all, which could not be told apart here among records that stand one after the other.
+ * The record of a revision in which no key changed. etcd's restore creates such a revision to bump the revision number,
+ * with a record of zero bytes. Here it has an empty key field, because concatenated records are delimited by that
+ * field.
  */
 export const blankRecord = Uint8Array.of(keyTag, 0);
 
@@ -24,7 +26,7 @@ export function isBlank(record: Uint8Array): boolean {
   return record.length === blankRecord.length;
 }
 
-/** The numbers of a record. */
+/** The numeric fields of a record. */
 export type RecordNumbers = Readonly<{
   createRevision: Revision;
   modRevision: Revision;
@@ -39,16 +41,16 @@ export type FoundKey = Readonly<{
   createRevision: Revision;
   version: number;
   lease: LeaseId | undefined;
-  /** Absent: it has to be read, by `seq`. */
+  /** If absent, the record must be read by its row ID. */
   record?: Uint8Array | undefined;
 }>;
 
-/** What a caller is told of a key beside its value. */
+/** The metadata of a key, as callers see it. */
 export function metaOf({ createRevision, revision, version, lease }: FoundKey): RecordNumbers {
   return { createRevision, modRevision: revision, version, lease };
 }
 
-/** A record taken apart; positions are into the bytes that hold it. */
+/** A parsed record. The offsets refer to the buffer that holds it. */
 export type ParsedRecord = RecordNumbers &
   Readonly<{ keyStart: number; keyEnd: number; valueStart: number; valueEnd: number }>;
 
@@ -98,7 +100,7 @@ export function writeRecord(
   if (lease !== undefined) writeLease(out, at, lease);
 }
 
-/** Encodes a put around a value that stays where it is. */
+/** Encodes a put without copying its value. */
 export function encodeLongRecord(
   slab: ByteSlab,
   key: Uint8Array,
@@ -121,7 +123,7 @@ function frontLength(key: Uint8Array, valueBytes: number, numbers: RecordNumbers
   return valueBytes > 0 ? length + 1 + varintLength(valueBytes) : length;
 }
 
-/** Writes what comes before the value. @returns the place after it. */
+/** Writes the fields before the value. @returns the offset after them. */
 function writeFront(
   out: Uint8Array,
   start: number,
@@ -141,7 +143,10 @@ function writeFront(
   return writeVarint(out, at, valueBytes);
 }
 
-/** Writes the key of a record, which is all that is stored of a deletion. A string is latin1. @returns the place after it. */
+/**
+ * Writes the key field, which is the whole stored record of a deletion. A string is latin1. @returns the offset after
+ * it.
+ */
 export function writeKey(out: Uint8Array, start: number, key: Uint8Array | string): number {
   out[start] = keyTag;
   const at = writeVarint(out, start + 1, key.length);
@@ -172,7 +177,7 @@ export function keyStartOf(record: Uint8Array, from = 0): number {
   return at + 1;
 }
 
-/** Where the key of a record ends, which starts at `from`: there as well, when the key is empty. */
+/** The offset at which the key of the record at `from` ends. It is `from` if the record has no key field. */
 export function keyEndOf(record: Uint8Array, from = 0): number {
   if (record[from] !== keyTag) return from;
   const first = record[from + 1] as number;
@@ -204,7 +209,7 @@ export function recordValue(record: Uint8Array): Uint8Array {
   return record.subarray(valueStart, valueEnd);
 }
 
-/** Takes a put's record apart: that from `from` to `to`. @throws AssertionError when it is not one. */
+/** Parses the record of a put that lies from `from` to `to`. @throws AssertionError if it is malformed. */
 export function parseRecord(record: Uint8Array, from = 0, to = record.length): ParsedRecord {
   let createRevision = 0;
   let modRevision = 0;
@@ -267,7 +272,7 @@ function readLease(record: Uint8Array, start: number): LeaseId {
   return leaseHalves.getBigInt64(0) as LeaseId;
 }
 
-/** Bytes of the value in a record, or in what comes before the value. It is looked for: to take the record apart would cost more. */
+/** The length of a record's value. The fields before the value suffice. It is cheaper than `parseRecord`. */
 export function valueBytesOf(record: Uint8Array, from = 0, to = record.length): number {
   return findField(record, valueTag, from, to);
 }
@@ -279,7 +284,7 @@ export function modRevisionOf(record: Uint8Array): number {
   return revision;
 }
 
-/** The number after a tag that does not come behind the value; 0 if it is absent. */
+/** The varint after the tag `wanted`, or 0 if it is absent. It cannot find a field after the value. */
 function findField(record: Uint8Array, wanted: number, from: number, to: number): number {
   for (let at = keyEndOf(record, from); at < to; ) {
     const tag = record[at++] as number;
@@ -304,7 +309,7 @@ export function encodeKeyRecord(
   return encodeRecord(slab, key, noValue, { createRevision, modRevision, version, lease });
 }
 
-/** The record without its value: what a keys-only read answers. */
+/** The record without its value, for a keys-only read. */
 export function withoutValue(slab: ByteSlab, record: Uint8Array): Uint8Array {
   const parsed = parseRecord(record);
   const key = record.subarray(parsed.keyStart, parsed.keyEnd);

@@ -1,11 +1,13 @@
 import { assert } from "@quorate/common";
 import type { LongRecord } from "./long-record.js";
 
-// A run travels to the store thread as one buffer that is handed over, not copied: per change its head,
-// u32 length of the record | u8 kind | u32 sub | f64 main | f64 previous, and the record. `seq` counts up from the run's first.
+// A flush batch carries the changes of one memtable to the store thread. It is one buffer that is transferred, which
+// avoids cloning an object for each change. Each change is a header, followed by its record:
+//   u32 record length | u8 kind | u32 sub revision | f64 main revision | f64 row ID of the superseded version
+// A change's own row ID is implicit, because row IDs are consecutive.
 export const runHeadBytes = 25;
 
-/** What the head of a change says beside the length of its record. */
+/** The fields from which a change header is built, apart from the record's length. */
 type RunNumbers = Readonly<{
   revision: number;
   sub: number;
@@ -15,17 +17,20 @@ type RunNumbers = Readonly<{
   version: number;
 }>;
 
-/** A change with its record as it is stored, in memory from `start` to `end`. Where there is room before it, its head is there already. */
+/**
+ * A change whose stored record lies in `memory` from `start` to `end`. If there is space before `start`, its header is
+ * already there.
+ */
 export type RunChange = RunNumbers &
   Readonly<{
     memory: Uint8Array;
     start: number;
     end: number;
-    /** The record, where it is in pieces. It has no head yet. */
+    /** The record of a long value, for which no header has been written yet. */
     long: LongRecord | undefined;
   }>;
 
-/** Every eighth version of a key gets a signpost. */
+/** Every eighth version of a key gets an entry in the sparse version index, the table `versions`. */
 const signpostEvery = 8;
 
 /** True when the put gets a row in `versions`. */
@@ -33,15 +38,15 @@ export function isSignpost(version: number): boolean {
   return version % signpostEvery === 0;
 }
 
-/** Smaller runs are not worth keeping the memory. */
+/** Smaller buffers are not worth pooling. */
 const keptBytesMin = 65_536;
 const keptBytesMax = 24 * 1024 * 1024;
 
-/** The memory of runs that are written, for the next ones: making new memory costs several times what filling it does. */
+/** A pool of buffers for flush batches. Allocating a buffer costs several times as much as filling it. */
 export class RunMemory {
   #free: ArrayBuffer[] = [];
 
-  /** Bytes of undefined content. */
+  /** Returns uninitialized memory. */
   take(length: number): Uint8Array<ArrayBuffer> {
     const place = this.#free.findIndex((memory) => memory.byteLength >= length && memory.byteLength <= 4 * length);
     const [found] = place === -1 ? [] : this.#free.splice(place, 1);
@@ -57,19 +62,20 @@ export class RunMemory {
     });
   }
 
-  /** Keeps nothing, until the next runs are written. */
+  /** Frees all pooled buffers. */
   release(): void {
-    for (const memory of this.#free.splice(0)) memory.transfer(0); // not when the garbage collector finds it
+    // Frees it now, without waiting for the garbage collector.
+    for (const memory of this.#free.splice(0)) memory.transfer(0);
   }
 }
 
-/** Large pieces have room for a little more, so that they fit again. */
+/** A large buffer gets some spare capacity, so that a slightly larger batch can reuse it. */
 function newMemory(length: number): ArrayBuffer {
   const size = length < keptBytesMin ? length : Math.ceil((length * 1.125) / keptBytesMin) * keptBytesMin;
   return Buffer.allocUnsafeSlow(size).buffer as ArrayBuffer;
 }
 
-/** Writes the head of a change at `at`. */
+/** Writes the header of a change at `at`. */
 export function writeRunHead(view: DataView, at: number, recordBytes: number, change: RunNumbers): void {
   const { version } = change;
   view.setUint32(at, recordBytes, true);
@@ -79,7 +85,7 @@ export function writeRunHead(view: DataView, at: number, recordBytes: number, ch
   view.setFloat64(at + 17, change.previousSeq, true);
 }
 
-/** Packs changes. Those that lie side by side behind their heads are copied together. */
+/** Encodes a flush batch. Changes that are adjacent in memory, headers included, take a single copy. */
 export function encodeRun(changes: readonly RunChange[], memory: RunMemory): Uint8Array<ArrayBuffer> {
   let size = 0;
   for (const { start, end, long } of changes) size += runHeadBytes + (long?.length ?? end - start);
@@ -111,20 +117,20 @@ export function encodeRun(changes: readonly RunChange[], memory: RunMemory): Uin
 }
 
 /**
- * The changes of runs that follow each other, by place from 0 on. One is looked at at a time: a flush has tens of thousands
- * of them, and to make objects of them would take longer than to read them.
+ * A cursor over the changes of consecutive flush batches, indexed from 0. A flush has tens of thousands of changes, and
+ * creating an object for each would take longer than reading it.
  */
 export class PackedChanges {
   readonly length: number;
-  /** The run that the change looked at is in; `recordStart` and `recordEnd` are places in it. */
+  /** The batch of the current change. `recordStart` and `recordEnd` are offsets into it. */
   run = new Uint8Array(0);
   recordStart = 0;
   recordEnd = 0;
   readonly #runs: readonly Uint8Array[];
   readonly #views: readonly DataView[];
-  /** The first place of each run, and the end of all. */
+  /** The index of each batch's first change, followed by the total number of changes. */
   readonly #firsts: number[] = [];
-  /** Where the record of each change begins in its run. */
+  /** The offset of each change's record in its batch. */
   readonly #starts: number[] = [];
   #view = new DataView(this.run.buffer);
   #from = 0;
@@ -143,7 +149,7 @@ export class PackedChanges {
     this.#firsts.push(this.length);
   }
 
-  /** Looks at another change. */
+  /** Moves the cursor to the change with this index. */
   moveTo(place: number): void {
     if (place < this.#from || place >= this.#to) this.#enterRun(place);
     this.recordStart = this.#starts[place] as number;
@@ -163,7 +169,7 @@ export class PackedChanges {
     return this.#view.getFloat64(this.recordStart - runHeadBytes + 9, true);
   }
 
-  /** 0: supersedes nothing. */
+  /** The row ID of the superseded version, or 0 if there is none. */
   get previous(): number {
     return this.#view.getFloat64(this.recordStart - runHeadBytes + 17, true);
   }

@@ -61,10 +61,10 @@ export function* findDeletions(
   return deletions;
 }
 
-/** Earlier writes that a deletion is compared with at most. Behind more, it counts as affected. */
+/** A deletion is compared with at most this many earlier writes. After more, it counts as affected. */
 const comparedMax = 256;
 
-/** What the writes so far may have changed. */
+/** Tracks the spans and leases that the writes so far may have changed. */
 class WrittenKeys {
   readonly #spans: TextSpan[] = [];
   readonly #leases = new Set<bigint>();

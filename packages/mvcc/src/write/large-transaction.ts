@@ -15,7 +15,7 @@ import type { FoundKey } from "../record/record.js";
 import { type VersionHost, VersionWriter } from "./version-writer.js";
 import type { TransactionOutcome } from "./write-transaction.js";
 
-/** What a large transaction works on. The write buffer is empty and stays so. */
+/** The parts of the store that a large transaction uses. The write buffer is empty for its whole duration. */
 export interface LargeHost extends VersionHost {
   readonly head: Head;
   readonly view: ReadView;
@@ -24,19 +24,19 @@ export interface LargeHost extends VersionHost {
   finishLarge(outcome: TransactionOutcome, edits: readonly FenceEdits[]): void;
 }
 
-/** `partBytes` of changes go to the database at a time, and are shown to `onPart` before. */
+/** Changes go to the database in parts of `partBytes`. `onPart` sees each part first. */
 export type LargeOptions = Readonly<{ partBytes: number; onPart(changes: readonly Change[]): void }>;
 
 /** A put of this transaction. `value` is "keep" while the key has the value that it had before the transaction. */
 type OwnPut = FoundKey & Pick<KeyPut, "key" | "value">;
 
-/** Keys that are deleted in one step at most, and how many are read at first. */
+/** The maximum number of keys that one step deletes, and the number of rows in the first read. */
 const stepKeys = 512;
 const firstRows = 8;
 /** Changes in one part at most. A part is announced and packed in one step. */
 const partChangesMax = 4096;
 
-/** Reads the keys to delete in what is left of a span. About `rows` are wanted. */
+/** Reads the keys to delete in the remainder of a span. `rows` is a hint of how many are needed. */
 type ReadKeys = (rest: TextSpan, rows: number) => Iterable<BodyKey>;
 
 /**
@@ -57,7 +57,7 @@ export class LargeTransaction {
   readonly #bucketChanges: BucketChange[] = [];
   readonly #edits: FenceEdits[] = [];
   #part: HeadLayer;
-  /** The database works on a part. The next one is prepared meanwhile. */
+  /** True while the store thread writes a part. The next part is prepared meanwhile. */
   #isWriting = false;
   #resume: (() => void) | undefined;
   #failure: Error | undefined;
@@ -89,7 +89,7 @@ export class LargeTransaction {
     return counts;
   }
 
-  /** Lets the database do other work again. What has not been committed is taken back. */
+  /** Releases the database for other jobs, and rolls back anything uncommitted. */
   end(): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
@@ -215,7 +215,7 @@ export class LargeTransaction {
         this.#wake();
       },
     });
-    // Whoever is told of the commit must be told before anything else runs, so the last part has no pause.
+    // Watchers must be notified of the commit before anything else runs, so there is no yield after the last part.
     if (!isLast) yield;
     this.#check();
   }

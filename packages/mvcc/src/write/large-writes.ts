@@ -11,7 +11,7 @@ const retryMs = 2000;
 
 type Parts = Readonly<{ host: LargeHost; scheduler: Scheduler; flusher: Flusher; telemetry: MvccTelemetry }>;
 
-/** Gives a large transaction the database to itself, and starts it again while the disk is full. */
+/** Runs a `LargeTransaction` with exclusive use of the database, and retries it while the disk is full. */
 export class LargeWrites {
   /** True from the first step of a write to its last. */
   isBusy = false;
@@ -64,7 +64,7 @@ export class LargeWrites {
     }
   }
 
-  /** Nothing will be written any more. The write in progress is taken back, and its next step throws. */
+  /** Stops all writing. The write in progress is rolled back, and its next step throws. */
   fail(error: Error): void {
     this.#failure ??= error;
     this.#interrupt?.(error);

@@ -17,18 +17,23 @@ import {
 import type { RecordMemory } from "../record/record-memory.js";
 import { runHeadBytes, writeRunHead } from "../record/run.js";
 
-/** Where records are written, and where the last transaction ended. */
+/**
+ * The parts of the store that a `VersionWriter` uses: memory for records, and the position after the last transaction.
+ */
 export interface VersionHost {
   readonly view: Pick<ReadView, "recordOf">;
   readonly memory: RecordMemory;
-  /** For what comes before and after long values. */
+  /** Memory for the fields before and after a long value. */
   readonly slab: ByteSlab;
   readonly revision: Revision;
-  /** The last `seq` given away. */
+  /** The last row ID that was assigned. */
   readonly lastSeq: number;
 }
 
-/** Numbers the changes of one transaction and encodes their records. It adds them to no layer. */
+/**
+ * Assigns revisions and row IDs to the changes of one transaction, and encodes their records. The caller appends them
+ * to a memtable.
+ */
 export class VersionWriter {
   /** The revision of the next change. */
   revision: Revision;
@@ -60,7 +65,7 @@ export class VersionWriter {
   }
 
   /**
-   * @param found the key as it is; undefined when it does not exist.
+   * @param found the key's current state, or undefined if it does not exist.
    * @throws MvccError "mvcc/key-not-found".
    */
   put(layer: HeadLayer, put: KeyPut, found: FoundKey | undefined): HeadVersion {
@@ -100,7 +105,7 @@ export class VersionWriter {
     return this.#placed(layer, start, end, numbers, found.seq);
   }
 
-  /** A version whose record has been written into the memory for records. */
+  /** Creates the version for a record in `RecordMemory`, and fills in the change header before the record. */
   #placed(layer: HeadLayer, start: number, end: number, numbers: RecordNumbers, previousSeq: number): HeadVersion {
     const { memory } = this.#host;
     const version = this.#version(layer, memory.bytes, start, end, numbers, previousSeq, undefined);

@@ -24,7 +24,7 @@ import { type FoundKey, metaOf } from "../record/record.js";
 import type { Deletions } from "./find-deletions.js";
 import { type VersionHost, VersionWriter } from "./version-writer.js";
 
-/** What a transaction works on: the store's insides. */
+/** The parts of the store that a transaction uses. */
 export interface TransactionHost extends PreviousRecords, VersionHost {
   readonly head: Head;
   readonly view: ReadView;
@@ -34,7 +34,7 @@ export interface TransactionHost extends PreviousRecords, VersionHost {
   finish(outcome: TransactionOutcome | undefined): void;
 }
 
-/** What a commit hands to the store. */
+/** The effects of a transaction, which its commit passes to the store. */
 export type TransactionOutcome = Readonly<{
   entry: EntryId;
   revision: Revision;
@@ -44,7 +44,7 @@ export type TransactionOutcome = Readonly<{
   changes: readonly HeadVersion[];
 }>;
 
-/** The record a put replaced, looked up only when someone asks. */
+/** The result of a put, which reads the replaced record lazily. */
 class Replaced implements PutResult {
   readonly #view: ReadView;
   readonly #found: FoundKey | undefined;
@@ -64,8 +64,9 @@ class Replaced implements PutResult {
 }
 
 /**
- * Writes straight into the head's active layer, above the store's revision: readers outside look at that revision and see nothing of
- * it. An abort takes the versions back.
+ * A transaction that writes directly into the active memtable, so a commit copies no records. Isolation comes from
+ * MVCC: its versions are above the store's revision, at which all other readers read until the commit advances it. An
+ * abort removes the versions again.
  */
 export class HeadTransaction implements WriteTransaction {
   readonly #host: TransactionHost;
@@ -118,8 +119,8 @@ export class HeadTransaction implements WriteTransaction {
   }
 
   /**
-   * Carries out writes as long as they add at most `bytesMax` to what the caller holds anyway.
-   * @param deletions those whose keys have been looked up already.
+   * Executes writes as long as they need at most `bytesMax` of memory beyond the values that the caller already holds.
+   * @param deletions the deletions whose keys `findDeletions` has already looked up.
    * @returns for each write, how many keys it has changed; undefined when they are too large.
    */
   tryWrites(writes: readonly Write[], bytesMax: number, deletions?: Deletions): number[] | undefined {
@@ -177,7 +178,7 @@ export class HeadTransaction implements WriteTransaction {
     const { view } = this.#host;
     const previous: Uint8Array[] = [];
     const leases: { key: Uint8Array; lease: LeaseId }[] = [];
-    // First all are read, then all are deleted: the walk and the writes share their structures.
+    // Collect the keys before deleting any, because a write invalidates the iterator.
     const doomed = range.kind === "key" ? [range.key] : [...view.keys(textSpanOf(range))];
     let deleted = 0;
     let bytesLeft = options.wantPrevious ? (options.previousBytesMax ?? Infinity) : 0;

@@ -5,44 +5,50 @@ import type { FenceEdits, Fences } from "../body/format/fences.js";
 import type { BodyReader } from "../body/query/reader.js";
 import type { TextSpan } from "../record/key-range.js";
 
-/** All scores are halved after so many rows: what was often read long ago does not count any more. */
+/** All scores are halved after this many rows have been read, so that old reads stop counting. */
 const rowsBetweenHalvings = 65_536;
 
 /**
- * A fence that is read in parts gets its block once the rows it has spent on parts, halvings included, are worth it: this part of all its
- * rows. One that is in the file, or in memory and only out of date, costs little, and so does one that the store thread gathers.
+ * A partition that is read only in parts gets a block once its score reaches this fraction of its keys. `loaded`
+ * applies if this thread must build the block from SQL. `cheap` applies if the block is in the file, is in memory but
+ * stale, or can be prefetched by the store thread.
  */
 const worth = { loaded: 1, cheap: 1 / 32 } as const;
 
-/** A block of the file comes back into memory once its fence was read so many times as a whole, halvings included. */
+/** A block in the file returns to memory once its score equals this many complete reads of its partition. */
 const worthMemory = 2;
 
-/** A block in the file is written again when this part of its records has changed. */
+/** A block in the file is rewritten once more than this fraction of its records has changed. */
 const worthWriting = 1 / 8;
 
-/** The part of the memory that records may take which are too large for blocks. */
+/** The fraction of the memory for records that are too large for blocks. */
 const largeShare = 3 / 4;
 
-/** What is known of one fence. Places in the history say up to where a block is right. */
+/**
+ * The cache state of one partition. A block is current if its row ID (`blockSeq`, `slotSeq`) is at least `changedSeq`.
+ * `score` counts recently read rows.
+ */
 type Place = {
   block: Block | undefined;
   blockSeq: number;
-  /** The same in the file, perhaps older. */
+  /** The block's copy in the block file, which may be older. */
   slot: Slot | undefined;
   slotSeq: number;
-  /** Records of the block that differ from the file's. */
+  /** The number of records in which the block in memory differs from that in the file. */
   drift: number;
-  /** The end of the last flush that wrote into the fence. */
+  /** The last row ID of the last flush that wrote into the partition. */
   changedSeq: number;
-  /** It gets no block: its records are too large, together or alone, or one is corrupt. */
+  /** The partition gets no block, because its records are too large, together or singly, or one is corrupt. */
   isUnfit: boolean;
   score: number;
 };
 
 /**
- * The latest records of whole fences, as they are in the body: what is read again and again needs no SQL. When a flush writes into a
- * fence, its block is brought up to date by the next reading that is worth it. A bounded number of bytes is kept in memory; what is read
- * least goes first, into a file.
+ * Caches the backend's latest records, so that frequent reads need no SQL. The history is in revision order, so the
+ * records of a range are scattered over the file; a block holds those of one key partition together.
+ *
+ * A flush into a partition makes its block stale. It is refreshed lazily, once enough reads justify that. Memory is
+ * bounded, and the least read blocks are evicted to the `BlockFile`.
  */
 export class BlockCache {
   readonly #fences: Fences;
@@ -51,7 +57,7 @@ export class BlockCache {
   readonly #file: BlockFile | undefined;
   readonly #places: Place[];
   #lastSeq: number;
-  /** Records of fences without blocks, by their places in the history, what was read last at the end. */
+  /** An LRU cache of the records of partitions without blocks, by row ID. The most recently read is last. */
   readonly #large = new Map<number, Uint8Array>();
   #largeBytes = 0;
   #bytes = 0;
@@ -61,9 +67,10 @@ export class BlockCache {
   readonly #worthLoading: number;
 
   /**
-   * @param parts `want` is told which fence's block is worth gathering aside, again and again until `keep` is given it.
-   * @param options `lastSeq`: the last place in the history of the body. `worthLoading`: the part of a fence's rows that reads in part have to have
-   *   spent, 1 by default: less where nobody gathers blocks aside.
+   * @param parts `want` requests that the store thread prefetch a partition's block. It is called repeatedly until
+   * `keep` receives that block.
+   * @param options `lastSeq` is the backend's last row ID. `worthLoading` is the score, as a fraction of a partition's
+   * keys, from which this thread builds a block itself: 1 by default, and less if no thread prefetches.
    */
   constructor(
     parts: {
@@ -99,7 +106,10 @@ export class BlockCache {
     this.#largeBytes = 0;
   }
 
-  /** The block of a fence of which about `rows` rows are wanted; undefined while it is not worth one. It is used at once. */
+  /**
+   * The block for a read of about `rows` rows of a partition, or undefined while its score is too low. The caller must
+   * not retain it.
+   */
   forPart(at: number, rows: number): Block | undefined {
     const place = this.#places[at] as Place;
     this.#count(place, rows);
@@ -113,7 +123,7 @@ export class BlockCache {
     return this.#lent(at, { isLent: true }) ?? this.#load(at);
   }
 
-  /** The latest record of a key in a fence; undefined when there is none, null when only the body can tell. */
+  /** The latest record of a key. Undefined means that the key does not exist, and null is a cache miss. */
   find(at: number, key: Uint8Array, keyLatin1: string): Uint8Array | undefined | null {
     const slot = this.#slotToReadIn(at);
     if (slot === undefined) {
@@ -124,19 +134,19 @@ export class BlockCache {
     return (this.#file as BlockFile).find(slot, key, keyLatin1);
   }
 
-  /** The block of a fence that is read as a whole. */
+  /** The block for a read of a whole partition. */
   forWhole(at: number): Block | undefined {
     const place = this.#places[at] as Place;
     place.score += this.#fences.countAt(at);
     return isRight(place) ? place.block : (this.#lent(at, { isLent: false }) ?? this.#load(at));
   }
 
-  /** True when a fence has records that are too large for a block. */
+  /** True if a partition cannot be cached as a block. */
   isUnfit(at: number): boolean {
     return (this.#places[at] as Place).isUnfit;
   }
 
-  /** The record in a place of the history, kept because it will probably be read again. */
+  /** The record with this row ID, through the cache of large records. */
   large(seq: number): Uint8Array {
     const record = this.#large.get(seq) ?? this.#reader.record(seq);
     if (!this.#large.delete(seq)) this.#largeBytes += record.length;
@@ -150,19 +160,24 @@ export class BlockCache {
     return record;
   }
 
-  /** The same, if it is in memory. */
+  /** The large record with this row ID, only if it is cached. */
   keptLarge(seq: number): Uint8Array | undefined {
     return this.#large.get(seq);
   }
 
-  /** What a fence spans whose block is worth gathering aside; undefined when it has one meanwhile, or there is no room. */
+  /**
+   * The span of a partition to prefetch, or undefined if it has a block by now, cannot have one, or the file is full.
+   */
   spanToGather(at: number): TextSpan | undefined {
     const place = this.#places[at] as Place;
     if (isKnown(place) || place.isUnfit) return undefined;
     return this.#file?.hasRoom() === true ? this.#spanOf(at) : undefined;
   }
 
-  /** Puts a fence's block into the file that was gathered from the body as it is now; undefined: its records are too large for one. */
+  /**
+   * Stores a prefetched block, which must be current, in the file. Undefined marks the partition's records as too large
+   * for a block.
+   */
   keep(at: number, block: Block | undefined): void {
     const place = this.#places[at] as Place;
     place.isUnfit = block === undefined;
@@ -171,7 +186,7 @@ export class BlockCache {
     this.#moveToFile(place, block);
   }
 
-  /** Takes note of what a flush has changed, up to `lastSeq`. `fences` has the same edits applied. */
+  /** Applies the partition edits of a flush that ends at `lastSeq`. The caller applies the same edits to `fences`. */
   apply(edits: FenceEdits, lastSeq: number): void {
     this.#lastSeq = lastSeq;
     for (const at of edits.touched) {
@@ -193,7 +208,10 @@ export class BlockCache {
     this.#file?.close();
   }
 
-  /** Where the block is in the file, if that is right and the fence is not read so often that it belongs into memory. */
+  /**
+   * The block's slot in the file, if that copy is current and the partition is not read often enough to belong in
+   * memory.
+   */
   #slotToReadIn(at: number): Slot | undefined {
     const { block, slot, slotSeq, changedSeq, score } = this.#places[at] as Place;
     if (block !== undefined || slotSeq < changedSeq) return undefined;
@@ -225,7 +243,7 @@ export class BlockCache {
     try {
       block = this.#renewed(place, span) ?? this.#gathered(place, span, count);
     } catch (error) {
-      // Only a read that wants the corrupt record is to fail.
+      // Only a read of the corrupt record itself should fail.
       if (!isDamage(error)) throw error;
       place.isUnfit = true;
     }
@@ -243,7 +261,9 @@ export class BlockCache {
     while (this.#bytes > Math.max(bytesMax, keep?.block?.weight ?? 0)) this.#evict(keep);
   }
 
-  /** The block made of an older one, and of what was written since; undefined when there is none, or a key is gone. */
+  /**
+   * Refreshes a stale block with the records written since. Undefined if there is no such block or a key was deleted.
+   */
   #renewed(place: Place, span: TextSpan): Block | undefined {
     let { block: older, blockSeq: seq } = place;
     if (older === undefined && place.slot !== undefined) {
@@ -255,7 +275,7 @@ export class BlockCache {
     const { changed, unchanged } = this.#reader.changedSince(span, seq);
     if (changed.hasStandIns) return undefined;
     const { block, replaced } = older.with(changed);
-    // Of the older records each is unchanged, replaced or deleted.
+    // Each older record is unchanged, replaced or deleted, so a difference reveals a deletion.
     if (older.length !== unchanged + replaced) return undefined;
     place.drift += changed.length;
     return block.weight > this.#bytesMax / 4 ? undefined : block;
@@ -269,7 +289,7 @@ export class BlockCache {
     return place.isUnfit ? undefined : block;
   }
 
-  /** Goes round the fences; a score buys another round each time, at half its worth. */
+  /** CLOCK eviction: the hand halves each score that it passes, and evicts the first block whose score is 0. */
   #evict(keep: Place | undefined): void {
     for (;;) {
       this.#hand = (this.#hand + 1) % this.#places.length;
@@ -319,7 +339,7 @@ function isKnown(place: Place): boolean {
   return place.block !== undefined || place.slot !== undefined;
 }
 
-/** True when the block in memory is as the fence is now. */
+/** True if the block in memory is up to date. */
 function isRight(place: Place): boolean {
   return place.block !== undefined && place.blockSeq >= place.changedSeq;
 }

@@ -7,24 +7,24 @@ import { backgroundCalls, type FileCalls } from "../body/file/file-calls.js";
 import { floorBytes } from "../owner/space.js";
 import { ScratchFile } from "../body/file/files.js";
 
-/** What blocks take on the disk at most. */
+/** The default limit on the file's size. */
 export const blockFileBytesMax = 2048 * 1024 * 1024;
-/** The disk is looked at so often while there is a file. */
+/** The interval at which free disk space is checked while the file exists. */
 const lookEveryMs = 5000;
-/** Blocks take whole units, so that what one leaves fits another. */
+/** Space is allocated in whole units, so that a freed slot fits another block. */
 const unitBytes = 16_384;
-/** Blocks are written together once they are so many bytes: each write wakes another thread. */
+/** Blocks are written in batches of this size, because each write wakes another thread. */
 const batchBytes = 1024 * 1024;
-/** Bytes that wait or are on their way to the disk at most. What comes meanwhile is not kept. */
+/** The limit on queued and in-flight writes. Blocks that arrive beyond it are not stored. */
 const writingBytesMax = 8 * 1024 * 1024;
 const padding = new Uint8Array(unitBytes);
-/** What indexes of blocks in the file take of the memory at most, by default: enough for 2.5 million keys. */
+/** The default memory limit for the key indexes of stored blocks, which is enough for 2.5 million keys. */
 const indexBytesDefault = 32 * 1024 * 1024;
 
 /** Where a block is in the file. */
 export type Slot = {
   readonly file: ScratchFile;
-  /** In units, as `units`. */
+  /** The offset in the file. Like `units`, it is in multiples of `unitBytes`. */
   readonly position: number;
   readonly units: number;
   readonly startsLength: number;
@@ -39,9 +39,9 @@ export type Slot = {
 };
 
 /**
- * Keeps blocks that have no room in memory, as they are: reading one back takes a fiftieth of the time of gathering its records. The file
- * has no name and holds nothing that is not in the database as well, so whatever goes wrong with it only costs time. It is
- * verified when it is read, and dropped if it is corrupt.
+ * The second tier of the block cache: an unlinked temporary file for blocks that do not fit into memory. Reading a
+ * block back takes a fiftieth of the time of building it from SQL. The file holds only copies, so a failure costs only
+ * time. Reads verify checksums, and a corrupt file is discarded.
  */
 export class BlockFile {
   readonly #path: string;
@@ -51,7 +51,7 @@ export class BlockFile {
   readonly #files: FileCalls;
   #file: ScratchFile | undefined;
   #end = 0;
-  /** How far the file may grow. 0 until the disk was looked at. */
+  /** The size to which the file may grow. It is 0 until free space has been measured. */
   #endMax = 0;
   /** Positions that are free again, by their number of units. */
   #free = new Map<number, number[]>();
@@ -65,7 +65,7 @@ export class BlockFile {
   #timer: Timer | undefined;
   #isClosed = false;
 
-  /** @param options `path`: a name that the file has for a moment only. */
+  /** @param options `path` is the file's name until it is unlinked, right after its creation. */
   constructor(
     options: { path: string; bytesMax: number; indexBytesMax?: number | undefined },
     ports: { clock: Clock; files?: FileCalls },
@@ -81,12 +81,12 @@ export class BlockFile {
     return this.#indexBytes;
   }
 
-  /** True when blocks can be kept now. Asked for the first time it says no, and looks at the disk. */
+  /** True if blocks can be stored now. The first call returns false and starts measuring the free space. */
   hasRoom(): boolean {
     return this.#takesMore() && this.#end * unitBytes < this.#endMax;
   }
 
-  /** Keeps a block. @returns undefined when there is no room now. */
+  /** Stores a block. @returns undefined if there is no space now. */
   keep(block: Block): Slot | undefined {
     if (!this.#takesMore()) return undefined;
     const { bytes, starts } = block.parts;
@@ -119,7 +119,8 @@ export class BlockFile {
 
   /**
    * The block of a slot, if the file still has it.
-   * @param options `isLent`: it is used before the next one is asked for. New memory takes twice as long as the reading.
+   * @param options `isLent`: the block is valid only until the next `load`, which reuses its buffer. Allocating a
+   * buffer takes twice as long as the read.
    */
   load(slot: Slot, options: { isLent: boolean }): Block | undefined {
     if (slot.block !== undefined) return slot.block;
@@ -134,7 +135,7 @@ export class BlockFile {
     return new Block(found.subarray(starts.byteLength), starts, options);
   }
 
-  /** The record of a key in a slot; undefined when there is none, null when the file cannot tell. */
+  /** The record of a key in a slot. Undefined means that the key does not exist, and null is a cache miss. */
   find(slot: Slot, key: Uint8Array, keyLatin1: string): Uint8Array | undefined | null {
     if (slot.block !== undefined) return slot.block.find(keyLatin1);
     const { index, file, position, startsLength } = slot;
@@ -152,10 +153,10 @@ export class BlockFile {
     return undefined;
   }
 
-  /** Nobody asks for this slot again. */
+  /** Frees a slot, which must not be used again. */
   drop(slot: Slot): void {
     slot.isDropped = true;
-    // What is still being written would overwrite the next block.
+    // A pending write would overwrite the slot's next block, so such a slot is reused only after its write.
     if (slot.block === undefined) this.#reuse(slot);
   }
 
@@ -184,7 +185,7 @@ export class BlockFile {
     return position;
   }
 
-  /** Writes what waits; neighbours in one piece. */
+  /** Writes the queued blocks, with one call for each group of adjacent slots. */
   #write(file: ScratchFile): void {
     const slots = this.#waiting.sort((a, b) => a.position - b.position);
     this.#waiting = [];
@@ -217,7 +218,7 @@ export class BlockFile {
     else free.push(slot.position);
   }
 
-  /** Also notices when others fill the disk: then this room is needed for what only exists once. */
+  /** Checks the free space periodically. If the disk fills up, the file is discarded to make space for real data. */
   #look(): void {
     this.#isLooking = true;
     void this.#files.freeBytes(this.#path).then((freeBytes = 0) => {
@@ -254,7 +255,7 @@ function newMemory(size: number): Uint8Array {
   return new Uint8Array(Buffer.allocUnsafeSlow(size).buffer);
 }
 
-/** What a slot consists of in the file, up to its last unit's end. */
+/** The buffers that make up a slot in the file, padded to whole units. */
 function piecesOf(slot: Slot): Uint8Array[] {
   const { bytes, starts } = (slot.block as Block).parts;
   const rest = slot.units * unitBytes - slot.size;

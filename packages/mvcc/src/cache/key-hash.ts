@@ -1,4 +1,4 @@
-/** FNV-1a of a part of `bytes`, 32 bits, with a last mixing, since some choose a place by the low bits. */
+/** The 32-bit FNV-1a hash of a part of `bytes`, with a final mixing step because hash tables use only the low bits. */
 export function keyHashOf(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0x811c9dc5;
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ (bytes[i] as number), 0x01000193);

@@ -3,7 +3,10 @@ import type { Block } from "../record/block.js";
 import { keyHashOf } from "./key-hash.js";
 import { keyEndOf, keyStartOf } from "../record/record.js";
 
-/** Where each record of a block begins, a hash of its key and its checksum: finds one without the block. Twelve bytes a key. */
+/**
+ * The offset, key hash and checksum of each record in a block, so that one record can be read from the block file by
+ * itself. It takes twelve bytes per key.
+ */
 export class KeyIndex {
   readonly #starts: Uint32Array;
   readonly #hashes: Uint32Array;
@@ -20,12 +23,12 @@ export class KeyIndex {
     }
   }
 
-  /** Memory it takes, about. */
+  /** The approximate memory use in bytes. */
   get weight(): number {
     return this.#starts.byteLength + this.#hashes.byteLength + this.#checksums.byteLength + 300;
   }
 
-  /** The first place from `from` on that may hold the key; -1 when there is none. */
+  /** The index of the first record from `from` on whose hash matches the key, or -1. */
   next(key: Uint8Array, from: number): number {
     return this.#hashes.indexOf(keyHashOf(key, 0, key.length), from);
   }

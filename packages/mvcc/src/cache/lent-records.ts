@@ -1,15 +1,15 @@
-/** Records that are noted before those are dropped that are no more; later twice as many as were left. */
+/** Dead entries are swept when the map reaches this size, or twice its size after the last sweep if that is more. */
 const notedMin = 128;
 
 /**
- * Large records in answers that are on their way: another answer takes the same memory instead of reading and holding them once more.
- * They are gone when the last of these answers has been sent, so this keeps nothing alive.
+ * Weak references to the large records in responses that are still being sent. Another response can share such a record
+ * instead of reading and holding a second copy. The record is freed with the last of these responses.
  */
 export class LentRecords {
   readonly #records = new Map<number, WeakRef<Uint8Array>>();
   #notedMax = notedMin;
 
-  /** The record in a place of the history, while an answer has it. */
+  /** The record with this row ID, if a response still holds it. */
   find(seq: number): Uint8Array | undefined {
     const record = this.#records.get(seq)?.deref();
     return record === undefined || record.length === 0 ? undefined : record;

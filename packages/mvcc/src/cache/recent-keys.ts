@@ -4,20 +4,22 @@ import { keyHashOf } from "./key-hash.js";
 import { RecentRecords } from "./recent-records.js";
 import type { FoundKey } from "../record/record.js";
 
-/** A record with a buffer of its own is not kept: a few of them would push out thousands. */
+/** Larger records are not cached, because a few of them would evict thousands of others. */
 const recordBytesMax = 8192;
-/** Longer keys are looked up where they are. */
+/** Longer keys are not cached. */
 const keyBytesMax = 1024;
-/** What is expected of a key, for the share of the memory that keys get. */
+/** The assumed average key length, which determines the memory for keys. */
 const keyBytesExpected = 32;
-/** The part of the memory that records get. Their keys are remembered for much longer. */
+/** The fraction of the memory for records. Their keys and metadata stay cached for much longer. */
 const recordsShare = 1 / 2;
 const shrunkBytes = 1024 * 1024;
 
 /**
- * An entry, in numbers of 32 bits: the next entry of its bucket (from 1; 0: none), the key's hash and its place in `#keys`, the
- * lengths of key and record, the record's piece of memory (0: none) and place there, `seq`, revision, creation and version, of
- * which the first three have their upper bits together in the next number, and the two halves of the lease (0: none).
+ * An entry consists of 13 words of 32 bits, at the offsets below:
+ * - the next entry of its hash bucket (its offset + 1; 0 for none), the key's hash, and its offset in `#keys`;
+ * - the lengths of key and record, the number of the record's buffer (0 for none), and its offset there;
+ * - the low bits of row ID, mod revision and create revision, then the version, then the high bits of those three;
+ * - the two halves of the lease ID (0 for none).
  */
 const fields = 13;
 const nextAt = 0;
@@ -33,7 +35,7 @@ const versionAt = 9;
 const upperAt = 10;
 const leaseAt = 11;
 
-/** Keys in one bucket. Usually it is one: this is for those who look for keys that fall together. */
+/** The maximum length of a hash chain, which defends against deliberate collisions. The usual length is one. */
 const bucketKeysMax = 16;
 
 const entryBytes = fields * 4 + keyBytesExpected + 8;
@@ -44,7 +46,10 @@ const two32 = 0x1_0000_0000;
 /** Larger numbers do not fit into an entry. */
 const numberEnd = two32 * (upperMask + 1);
 
-/** A key that was found; its version is 0 when it was deleted. A put looks at its numbers alone, so the view of its record is made when it is asked for. */
+/**
+ * A cached key, whose version is 0 if it was deleted. A put needs only the metadata, so the view of the record is
+ * created lazily.
+ */
 class RecentKey implements FoundKey {
   readonly seq: number;
   readonly revision: Revision;
@@ -76,24 +81,24 @@ class RecentKey implements FoundKey {
 }
 
 /**
- * The newest state of keys that were written lately, and the records of the last of them: a key that is written or read again soon is
- * looked for nowhere else. What was written first goes first. No objects are made for entries, so the garbage collector has nothing
- * to do with them.
+ * Caches the newest state of recently written keys, and the records of the most recent ones. Every put needs its key's
+ * previous metadata, and a hit saves a lookup in the write buffer and in SQLite. Eviction is first in, first out. The
+ * hash table lives in typed arrays, so its entries cost the garbage collector nothing.
  */
 export class RecentKeys {
   readonly #records: RecentRecords;
-  /** A ring, as `#keys` is; both in the order in which the keys came. */
+  /** A ring buffer in insertion order, as is `#keys`. */
   readonly #entries: Uint32Array;
   readonly #places: number;
   readonly #keys: Uint8Array;
-  /** First entry of each bucket, from 1. */
+  /** For each hash bucket, the offset of its first entry + 1, or 0 if it is empty. */
   readonly #buckets: Uint32Array;
   #oldest = 0;
   #count = 0;
   #keysEnd = 0;
-  /** The last change of a key that is not known here, or was not when it went. */
+  /** The highest row ID of a change that was evicted or could not be cached. */
   #unknownSeq = 0;
-  /** The key that was looked for last, its hash and its entry: it is mostly written next. */
+  /** The last key that was looked up, with its hash and entry, because it is usually written next. */
   #asked: Uint8Array | undefined;
   #askedHash = 0;
   #askedAt = -1;
@@ -107,12 +112,12 @@ export class RecentKeys {
     this.#buckets = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(this.#places, 1))));
   }
 
-  /** True when every key that was changed after `seq` is known. */
+  /** True if every key that changed after row `seq` is cached. */
   knowsAllSince(seq: number): boolean {
     return this.#unknownSeq <= seq;
   }
 
-  /** The newest state of a key. Undefined says nothing about the key. */
+  /** The newest state of a key. Undefined is a cache miss, not an absent key. */
   find(key: Uint8Array): FoundKey | undefined {
     const hash = keyHashOf(key, 0, key.length);
     const at = this.#find(hash, key);
@@ -134,7 +139,10 @@ export class RecentKeys {
     return new RecentKey(numbers, this.#leaseOf(at), place);
   }
 
-  /** The newest record of a key, or its `seq` when it is not kept here, which is 0 when the key was deleted. Undefined says nothing about the key. */
+  /**
+   * The newest record of a key, or its row ID if only the metadata is cached, or 0 if the key was deleted. Undefined is
+   * a cache miss.
+   */
   record(key: Uint8Array): Uint8Array | number | undefined {
     const at = this.#find(keyHashOf(key, 0, key.length), key);
     if (at < 0) return undefined;
@@ -146,12 +154,12 @@ export class RecentKeys {
     return chunk.subarray(start, start + this.#recordLength(at));
   }
 
-  /** Takes note of the newest version of a key. */
+  /** Caches the newest version of a key. */
   note(key: Uint8Array, change: HeadVersion): void {
     const isAsked = this.#asked === key;
     const hash = isAsked ? this.#askedHash : keyHashOf(key, 0, key.length);
     let at = isAsked ? this.#askedAt : this.#find(hash, key);
-    this.#asked = undefined; // its bytes may be others next time
+    this.#asked = undefined; // The caller may reuse the key's buffer.
     const { memory, start, end, long, seq, revision, createRevision, version, lease } = change;
     const fits = Math.max(seq, revision) < numberEnd && version < two32 && key.length <= keyBytesMax;
     if (!fits || this.#places === 0) {
@@ -181,14 +189,14 @@ export class RecentKeys {
     entries[at + leaseAt + 1] = lease === undefined ? 0 : Number(BigInt.asUintN(32, lease >> 32n));
   }
 
-  /** Forgets a key: what was noted last is not so. */
+  /** Removes a key whose cached version has been aborted. */
   forget(key: Uint8Array): void {
     const at = this.#find(keyHashOf(key, 0, key.length), key);
     if (at >= 0) this.#unlink(at);
     this.#asked = undefined;
   }
 
-  /** Forgets all keys. Those that were changed up to `seq` are not known. */
+  /** Removes all keys. Changes up to row `seq` count as not cached. */
   clear(seq: number): void {
     this.#buckets.fill(0);
     this.#oldest = 0;
@@ -198,7 +206,7 @@ export class RecentKeys {
     this.#asked = undefined;
   }
 
-  /** Lets go of records that are too many. */
+  /** Evicts records beyond the memory limit. */
   trim(bytesMax?: number): void {
     this.#records.trim(bytesMax);
   }
@@ -221,14 +229,14 @@ export class RecentKeys {
     return low === 0 && high === 0 ? undefined : (BigInt.asIntN(64, (BigInt(high) << 32n) | BigInt(low)) as LeaseId);
   }
 
-  /** True when half of the entries came later: it is among the next to go, although it is needed. */
+  /** True if newer entries fill half of the ring. The entry is then reinserted, so that a hot key is not evicted. */
   #isOld(at: number): boolean {
     const after = at - this.#oldest * fields;
     const older = after >= 0 ? after : after + this.#places * fields;
     return this.#count * fields - older > (this.#places * fields) / 2;
   }
 
-  /** Makes an entry with a key that has none, and room for both. */
+  /** Adds an entry for a key that has none, and evicts others to make space for both. */
   #insert(hash: number, key: Uint8Array): number {
     const entries = this.#entries;
     const { length } = key;
@@ -260,7 +268,7 @@ export class RecentKeys {
     }
   }
 
-  /** True when the oldest key lies between where the next one goes and `end`. */
+  /** True if the oldest key lies between the write position of `#keys` and `end`, and would be overwritten. */
   #isKeyAhead(end: number): boolean {
     if (this.#count === 0) return false;
     const at = this.#entries[this.#oldest * fields + keyAt] as number;
@@ -274,13 +282,16 @@ export class RecentKeys {
     this.#count--;
   }
 
-  /** Takes an entry out whose key is still as it says. */
+  /** Evicts an entry that is still valid, and records that its change is no longer cached. */
   #drop(at: number): void {
     this.#unknownSeq = Math.max(this.#unknownSeq, this.#seqOf(at));
     this.#unlink(at);
   }
 
-  /** Takes an entry out of its bucket. Its place stays taken until it is the oldest; without a length no key is there. */
+  /**
+   * Removes an entry from its hash chain. It keeps its slot in the ring until it is the oldest; a key length of 0 marks
+   * it as dead.
+   */
   #unlink(at: number): void {
     const entries = this.#entries;
     const bucket = (entries[at + hashAt] as number) & (this.#buckets.length - 1);
@@ -295,7 +306,7 @@ export class RecentKeys {
     entries[before + nextAt] = next;
   }
 
-  /** Where the entry of a key begins, -1 when there is none. */
+  /** The offset of a key's entry, or -1. */
   #find(hash: number, key: Uint8Array): number {
     const entries = this.#entries;
     if (entries.length === 0) return -1;
@@ -318,7 +329,7 @@ export class RecentKeys {
   }
 }
 
-/** True when a key lies at `start`. Keys differ at their ends, mostly. */
+/** True if `key` is stored at `start`. It compares backwards, because keys usually differ at their ends. */
 function isAt(keys: Uint8Array, start: number, key: Uint8Array): boolean {
   for (let i = key.length - 1; i >= 0; i--) if (keys[start + i] !== key[i]) return false;
   return true;

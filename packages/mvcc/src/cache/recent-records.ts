@@ -1,6 +1,6 @@
 /**
- * The memory that the newest records were written into: kept for some time, so that they can be read there. The oldest piece
- * goes first. Pieces have numbers from 1 on.
+ * Keeps the buffers of recently written records alive after their flush, so that `RecentKeys` can serve reads from
+ * them. The buffers are numbered from 1, and the oldest is evicted first.
  */
 export class RecentRecords {
   readonly #bytesMax: number;
@@ -17,7 +17,10 @@ export class RecentRecords {
     return this.#bytes;
   }
 
-  /** The number of a piece of memory. Records come in the order in which they were made, so it is mostly the last one. */
+  /**
+   * Returns a buffer's number, and adds the buffer unless it is the last one. Records arrive in write order, so it
+   * usually is.
+   */
   numberOf(chunk: Uint8Array): number {
     if (this.#chunks[this.#chunks.length - 1] !== chunk) {
       this.#chunks.push(chunk);
@@ -26,12 +29,12 @@ export class RecentRecords {
     return this.#first + this.#chunks.length - 1;
   }
 
-  /** The bytes of a piece; undefined when it is gone, or was never there. */
+  /** The buffer with this number, or undefined if it has been evicted or never existed. */
   chunk(number: number): Uint8Array | undefined {
     return number < this.#first ? undefined : this.#chunks[number - this.#first];
   }
 
-  /** Lets go of what is too much. */
+  /** Evicts the oldest buffers until the rest fit into `bytesMax`. */
   trim(bytesMax = this.#bytesMax): void {
     while (this.#bytes > bytesMax) {
       this.#bytes -= (this.#chunks.shift() as Uint8Array).length;

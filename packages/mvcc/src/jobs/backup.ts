@@ -34,8 +34,8 @@ export class Backups {
   }
 
   /**
-   * @throws the signal's reason, what `stop` was told, or an MvccError that says why there is no
-   * copy, such as "mvcc/no-space". The temporary file is gone then.
+   * @throws the signal's reason, the error passed to `stop`, or an MvccError such as "mvcc/no-space".
+   * The temporary file has been removed then.
    */
   make(order: CopyOrder): Promise<Backup> {
     return this.#write("copy", order, async (request, signal) => {
@@ -45,7 +45,7 @@ export class Backups {
     });
   }
 
-  /** As `make`, in the form that a program writes. */
+  /** Like `make`, but `program` writes the copy in its own format. */
   copy(program: CopyProgram, order: CopyOrder, kind: "copy" | "stream" = "copy"): Promise<StoreCopy> {
     return this.#write(kind, order, async (request, signal) => {
       this.#transactions++;
@@ -54,7 +54,7 @@ export class Backups {
     });
   }
 
-  /** @see Mvcc.stream. Without threads it is a file. */
+  /** @see Mvcc.stream. Without threads, it falls back to a temporary file. */
   async stream(program: CopyProgram, order: CopyOrder): Promise<StoreCopy> {
     const { path: from, runtime, owner } = this.#parts;
     if (runtime.kind !== "threaded") return this.copy(program, order, "stream");
@@ -92,8 +92,7 @@ export class Backups {
   }
 
   /**
-   * Ends the copies that are being made and the scrubs, and waits until nothing reads the database for
-   * them any more. Copies that are made stay.
+   * Aborts the running copies and scrubs, and waits until they no longer read the database. Finished copies remain.
    */
   async stop(error: Error): Promise<void> {
     for (const stopping of this.#running.values()) stopping.abort(error);
@@ -116,7 +115,10 @@ export class Backups {
     }
   }
 
-  /** What all copies have in common: the span, and the claim, which stays held unless they fail. */
+  /**
+   * The steps that all copies share: the tracing span, and acquiring the file. `claim` stays held unless the copy
+   * fails.
+   */
   #copy<T>(
     { claim, to, stopped, ...order }: CopyOrder & Readonly<{ claim: Claim; to: string; stopped: AbortSignal }>,
     write: (signal: AbortSignal) => Promise<T>,
@@ -127,7 +129,8 @@ export class Backups {
       const span = telemetry.start("mvcc.backup", {});
       const startMs = clock.monotonicMs();
       try {
-        if (claim.purpose === "peer") await owner.checkSpaceForPeer(claim.bytes ?? 0); // before it cancels anything
+        // Checked first, because `acquire` may cancel other copies.
+        if (claim.purpose === "peer") await owner.checkSpaceForPeer(claim.bytes ?? 0);
         await owner.acquire(claim, signal);
         await order.whenQuiet();
         signal.throwIfAborted();
@@ -138,7 +141,7 @@ export class Backups {
       } catch (cause) {
         await runtime.files.remove(to);
         owner.release(claim);
-        // The copy is verified, but what is wrong with it comes from the original.
+        // Corruption is found in the copy, but it comes from the original, so the error names the original.
         const isKnown = signal.aborted || (cause instanceof MvccError && !isDamage(cause));
         const error = isKnown ? cause : new MvccError(failureFault(isDamage(cause) ? path : to, cause), { cause });
         telemetry.fail(span, error as Error);
@@ -174,7 +177,7 @@ export class Backups {
   ): StoreCopy {
     const [{ files }, { clock, pacing }, { owner }] = [this.#parts.runtime, this.#parts.ports, this.#parts];
     const sizeBytes = fileBytes(path);
-    /** Opened by the first reader: SQLite may look into the file before. */
+    /** Opened only by the first reader, because SQLite may inspect the file before that. */
     let file: SharedFile | undefined;
     let closing: Promise<unknown> | undefined;
     const checkOpen = (): void => {
@@ -183,7 +186,7 @@ export class Backups {
     const remove = async (): Promise<void> => {
       const isPaced = pacing !== undefined && !cancelled.aborted && (await owner.hasSpaceBeside(sizeBytes));
       if (!isPaced) return void (await Promise.all([files.remove(path), file?.close()]));
-      // Nobody needs it any more, so a peer's next copy may take its space.
+      // The copy is no longer needed, so a peer's next copy may cancel this slow removal and take the space.
       Object.assign(claim, { purpose: undefined });
       file ??= new SharedFile(files, files.open(path, "r"));
       const removed = await file

@@ -4,32 +4,35 @@ import type { BodyJob, BodyResult } from "../body/jobs.js";
 import type { TextSpan } from "../record/key-range.js";
 import type { BackgroundTask } from "./scheduler.js";
 
-/** Fences gathered in one slice: some ten milliseconds. */
+/** The partitions that one slice prefetches, which takes some ten milliseconds. */
 const fencesPerSlice = 16;
-/** Wishes are collected for so long. */
+/** Requests are collected for this long before a slice starts. */
 const delayMs = 10;
-/** Without any for so long, the gathering is over. */
+/** After this long without a request, the store thread is notified that prefetching has ended. */
 const restMs = 1000;
 
 /**
- * Has the store thread gather the blocks of fences that are read in parts: their records lie all over the database file, so that the first readers
- * would have to wait for them.
+ * Has the store thread build the cache blocks of partitions that are read in parts. Their records are scattered over
+ * the database file, so building a block on the main thread would stall the first readers.
  */
 export class BlockGathering implements BackgroundTask {
   readonly #blocks: BlockCache;
   readonly #isWriting: () => boolean;
   readonly #wakeAfter: (delayMs: number, run: () => void) => void;
-  /** Fences by their places. */
+  /** The indexes of the requested partitions. */
   readonly #wanted = new Set<number>();
-  /** Those of the slice that runs. Nothing else changes the body meanwhile. */
+  /** The partitions of the running slice. No other job changes the backend meanwhile. */
   #asked: number[] = [];
   #isWaking = false;
-  /** Slices so far. */
+  /** The number of finished slices. */
   #slices = 0;
-  /** Nothing was wanted for a while, and the store thread does not know yet. */
+  /** True if prefetching has ended and the store thread has not been notified yet. */
   #isOver = false;
 
-  /** @param parts `isWriting`: much is being written, which comes first. `wakeAfter` has `nextJob` called after a moment. */
+  /**
+   * @param parts `isWriting` reports a heavy write load, which has priority. `wakeAfter` makes the scheduler call
+   * `nextJob` after a delay.
+   */
   constructor(parts: {
     blocks: BlockCache;
     isWriting: () => boolean;
@@ -49,7 +52,7 @@ export class BlockGathering implements BackgroundTask {
     });
   }
 
-  /** Fences came or went: whoever reads them wants them again. */
+  /** Called when partitions were split or merged, which shifts their indexes. Later reads request them again. */
   forget(): void {
     this.#wanted.clear();
   }
@@ -85,7 +88,7 @@ export class BlockGathering implements BackgroundTask {
     return false;
   }
 
-  /** Whoever reads gathers for himself from now on. */
+  /** From now on, reads build their blocks themselves. */
   fail(): void {
     this.#wanted.clear();
   }

@@ -17,10 +17,10 @@ const growthShareMax = 0.25;
 /** From this share of the quota on, rows are removed in place: new writes then reuse their pages at once. */
 const rewriteQuotaShareMax = 0.8;
 
-/** A hash taken by a compaction: HashKV at its revision answers it. */
+/** The hash that a compaction computed, which HashKV returns for its revision. */
 export type CompactionHash = Readonly<{ hash: number; previous: Revision | undefined; revision: Revision }>;
 
-/** Who waits for a compaction. */
+/** A caller that waits for a compaction to finish. */
 type Waiter = Readonly<{ revision: Revision; resolve: () => void; reject: (error: Error) => void }>;
 
 export type CompactionSettings = Readonly<{
@@ -47,25 +47,27 @@ type Stage =
   | { kind: "rewrite"; afterSeq: number; rewrite: FileRewrite; pagesMax: number }
   | { kind: "finish" };
 
-/** The model behind it is measured by `bench/compaction.bench.ts`. @see docs/decisions/0058-writes-on-rationed-disks.md */
+/** A cost model, which `bench/compaction.bench.ts` measures. @see docs/decisions/0058-writes-on-rationed-disks.md */
 export function isRewriteCheaper({ bytes, leafBytes, runs }: Removal, size: BodySize): boolean {
   const keptBytes = inUseBytesOf(size) - bytes;
-  // In place, a run of adjacent rows costs two pages and one operation. A rationed volume writes 40 kB in the time of that.
+  // In place, each run of adjacent rows costs two pages and one I/O operation. A volume with limited IOPS writes 40 kB
+  // in the time of one operation.
   const runBytes = runs >= 9000 ? 40_000 : 2 * size.pageBytes;
-  // A defragmentation would follow the removal of half the file.
+  // Removing half of the file in place would be followed by a defragmentation anyway.
   return keptBytes <= 5 * leafBytes && (keptBytes <= bytes || keptBytes <= runs * runBytes + bytes / 5);
 }
 
 /**
- * The physical side of compaction: takes the hash, then removes rows in slices, in place or by a rewrite of the file, then notes
- * that it is finished. One request after the other; what a restart interrupts begins again.
+ * Physical compaction. Applying a compaction only rejects older reads; this task removes the rows later. It computes
+ * the hash, removes the rows in slices, either in place or by rewriting the file, and then records that it has
+ * finished. Compactions run one after the other, and one that a restart interrupted starts again.
  */
 export class Compactions implements BackgroundTask {
   readonly #parts: Parts;
   readonly #sleep: Pause;
   /** Rows that the running compaction has removed. */
   #removed = 0;
-  /** An earlier process may have removed some of them. */
+  /** True if the compaction was resumed at startup, so an earlier process may have removed some of its rows. */
   #isResumed = false;
   #startedMs = 0;
   readonly #queue: (CompactionRequest & Claim)[] = [];
@@ -94,14 +96,14 @@ export class Compactions implements BackgroundTask {
     return this.#finished;
   }
 
-  /** Takes note of a compaction when it is applied. Its rows may go once it is in the body: see `start`. */
+  /** Registers a compaction when it is applied. Its rows may be removed only after it has been flushed: see `start`. */
   request(to: Revision): CompactionRequest {
     const request = { to, previous: this.#requested };
     this.#requested = to;
     return request;
   }
 
-  /** Queues compactions that have reached the body. */
+  /** Queues compactions that have been flushed. */
   start(requests: readonly CompactionRequest[]): void {
     const since = this.#parts.owner.delayed;
     for (const request of requests) this.#queue.push({ ...request, kind: "compaction", revision: request.to, since });
@@ -142,7 +144,7 @@ export class Compactions implements BackgroundTask {
       return stage.rewrite.nextJob();
     }
     if (!owner.mayRun(request)) return undefined;
-    // Whoever is told that it has finished finds the new size in use.
+    // Wait for the size estimate, so that callers who wait for the compaction see the new size in use.
     if (stage.kind === "finish") return surveys.isRunning ? undefined : { kind: "finish-compaction", to };
     const { compactionBatchLimit: rows, compactionRewriteBytes: rewriteBytesMin } = settings;
     return { kind: "compact", from: this.#finished ?? 0, to, afterSeq: stage.afterSeq, rows, rewriteBytesMin };
@@ -168,7 +170,10 @@ export class Compactions implements BackgroundTask {
     return false;
   }
 
-  /** Without its hash, a compaction can still remove the corrupt record that the hash has met. Without its rewrite, it works in place. */
+  /**
+   * Skips a failed stage. Without its hash, a compaction can still remove the corrupt record that failed it. Without
+   * its rewrite, it works in place.
+   */
   skip(): boolean {
     const stage = this.#stage;
     if (stage?.kind !== "hash" && stage?.kind !== "rewrite") return false;
@@ -220,7 +225,7 @@ export class Compactions implements BackgroundTask {
     return outcome.kind === "complete" ? { kind: "finish" } : { kind: "rows", afterSeq: stage.afterSeq };
   }
 
-  /** A resumed compaction does, because its rewrite may be what has ended the previous process. */
+  /** A resumed compaction works in place, because its rewrite may have crashed the previous process. */
   #mustWorkInPlace(): boolean {
     const isNearQuota = this.#parts.chargedBytes() >= rewriteQuotaShareMax * this.#parts.settings.quotaBytes;
     return this.#isResumed || isNearQuota || !this.#parts.size().isConverted;
@@ -251,7 +256,7 @@ export class Compactions implements BackgroundTask {
     this.#parts.finishedOne();
   }
 
-  /** Fields as etcd names them. */
+  /** The log fields have etcd's names. */
   #log(revision: Revision, size: BodySize): void {
     const { pages, pageBytes } = size;
     this.#parts.ports.logger.info("finished scheduled compaction", {

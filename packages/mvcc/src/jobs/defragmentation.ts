@@ -5,27 +5,33 @@ import { busyRetries, FileRewrite, lockedFault, type RewriteParts } from "./file
 import { type BackgroundTask, Pause } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
-/** Pages given back in one slice. SQLite's log needs space for about three times as many. */
+/** The pages that one slice returns to the file system. SQLite's log needs space for about three times as many. */
 const pagesPerSlice = 128;
-/** Rows are packed in place when at least this share of the used pages is slack. */
+/** Rows are repacked in place if unused space within pages amounts to at least this share of the pages. */
 const packFromShare = 0.05;
 
 export type DefragmentationParts = RewriteParts & Readonly<{ telemetry: MvccTelemetry; logger: Logger }>;
 
 export interface DefragmentationOwner {
-  /** The span of a request that waits for it. */
+  /** The tracing span of a request that waits for the defragmentation. */
   parent(): SpanContext | undefined;
   /** False while a compaction has to come first. */
   mayBegin(): boolean;
-  /** The new file is begun. It will lack the rows of the compactions that have finished by now. */
+  /**
+   * Called when copying into the new file begins. That file will lack the rows of all compactions that have finished by
+   * now.
+   */
   copying(): void;
   ended(error: Error | undefined): void;
 }
 
-/** Yields functions that give the next job, or undefined while it has to wait, and gets that job's result. */
+/**
+ * The procedure as a coroutine. It yields a function that returns the next job, or undefined while it must wait, and
+ * resumes with that job's result.
+ */
 type Plan<Result> = Generator<() => BodyJob | undefined, Result, BodyResult>;
 
-/** How a rewrite has ended. `hasBegun`: the space ran out on the way. */
+/** The result of a rewrite. `hasBegun` means that the space ran out after copying had begun. */
 type Outcome = Readonly<{ kind: "replaced" }> | Obstacle;
 type Obstacle = Readonly<{ kind: "mount-point" } | { kind: "no-space"; neededBytes: number; hasBegun: boolean }>;
 
@@ -123,7 +129,9 @@ export class Defragmentation implements BackgroundTask {
     return state.kind === "mount-point" ? state : { kind: "replaced" };
   }
 
-  /** What can be freed in place: SQLite's log, the free pages, and then the slack of the history. */
+  /**
+   * The jobs that free space in place: SQLite's log, the free pages, and then the unused space in the history's pages.
+   */
   *#shrinkingJobs(): Generator<Readonly<{ job: BodyJob; take?: (result: BodyResult) => void }>> {
     const { size } = this.#parts;
     yield { job: { kind: "trim" } };
@@ -147,7 +155,10 @@ export class Defragmentation implements BackgroundTask {
     }
   }
 
-  /** The file only shrinks at a checkpoint. The second one finds the store's reader off the log, and empties it. */
+  /**
+   * The file shrinks only at a checkpoint. A second one empties SQLite's log, which the store's reader no longer uses
+   * by then.
+   */
   *#trim(): Plan<void> {
     const pause = new Pause(this.#parts.scheduler);
     const nextJob = (): BodyJob | undefined => (!pause.isOn && this.#isAlone() ? { kind: "trim" } : undefined);

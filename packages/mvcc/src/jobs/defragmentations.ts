@@ -4,10 +4,16 @@ import type { Compactions } from "./compaction.js";
 import { Defragmentation, type DefragmentationParts } from "./defragmentation.js";
 import type { SizeSurveys } from "./size-surveys.js";
 
-/** A compaction that leaves this share of the file free is followed by a defragmentation, which so writes less than it frees. */
+/**
+ * A compaction that leaves this share of the file free triggers a defragmentation, which then writes less than it
+ * frees.
+ */
 const automaticFromShare = 0.5;
 const automaticPagesMin = 1024;
-/** After so many writes have met a full disk, a defragmentation frees what it can instead of waiting for a compaction. */
+/**
+ * After this many writes have failed on a full disk, a defragmentation frees what it can instead of waiting for a
+ * compaction.
+ */
 const failedWritesMax = 3;
 
 /** `compacted` is the compaction whose rows have to be gone; -1 for none. */
@@ -25,7 +31,7 @@ export class Defragmentations {
   readonly #parts: Parts;
   #requests: Request[] = [];
   #isRunning = false;
-  /** Since the running defragmentation was started. */
+  /** Counted since the running defragmentation started. */
   #failedWrites = 0;
 
   constructor(parts: Parts) {
@@ -45,7 +51,7 @@ export class Defragmentations {
     return this.#requests.some(({ compacted }) => compacted >= revision);
   }
 
-  /** The last compaction has finished. */
+  /** Called when the last compaction has finished. Starts a defragmentation if enough of the file is free. */
   afterCompaction(): void {
     const { freePages, pages } = this.#parts.size();
     if (freePages >= automaticPagesMin && freePages >= pages * automaticFromShare) this.#start();

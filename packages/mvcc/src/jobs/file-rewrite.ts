@@ -5,9 +5,12 @@ import type { Claim, FileOwner } from "../owner/file-owner.js";
 import { reserveFor } from "../owner/space.js";
 import { Pause, type Scheduler } from "./scheduler.js";
 
-/** While the new file has to wait, it is brought up to date and the free space is checked this often. */
+/** While the switch to the new file must wait, that file is updated and the free space is checked at this interval. */
 const waitingMs = 250;
-/** A reader of an older state, such as another program, holds a checkpoint back. It is given ten seconds. */
+/**
+ * A reader of an older snapshot, such as another program, blocks a checkpoint. The checkpoint is retried for ten
+ * seconds.
+ */
 export const busyRetries = { ms: 50, max: 200 } as const;
 
 export function lockedFault(path: string): MvccFault {
@@ -22,7 +25,10 @@ export type RewriteParts = Readonly<{
   size: () => BodySize;
 }>;
 
-/** Drives one rewrite of the database into a new file, which then takes its place, for a defragmentation or a compaction. */
+/**
+ * Schedules the jobs that copy the database into a new file and then switch to it, for a defragmentation or a
+ * compaction.
+ */
 export class FileRewrite {
   readonly #parts: RewriteParts;
   readonly #request: Claim;
@@ -30,7 +36,7 @@ export class FileRewrite {
   readonly #pause: Pause;
   /** Undefined before the first job. */
   #state: RewriteState["kind"] | undefined;
-  /** Once it is known, only the unfinished or the replaced file has to be freed. */
+  /** Once the outcome is set, the only job left is to free the unfinished or the replaced file. */
   #outcome: RewriteState | undefined;
   #retries = 0;
 
@@ -51,7 +57,7 @@ export class FileRewrite {
     return this.#outcome !== undefined;
   }
 
-  /** It ends as if it had no space, unless the running job completes it. */
+  /** Ends the rewrite with the outcome "no-space", unless the running job completes it. */
   cancel(): void {
     if (this.isEnding) return;
     const bytes = inUseBytesOf(this.#parts.size());
@@ -85,7 +91,7 @@ export class FileRewrite {
     return undefined;
   }
 
-  /** One of its jobs has failed. The file is removed before the jobs of the next rewrite. */
+  /** Called after a job of the rewrite has failed. The new file is removed before the next rewrite's jobs. */
   abandon(): void {
     const end = (): true => {
       this.#release();

@@ -18,9 +18,9 @@ export type FlushSettings = Readonly<{
   writesBack: boolean;
 }>;
 
-/** What the flusher tells the store. */
+/** The flusher's callbacks into the store. */
 export interface FlushListener {
-  /** The body holds these layers now. Called before they leave the head. */
+  /** Called when the backend has committed these memtables, before they leave the write buffer. */
   flushed(layers: readonly HeadLayer[], result: BodyResult): void;
   /** A checkpoint has written what maintenance had left in SQLite's log. */
   maintained(workMs: number): void;
@@ -28,20 +28,30 @@ export interface FlushListener {
 
 type Waiter = Readonly<{ index: LogIndex; resolve: () => void; reject: (error: Error) => void }>;
 
-/** Changes are written once none has come for this long: those that come together share pages. */
+/** Changes are flushed once none has arrived for this long, because changes that are flushed together share pages. */
 const quietMs = 100;
-/** The same soon after a checkpoint: steady light writes leave many pauses, and a flush in each would cost as much as the writes. */
+/**
+ * Replaces `quietMs` soon after a checkpoint. A steady light load has many pauses, and a flush in each would cost as
+ * much as the writes.
+ */
 const steadyQuietMs = 2000;
-/** After a checkpoint that met a reader of an older state (a backup), the next one waits this long. */
+/** The delay before retrying a checkpoint that a reader of an older snapshot, such as a backup, has blocked. */
 const checkpointRetryMs = 50;
-/** Maintenance is checkpointed in small steps: the syncs of the member's WAL wait for the disk meanwhile. */
+/** Maintenance is checkpointed in small steps, because the syncs of the Raft WAL wait for the same disk meanwhile. */
 const maintenanceCheckpointBytes = 8 * 1024 * 1024;
 /** SQLite's log is written back whenever it has grown by this much. */
 const logWriteBackBytes = 2 * 1024 * 1024;
 /** A smaller checkpoint needs no write-back: its pages are few even if no two are adjacent. */
 const checkpointWriteBackBytes = 256 * 1024;
 
-/** Decides when the head's layers go to the body and when the body is synced, and who waited for that. */
+/**
+ * Decides when to flush the write buffer and when to checkpoint, and tracks the callers that wait for either.
+ *
+ * A flush commits changes to SQLite's log without a sync, so they survive a process crash. A checkpoint syncs, so they
+ * survive a power failure and the caller may truncate its own log. Flushes are delayed because larger ones write fewer
+ * pages per change. A write-back sends dirty pages to the disk in small steps, so that a checkpoint's sync does not
+ * stall the disk.
+ */
 export class Flusher {
   readonly #head: Head;
   readonly #settings: FlushSettings;
@@ -54,11 +64,11 @@ export class Flusher {
   #state: { flushed: EntryId; durable: EntryId; lastSeq: number };
   #timer: Timer | undefined;
   #isDue = false;
-  /** The entry of the last compaction. */
+  /** The log index of the last applied compaction. */
   #compactionIndex = 0;
   #wantsCheckpoint = false;
   #isPausing = false;
-  /** Maintenance has written since the last checkpoint, which therefore counts as its work. */
+  /** True if maintenance has written since the last checkpoint. The next checkpoint is then paced as maintenance. */
   #isMaintaining = false;
   #logBytes = 0;
   /** The size of SQLite's log after the last write-back of any kind, and after the last one before a checkpoint. */
@@ -71,7 +81,7 @@ export class Flusher {
   #drainWaiters: (() => void)[] = [];
   #emptyWaiter: (() => void) | undefined;
 
-  /** @param isSynced the file was found whole, with nothing of it in a log. */
+  /** @param isSynced true if the database file is complete and synced, with nothing pending in SQLite's log. */
   constructor(
     parts: {
       head: Head;
@@ -96,7 +106,7 @@ export class Flusher {
     this.#isFileHeld = parts.isFileHeld;
     this.#periodic = new PeriodicCheckpoint(parts.settings.checkpointIntervalMs, parts);
     const flushed = { index: state.appliedIndex as LogIndex, term: state.appliedTerm as Term };
-    // What was found in the file may sit in its log, unsynced. The first checkpoint makes it durable.
+    // After a crash, the state may be only in SQLite's unsynced log. The first checkpoint makes it durable.
     const durable = isSynced ? flushed : { index: 0 as LogIndex, term: 0 as Term };
     this.#state = { flushed, durable, lastSeq: state.lastSeq };
     this.#wantsCheckpoint = !isSynced && state.appliedIndex > 0;
@@ -120,21 +130,21 @@ export class Flusher {
   }
 
   /**
-   * Has the head flushed until it is empty, however often that fails, and then calls `run`.
-   * Undefined: nobody waits for that any more.
+   * Flushes until the write buffer is empty, with as many retries as necessary, and then calls `run`.
+   * Undefined cancels the wait.
    */
   onHeadEmpty(run: (() => void) | undefined): void {
     this.#emptyWaiter = run;
   }
 
-  /** The body has taken the changes of an entry directly, while the head was empty. */
+  /** Called when a large transaction has written an entry directly to the backend, while the write buffer was empty. */
   noteWritten(entry: EntryId, lastSeq: number): void {
     this.#state = { ...this.#state, flushed: entry, lastSeq };
     this.#flushWaiters = settle(this.#flushWaiters, entry.index);
     this.#periodic.flushed();
   }
 
-  /** Something was applied. Says whether the body has work now; otherwise a timer will. */
+  /** Called after each applied entry. @returns true if a flush is due now; otherwise a timer triggers it later. */
   noteApplied(): boolean {
     this.#head.sealLarge();
     if (this.#head.bytes >= this.#settings.flushBytes) return true;
@@ -143,7 +153,10 @@ export class Flusher {
     return false;
   }
 
-  /** A compaction begins once it is flushed. That does not wait for a pause, because members give different hashes until all have begun. */
+  /**
+   * A compaction begins once it is flushed. That flush is immediate, because members return different hashes until all
+   * have begun.
+   */
   noteCompaction(index: LogIndex): void {
     this.#compactionIndex = index;
     this.#cancelTimer();
@@ -163,7 +176,7 @@ export class Flusher {
     });
   }
 
-  /** Looks at what each job has left in SQLite's log: compaction and conversion fill it too. */
+  /** Tracks the size of SQLite's log after each job, because compaction and conversion fill it too. */
   noteSize(size: BodySize, kind: BodyJob["kind"]): void {
     this.#logBytes = size.walBytes;
     this.#writtenBack.log = Math.min(this.#writtenBack.log, size.walBytes);
@@ -202,20 +215,22 @@ export class Flusher {
     return this.#needsLogWriteBack ? this.#writeBack({ isBeforeCheckpoint: false }) : undefined;
   }
 
-  /** Nothing will be written any more: those who wait are told why. */
+  /** Stops for good, and rejects all waiters. */
   fail(error: Error): void {
     this.stop();
     this.refuse(error);
   }
 
-  /** Nothing can be written at the moment: those who wait are told why. What is in the head stays there, and is written later. */
+  /** Rejects all waiters because of a temporary failure. The buffered changes remain, and are flushed later. */
   refuse(error: Error): void {
     for (const waiter of [...this.#flushWaiters, ...this.#durableWaiters]) waiter.reject(error);
     this.#flushWaiters = [];
     this.#durableWaiters = [];
   }
 
-  /** Those who wait for room: this store will not tell them any more. */
+  /**
+   * Removes and returns the callbacks that wait for the write buffer to drain, because this store is being replaced.
+   */
   takeDrainWaiters(): (() => void)[] {
     return this.#drainWaiters.splice(0);
   }
@@ -273,12 +288,12 @@ export class Flusher {
       this.#state = { ...this.#state, flushed: applied, lastSeq };
       this.#listener.flushed(layers, result);
       this.#head.dropOldest(layers, result.runs ?? []);
-      // Under a load that fills the head, the store thread must not idle until it has filled again.
+      // If the load fills the write buffer, flush again at once instead of leaving the store thread idle.
       this.#isDue = (this.#isDue || this.#drainWaiters.length > 0) && this.#head.layers.length > 1;
       this.#flushWaiters = settle(this.#flushWaiters, applied.index);
       this.#periodic.flushed();
       this.#tellDrained();
-      this.noteApplied(); // what has come since waits for more, as if it came now
+      this.noteApplied(); // Schedules the flush of the changes that arrived meanwhile.
       if (this.#head.isEmpty) this.#tellEmpty();
     };
     const failed = (error: Error): void => {
@@ -288,7 +303,7 @@ export class Flusher {
     return { job, done, failed };
   }
 
-  /** One that fails is not repeated: the checkpoint does its work. */
+  /** A failed write-back is not retried, because the checkpoint writes the same pages. */
   #writeBack({ isBeforeCheckpoint }: { isBeforeCheckpoint: boolean }): Work {
     const ended = (): void => {
       this.#writtenBack.log = this.#logBytes;
@@ -302,7 +317,10 @@ export class Flusher {
     return { job: { kind: "write-back", isBeforeCheckpoint }, done, failed: ended };
   }
 
-  /** @param options `isRequired`: it is repeated before any further flush. A periodic one just waits for its next turn. */
+  /**
+   * @param options `isRequired`: a failed checkpoint is retried before any further flush. A periodic one waits for the
+   * next interval.
+   */
   #checkpoint({ isRequired }: { isRequired: boolean }): Work {
     const isLarge = this.#logBytes - this.#writtenBack.database >= checkpointWriteBackBytes;
     if (this.#settings.writesBack && isLarge && !this.#isCheckpointPrepared)
@@ -332,7 +350,7 @@ export class Flusher {
     return { job: { kind: "checkpoint" }, done, failed };
   }
 
-  /** An incomplete checkpoint met a reader that looks at an older state; later one gets further. */
+  /** Retries after a delay, because a reader of an older snapshot has left the checkpoint incomplete. */
   #pause(): void {
     this.#wantsCheckpoint = true;
     this.#isPausing = true;

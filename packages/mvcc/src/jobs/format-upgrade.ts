@@ -7,7 +7,7 @@ const rowsPerSlice = 1000;
 
 type Parts = Readonly<{
   owner: FileOwner;
-  /** The file as the last job has left it. */
+  /** The file's size after the last job. */
   size: () => BodySize;
   /** A conversion that makes the file larger waits while it has this many bytes in use. */
   bytesMax: number;
@@ -28,7 +28,7 @@ export class FormatUpgrade implements BackgroundTask {
     this.#parts = parts;
   }
 
-  /** Resolves when the file has format 2. The scheduler has to be woken. */
+  /** Resolves when the file has format 2. The caller must wake the scheduler. */
   request(): Promise<void> {
     if (this.#parts.size().format === 2) return Promise.resolve();
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));

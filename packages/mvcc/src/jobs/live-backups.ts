@@ -8,12 +8,15 @@ import type { Scheduler } from "./scheduler.js";
 
 type Parts = LiveFileParts & Readonly<{ scheduler: Scheduler; owner: FileOwner; checkpointBytes: number }>;
 
-/** A file with more unused space than data, and than this, is worth a compact copy. */
+/** If a file's unused space exceeds its data by this much, a compact copy is sent instead. */
 const unusedBytesMin = 1024 * 1024;
 /** Short reads of other threads can leave a checkpoint incomplete. */
 const checkpointsMax = 3;
 
-/** Opens one `LiveBackup` at a time, and ends it when it costs the store too much. */
+/**
+ * A live backup sends the database file itself instead of a copy, which blocks checkpoints meanwhile. This class opens
+ * one at a time, and aborts it if it takes too long or SQLite's log grows too much.
+ */
 export class LiveBackups {
   readonly #parts: Parts;
   readonly #stopping = new Set<AbortController>();
@@ -25,12 +28,12 @@ export class LiveBackups {
     this.#parts = parts;
   }
 
-  /** True while a checkpoint could write nothing. */
+  /** True while a live backup holds the file, so that a checkpoint could write nothing. */
   get isHolding(): boolean {
     return this.#file !== undefined;
   }
 
-  /** True, once, if the last one has not been read to its end. The next peer then gets a copy. */
+  /** Returns true, once, if the last live backup was not read to its end. The next peer then gets a copy. */
   forgetUnfinished(): boolean {
     const last = this.#last;
     this.#last = undefined;
@@ -67,7 +70,10 @@ export class LiveBackups {
     return file;
   }
 
-  /** SQLite's log may grow to three times its usual size, in step with the transfer: one that will not make it ends early. */
+  /**
+   * SQLite's log may grow to three times its usual size, in proportion to the transfer's progress. A transfer that is
+   * too slow thus ends early.
+   */
   noteSize({ walBytes }: BodySize): void {
     const file = this.#file;
     if (file === undefined || walBytes <= this.#parts.checkpointBytes * (1 + (2 * file.readBytes) / file.sizeBytes))
@@ -81,7 +87,7 @@ export class LiveBackups {
     await this.#file?.released;
   }
 
-  /** As `stop`, and no further one opens. */
+  /** Like `stop`, and prevents further live backups. */
   close(reason: Error): Promise<void> {
     this.#isClosed = true;
     return this.stop(reason);

@@ -17,7 +17,10 @@ export type LiveFileParts = Readonly<{
   checkFailed: (cause: unknown) => void;
 }>;
 
-/** The database file itself, held at one state by a read transaction. */
+/**
+ * The database file itself as a backup. An open read transaction keeps checkpoints from changing it. Another thread
+ * verifies it meanwhile, and the checksums of both readings must agree before the last chunk is released.
+ */
 export class LiveFile implements LiveBackup {
   readonly applied: EntryId;
   readonly revision: Revision;
@@ -33,7 +36,7 @@ export class LiveFile implements LiveBackup {
 
   /**
    * SQLite's log must be empty, and stay so until `begun` is called.
-   * @param stopping closes it. Readers get its reason.
+   * @param stopping aborting it closes the backup, and readers throw its reason.
    */
   constructor(parts: LiveFileParts, stopping: AbortController, begun: () => void) {
     this.#parts = parts;

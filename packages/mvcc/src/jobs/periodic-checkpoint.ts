@@ -8,9 +8,8 @@ type Parts = Readonly<{
 }>;
 
 /**
- * Asks for a flush and a checkpoint soon after changes, at most once in an interval. A flush only
- * reaches SQLite's log; a checkpoint brings the database file itself up to date, which is what
- * somebody gets who copies that file alone.
+ * Requests a flush and a checkpoint soon after changes, at most once per interval. A flush reaches only SQLite's log.
+ * The checkpoint updates the database file itself, so that a copy of that file alone is recent.
  */
 export class PeriodicCheckpoint {
   readonly #intervalMs: number | undefined;
@@ -20,7 +19,7 @@ export class PeriodicCheckpoint {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  /** @param intervalMs undefined: it never asks. */
+  /** @param intervalMs undefined disables periodic checkpoints. */
   constructor(intervalMs: number | undefined, parts: Parts) {
     this.#intervalMs = intervalMs;
     this.#parts = parts;
@@ -42,13 +41,13 @@ export class PeriodicCheckpoint {
     else this.#next = "checkpoint";
   }
 
-  /** A checkpoint begins, for whatever reason. */
+  /** Called when any checkpoint begins, periodic or not. */
   checkpointing(): void {
     this.#cancel();
     this.#lastMs = this.#parts.clock.monotonicMs();
   }
 
-  /** The database file lacks something that was flushed. */
+  /** Schedules the next checkpoint, because the database file lacks flushed changes. */
   schedule(): void {
     if (this.#intervalMs === undefined || this.#timer !== undefined || this.#isStopped) return;
     const { clock, isCopying, wake } = this.#parts;

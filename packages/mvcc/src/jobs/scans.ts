@@ -37,8 +37,8 @@ export class Scans {
     const { current, compacted } = bounds;
     const upTo = revision === undefined || revision === 0 ? current : revision;
     if (upTo < 0) return { hash: emptyHash(), compactRevision: compacted, hashRevision: upTo, revision: current };
-    // As in etcd, a remembered hash answers even when its revision has been compacted since; and it is looked up by the number asked
-    // for, so that "the newest" (0) never finds one, but that of a compaction to 0.
+    // As in etcd, a stored hash is returned even if its revision has been compacted since. The lookup uses the
+    // requested number, so a request for the newest revision (0) finds only the hash of a compaction to 0.
     const asked = revision ?? (0 as Revision);
     const stored = this.#parts.compactions.hashAt(asked);
     if (stored !== undefined) {
@@ -60,7 +60,7 @@ export class Scans {
   async usage(query: UsageQuery, flushedRevision: number, { signal, onProgress }: UsageOptions): Promise<UsageReport> {
     const release = this.#parts.owner.hold({ kind: "reader", revision: flushedRevision });
     const id = ++this.#lastId;
-    // A view would take its whole buffer to the thread.
+    // Copy the prefix, because sending a view would clone its whole buffer.
     const first = { ...query, prefix: new Uint8Array(query.prefix) };
     let progress: number | undefined;
     const nextJob = (): BodyJob =>

@@ -3,35 +3,38 @@ import { type Consequence, consequences, failureKindOf } from "../body/failures.
 import type { Body, BodyJob, BodyResult } from "../body/jobs.js";
 import type { MvccError } from "../mvcc-error.js";
 
-/** Work that goes on in slices beside the flushes: a compaction, a hash, a backup. */
+/** Long-running work, such as a compaction or hash, that is divided into short jobs (slices) between the flushes. */
 export interface BackgroundTask {
-  /** The next slice, or undefined while it has to wait (it wakes the scheduler itself then). */
+  /** The next slice, or undefined while the task must wait. It is then responsible for waking the scheduler. */
   nextJob(): BodyJob | undefined;
-  /** Takes a slice's result. True: the task is over. */
+  /** Handles a slice's result. @returns true if the task has finished. */
   take(result: BodyResult): boolean;
-  /** Its slice was refused. True: it goes on without that part of its work. */
+  /**
+   * Called when a slice has failed and is not retried. @returns true if the task continues without that part of its
+   * work.
+   */
   skip?(): boolean;
-  /** It will not go on: whoever waits for it is told why. */
+  /** The task is aborted, and must reject its waiters with `error`. */
   fail(error: Error): void;
 }
 
-/** A job of the store's own, with what follows it. `failed`: nothing of it was written, and the same work may be asked for again. */
+/** A single job with its callbacks. After `failed`, nothing of the job was written, and it may be submitted again. */
 export type Work = Readonly<{ job: BodyJob; done: (result: BodyResult) => void; failed: (error: MvccError) => void }>;
 
-/** The work that comes first: whatever the store wants done now. */
+/** Returns the flush or checkpoint that is due, if any. */
 export type UrgentWork = () => Work | undefined;
 
-/** What the scheduler tells the store. */
+/** The scheduler's callbacks into the store. */
 export interface SchedulerListener {
-  /** Runs after each job, before its own result is taken. */
+  /** Called after each successful job, before the job's own callback. */
   changed(result: BodyResult, kind: BodyJob["kind"]): void;
-  /** A job has failed, and is tried again after a moment or given up. @returns what those are told who wait for it. */
+  /** Called for a failed job that is retried or abandoned. @returns the error for the job's waiters. */
   failed(kind: BodyJob["kind"], consequence: Consequence, cause: Error): MvccError;
   /** After this failure the store cannot go on. */
   fatal(error: Error): void;
 }
 
-/** Jobs that nobody's request waits for, or only an operator's. They rest as `Pacing` says. */
+/** Maintenance jobs, for which at most an operator waits. `Pacing` determines the pauses between them. */
 const pacedJobs: ReadonlySet<BodyJob["kind"]> = new Set([
   "compact",
   "vacuum",
@@ -42,15 +45,16 @@ const pacedJobs: ReadonlySet<BodyJob["kind"]> = new Set([
   "hash",
   "convert",
 ]);
-/** Shorter rests are added up: a timer is no finer. */
+/** Shorter pauses are accumulated, because timers have no finer resolution. */
 const restMsMin = 2;
 
-/** Work that has failed and is to be done all the same is tried again after this. */
+/** The delay before a failed job is retried. */
 const retryMs = 1000;
 
 /**
- * Decides what the body does next; one job at a time. Urgent work (flushes, checkpoints) and background slices take turns when
- * there is both, so that neither starves.
+ * Decides which job the store thread runs next. SQLite has a single writer, so only one job runs at a time, and long
+ * work must be divided into slices. Urgent work (flushes, checkpoints) alternates with background slices, so that
+ * neither starves. Background tasks take turns among themselves.
  */
 export class Scheduler {
   readonly #body: Body;
@@ -58,19 +62,19 @@ export class Scheduler {
   readonly #urgent: UrgentWork;
   readonly #listener: SchedulerListener;
   readonly #tasks: BackgroundTask[] = [];
-  /** Nothing that writes is tried before the moment has passed. */
+  /** No job starts during this pause after a failure. */
   readonly #retryPause = new Pause(this);
   #isBusy = false;
   #isPumping = false;
   #isStopped = false;
   #wasUrgent = false;
   #afterJob: (() => void)[] = [];
-  /** Work that comes before all other. While the body is reserved, there is no other. */
+  /** Jobs that precede all others. While the backend is reserved, only these run. */
   #submitted: Work[] = [];
   #isReserved = false;
   #isPaused = false;
   readonly #pacing: Pacing | undefined;
-  /** No slice starts during a rest; urgent work does. */
+  /** During a pacing pause, urgent work starts but background slices do not. */
   #isSliceResting = false;
   #owedRestMs = 0;
 
@@ -92,7 +96,7 @@ export class Scheduler {
     this.pump();
   }
 
-  /** Adds a task that runs until `isLast` accepts a result, which it does before any other job starts. */
+  /** Adds a task that runs until `isLast` returns true. `isLast` sees each result before any other job starts. */
   runUntil(nextJob: BackgroundTask["nextJob"], isLast: BackgroundTask["take"]): Promise<BodyResult> {
     return new Promise((resolve, fail) => {
       const take = (result: BodyResult): boolean => {
@@ -104,7 +108,7 @@ export class Scheduler {
     });
   }
 
-  /** From now until `release`, only submitted work is started: the body has a transaction open between its jobs. */
+  /** Until `release`, only submitted jobs start, because the backend keeps a transaction open between them. */
   reserve(): void {
     this.#isReserved = true;
   }
@@ -114,7 +118,7 @@ export class Scheduler {
     this.pump();
   }
 
-  /** Drops submitted work that has not started. @param last runs before any other work does. */
+  /** Ends the reservation, and drops submitted jobs that have not started. @param last runs before any other job. */
   release(last: Work): void {
     this.#isReserved = false;
     this.#submitted = [];
@@ -130,7 +134,7 @@ export class Scheduler {
     };
   }
 
-  /** Runs something after a pause, and looks for work then. */
+  /** Calls `run` after a delay, and then looks for work. */
   after(delayMs: number, run: () => void): void {
     this.#clock.after(delayMs, () => {
       run();
@@ -138,7 +142,7 @@ export class Scheduler {
     });
   }
 
-  /** Background work took so long: the next slice waits as long as the pacing asks for. */
+  /** Charges `workMs` of background work, and delays the next slice as long as the pacing requires. */
   restAfter(workMs: number): void {
     this.#owedRestMs += this.#pacing?.restMs(workMs) ?? 0;
     if (this.#isSliceResting || this.#owedRestMs < restMsMin) return;
@@ -150,7 +154,7 @@ export class Scheduler {
     this.#owedRestMs = 0;
   }
 
-  /** Starts what can be started. */
+  /** Starts the next job, unless one is running. */
   pump(): void {
     if (this.#isPumping) return;
     this.#isPumping = true;
@@ -158,25 +162,25 @@ export class Scheduler {
     this.#isPumping = false;
   }
 
-  /** Resolves when the job that runs now has ended, however it does. */
+  /** Resolves when the running job has succeeded or failed. */
   async afterRunningJob(): Promise<void> {
     if (this.#isBusy) await new Promise<void>((resolve) => this.#afterJob.push(resolve));
   }
 
-  /** Starts nothing any more and waits for the job that runs. */
+  /** Starts no more jobs, and waits for the running one. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.afterRunningJob();
   }
 
-  /** The body is gone: the job that runs will never answer. */
+  /** Called when the backend has failed, so the running job will never complete. */
   fail(error: Error): void {
     this.#isStopped = true;
     this.#endJob();
     this.failTasks(error);
   }
 
-  /** Gives up all that goes on in slices. */
+  /** Aborts all background tasks. */
   failTasks(error: Error): void {
     for (const task of this.#tasks.splice(0)) task.fail(error);
   }
@@ -189,7 +193,7 @@ export class Scheduler {
     if (this.#wasUrgent && this.#startSlice()) return true;
     const urgent = this.#urgent();
     if (urgent !== undefined) {
-      // A write-back takes no turn: a slice between it and its checkpoint would be written unpaced.
+      // No slice may run between a write-back and its checkpoint, because the slice's pages would be written unpaced.
       this.#wasUrgent = urgent.job.kind !== "write-back";
       this.#run(urgent.job, urgent.done, urgent.failed);
       return true;
@@ -197,7 +201,7 @@ export class Scheduler {
     return this.#startSlice();
   }
 
-  /** Starts a slice of the first task that is ready, which goes to the end of the line. */
+  /** Starts a slice of the first ready task, and moves that task to the end of the queue. */
   #startSlice(): boolean {
     if (this.#isSliceResting) return false;
     for (const task of this.#tasks) {
@@ -214,8 +218,8 @@ export class Scheduler {
     this.#wasUrgent = false;
     const done = (result: BodyResult): void => {
       if (pacedJobs.has(job.kind)) this.restAfter(result.workMs);
-      if (!this.#tasks.includes(task)) return; // It was given up while its job ran.
-      // A task may add another one. Nothing starts before this one's result has been taken.
+      if (!this.#tasks.includes(task)) return; // The task was aborted while its job ran.
+      // `take` may add another task, which must not start before `take` has returned.
       const wasPumping = this.#isPumping;
       this.#isPumping = true;
       const isOver = task.take(result);
@@ -223,7 +227,7 @@ export class Scheduler {
       if (isOver) this.#tasks.splice(this.#tasks.indexOf(task), 1);
     };
     this.#run(job, done, (error, consequence) => {
-      if (consequence === "again") return; // the task offers the same slice once more
+      if (consequence === "again") return; // The task will return the same slice again.
       if (task.skip?.() === true) return;
       const place = this.#tasks.indexOf(task);
       if (place !== -1) this.#tasks.splice(place, 1);

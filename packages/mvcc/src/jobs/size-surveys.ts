@@ -1,17 +1,25 @@
 import type { BodySize } from "../body/jobs.js";
 import type { Scheduler } from "./scheduler.js";
 
-/** A smaller file has no slack worth knowing. */
+/** In a smaller file, the unused space is not worth measuring. */
 const usedPagesMin = 32;
-/** Each removed or written row changes the slack by about a page at most. The estimate is renewed when it may be off by this share. */
+/**
+ * Each removed or written row changes the unused space by about a page at most. It is measured again once it may be off
+ * by this share.
+ */
 const errorShareMax = 0.02;
 
-/** Decides when the file's slack is measured, so that the size in use predicts the result of a defragmentation. */
+/**
+ * Decides when to measure the unused space in the file's pages, so that the size in use predicts the result of a
+ * defragmentation.
+ */
 export class SizeSurveys {
   readonly #scheduler: Scheduler;
   readonly #size: () => BodySize;
   #removedRows = 0;
-  /** The end of the history when the last survey began. Writes open and fill gaps in the indexes. */
+  /**
+   * The last row ID when the last measurement began. Writes count too, because they open and fill gaps in index pages.
+   */
   #surveyedSeq = 0;
   #isRunning = false;
   #begins = false;

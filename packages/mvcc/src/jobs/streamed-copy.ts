@@ -6,14 +6,17 @@ import type { StoreCopy } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import type { Claim, FileOwner } from "../owner/file-owner.js";
 
-/** The reading end of a `CopyOutput`. It is read once, from its start. */
+/**
+ * The reading end of a `CopyOutput`: a copy thread writes into a shared ring buffer, which is read once, from the
+ * start. If a slow client delays other work, the thread spills the rest to a file.
+ */
 export class StreamedCopy implements StoreCopy {
   readonly memory = new SharedArrayBuffer(ring.headerBytes + ring.pieces * ring.pieceBytes);
   sizeBytes = 0;
   readonly #header = new Int32Array(this.memory, 0, 2);
   readonly #overflowPath: string;
   readonly #stopping = new AbortController();
-  /** Messages of the thread that have not been taken. */
+  /** The copy thread's messages that have not been processed. */
   readonly #messages: StreamMessage[] = [];
   #making: Promise<void> | undefined;
   #outcome: { error: unknown } | "made" | undefined;

@@ -5,8 +5,9 @@ import { MirroredFile } from "./mirrored-file.js";
 import { readNews } from "./news.js";
 
 /**
- * A store as another thread of its process sees it: the same file, and what the store has told of its memory. It is read like the store itself, which
- * has to be asked for `news` before.
+ * A read replica of a store, which lets another thread of the same process serve ranges. It reads the same database
+ * file through its own connection, and keeps a copy of the unflushed changes. Before it reads, the thread sends `state`
+ * to `Mvcc.news` and passes the resulting update to `take`.
  */
 export class Mirror {
   readonly #options: { path: string; cacheBytes: number };
@@ -16,23 +17,23 @@ export class Mirror {
   #fileNumber = -1;
   #isWatching = false;
 
-  /** @param options `cacheBytes`: memory for what is read often. */
+  /** @param options `cacheBytes` is the memory for the replica's caches. */
   constructor(place: MirrorPlace, options: { cacheBytes: number }, ports: { clock: Clock }) {
     this.#options = { path: place.path, cacheBytes: options.cacheBytes };
     this.#guard = new FileGuard(place.guard);
     this.#clock = ports.clock;
   }
 
-  /** What the next news have to follow. */
+  /** The position from which the next update must continue. */
   get state(): MirrorState {
     if (this.#file === undefined) return { file: -1, flushedSeq: 0, lastSeq: 0 };
     return { file: this.#fileNumber, flushedSeq: this.#file.flushedSeq, lastSeq: this.#file.lastSeq };
   }
 
   /**
-   * Takes the store's answer to `state`.
-   * @returns whether it can be read now, until `rest`. Otherwise there are more news to ask for.
-   * @throws MvccError or SQLite's error when the file can not be read. The mirror can go on after it.
+   * Applies the update that the store has returned for `state`.
+   * @returns true if the replica can be read now, until `rest`. Otherwise the caller must request another update.
+   * @throws MvccError or SQLite's error if the file cannot be read. The replica remains usable.
    */
   take(bytes: Uint8Array): boolean {
     const news = readNews(bytes);
@@ -43,12 +44,12 @@ export class Mirror {
     return this.#file.follow(news) && this.#file.wake();
   }
 
-  /** Lets go of the file's present state: to be called before the thread waits for anything. */
+  /** Releases the SQLite snapshot. Call it before the thread waits for anything. */
   rest(): void {
     this.#file?.rest();
   }
 
-  /** Whether a range has probably more to read than so many bytes. */
+  /** Whether a range probably reads more than `bytes`. */
   isLarger(query: RangeQuery, bytes: number): boolean {
     return this.#ready.isLarger(query, bytes);
   }
@@ -80,7 +81,7 @@ export class Mirror {
     }
   }
 
-  /** An idle mirror would keep the disk space of the old file. */
+  /** An idle replica would otherwise keep the disk space of the replaced file allocated. */
   async #closeWhenReplaced(): Promise<void> {
     this.#isWatching = true;
     while (this.#file !== undefined) {

@@ -19,12 +19,18 @@ import { parseRecord } from "../record/record.js";
 import { PackedChanges } from "../record/run.js";
 import type { FlushNews, StoreNews } from "./news.js";
 
-/** A block is read by the thread that wants it: after some reads in part, since the next ones would each take a hundredth of that. */
+/**
+ * No thread prefetches blocks for a replica, so it builds one after fewer partial reads. Each of those costs about a
+ * hundredth of that.
+ */
 const worthLoading = 1 / 4;
-/** Nothing of a mirror is ever written. */
+/** A replica never flushes, so its memtables need no applied entry. */
 const noEntry = { index: 0 as LogIndex, term: 0 as Term };
 
-/** One file of a store, and what the store has in memory beyond it, as another thread sees them. */
+/**
+ * The state of a read replica for one database file: its own connection and caches, and a copy of the store's write
+ * buffer.
+ */
 export class MirroredFile {
   readonly #reader: BodyReader;
   readonly #fences: Fences;
@@ -72,8 +78,9 @@ export class MirroredFile {
   }
 
   /**
-   * Takes what has changed. Some of it may be known: several questions can be on their way.
-   * @returns false when there is more to ask for, or this does not follow what is known here: the question was that of an earlier mirror.
+   * Applies an update. Parts of it may be known already, because several requests can be in flight.
+   * @returns false if the update is incomplete, or does not continue this state because it was requested for an earlier
+   * one.
    */
   follow(news: StoreNews): boolean {
     const flushes = (news.flushes ?? []).filter(({ lastSeq }) => lastSeq > this.flushedSeq);
@@ -93,7 +100,10 @@ export class MirroredFile {
     return news.isWhole;
   }
 
-  /** Makes it ready to be read, until `rest`. @returns false when the file is ahead of what is known of it. */
+  /**
+   * Opens a SQLite snapshot for reads, until `rest`. @returns false if the file has a flush that the replica has not
+   * received yet.
+   */
   wake(): boolean {
     this.#reader.refresh();
     const { lastSeq, compacted } = this.#reader.bounds();
@@ -101,17 +111,17 @@ export class MirroredFile {
       this.rest();
       return false;
     }
-    // What a compaction has removed since the news were made is gone here, too.
+    // A compaction may have removed rows from the file since the update was created.
     if ((compacted ?? -1) > (this.#bounds.compacted ?? -1)) this.#bounds = { ...this.#bounds, compacted };
     return true;
   }
 
-  /** Lets go of the file's present state, which would otherwise be kept for it. */
+  /** Releases the SQLite snapshot, which would otherwise block checkpoints. */
   rest(): void {
     this.#reader.rest();
   }
 
-  /** Whether a range has probably more to read than that. Keys are only counted where its limit does not tell. */
+  /** Whether a range probably reads more than `bytes`. Keys are counted only if its limit does not settle that. */
   isLarger(query: RangeQuery, bytes: number): boolean {
     if (query.range.kind === "key" || query.countOnly === true) return false;
     const records = bytes / this.#view.body.averageRecordBytes;
@@ -131,7 +141,7 @@ export class MirroredFile {
     this.#reader.close();
   }
 
-  /** Changes up to those of a flush are in the file, and were never told. */
+  /** Skips changes that were flushed before the replica received them. It reads them from the file. */
   #skip({ lastSeq, revision }: FlushNews): void {
     this.#endLayer();
     this.#lastSeq = lastSeq;
@@ -139,7 +149,7 @@ export class MirroredFile {
     this.#head.counts.restart(revision as Revision);
   }
 
-  /** What comes belongs to the next layer, as in the store. */
+  /** Seals the active memtable at the same change as the store did. */
   #endLayer(): void {
     const { active } = this.#head;
     if (active.isEmpty) return;
@@ -148,7 +158,7 @@ export class MirroredFile {
   }
 
   #append({ run, firstSeq }: StoreNews, ends: ReadonlySet<number>): void {
-    const changes = new PackedChanges([new Uint8Array(run)]); // a copy: the rest of the message can go
+    const changes = new PackedChanges([new Uint8Array(run)]); // Copied, so that the rest of the message can be freed.
     for (let place = this.#lastSeq + 1 - firstSeq; place < changes.length; place++) {
       if (ends.has(this.#lastSeq)) this.#endLayer();
       changes.moveTo(place);
@@ -170,7 +180,7 @@ export class MirroredFile {
   }
 }
 
-/** A change as the store's own head has it. */
+/** Decodes the current change into a version for the replica's write buffer. */
 function versionOf(head: Head, changes: PackedChanges, seq: number): HeadVersion {
   const { run, recordStart, recordEnd, sub, main, previous } = changes;
   const { createRevision, version, lease } = parseRecord(run, recordStart, recordEnd);

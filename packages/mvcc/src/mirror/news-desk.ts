@@ -4,28 +4,28 @@ import type { Head } from "../head/head.js";
 import { encodeRun, RunMemory } from "../record/run.js";
 import { encodeNews, type FlushNews } from "./news.js";
 
-/** Flushes that are remembered. Whoever has missed more opens the file anew. */
+/** The number of flushes that are remembered. A replica that has missed more reopens the file. */
 const flushesMax = 16;
-/** Changes that are told at once weigh so much, or are one. */
+/** The size limit for the changes in one update. A single change may exceed it. */
 const runBytesMax = 1024 * 1024;
 
-/** Where the store stands. */
+/** The store's current position. */
 type StoreState = Readonly<{
   file: number;
   revision: Revision;
   compacted: Revision | undefined;
   lastSeq: number;
-  /** The last change in the file, as far as the store has been told. */
+  /** The last row ID of the last flush that the store thread has confirmed. */
   flushedSeq: number;
   averageRecordBytes: number;
 }>;
 
-/** Tells mirrors what has happened to the store since they have last asked. */
+/** The store's side of read replicas. It encodes the changes and flushes since the state that a replica reports. */
 export class NewsDesk {
   readonly #head: Head;
   readonly #memory = new RunMemory();
   #flushes: FlushNews[] = [];
-  /** Nobody keeps anything before somebody has asked. */
+  /** Flushes are recorded only after the first request from a replica. */
   #isAsked = false;
 
   constructor(head: Head) {
@@ -38,7 +38,7 @@ export class NewsDesk {
     if (this.#flushes.length > flushesMax) this.#flushes.shift();
   }
 
-  /** The body has changed in a way that mirrors cannot follow. They open the file anew. */
+  /** Called when the backend has changed in a way that replicas cannot follow. They reopen the file. */
   forgetFlushes(): void {
     this.#flushes = [];
   }
@@ -62,7 +62,7 @@ export class NewsDesk {
     });
   }
 
-  /** A mirror may have found more in the file than the store has been told by its thread. */
+  /** A replica that opened the file may be ahead of the last flush that the store thread has confirmed. */
   #flushesAfter(seenSeq: number, flushedSeq: number): readonly FlushNews[] | undefined {
     if (seenSeq >= flushedSeq) return [];
     const first = this.#flushes.findIndex(({ fromSeq }) => fromSeq === seenSeq);

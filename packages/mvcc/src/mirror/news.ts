@@ -2,24 +2,24 @@ import { deserialize, serialize } from "node:v8";
 import type { Revision } from "@quorate/common";
 import type { FenceEdits } from "../body/format/fences.js";
 
-/** A flush that a mirror has to follow. */
+/** A flush that a read replica must apply to its own state. */
 export type FlushNews = Readonly<{ fromSeq: number; lastSeq: number; revision: number; fenceEdits: FenceEdits }>;
 
-/** What has happened to a store since a mirror has last asked. */
+/** An update for a read replica: the store's changes and flushes since the state that the replica reported. */
 export type StoreNews = Readonly<{
   file: number;
   revision: Revision;
   compacted: Revision | undefined;
-  /** True when nothing is left out: there may be too much for one message. */
+  /** False if there were too many changes for one message, so the replica must request another update. */
   isWhole: boolean;
   averageRecordBytes: number;
-  /** Place of the first of the changes. */
+  /** The row ID of the first change in `run`. */
   firstSeq: number;
-  /** Places of changes with which layers of the head end. */
+  /** The row IDs at which the store's memtables end. */
   layerEnds: readonly number[];
-  /** Undefined: nobody knows any more what has happened to the file. */
+  /** Undefined if the store no longer remembers the flushes that the replica has missed. */
   flushes: readonly FlushNews[] | undefined;
-  /** Packed changes. */
+  /** The changes, encoded as a flush batch. */
   run: Uint8Array;
 }>;
 
@@ -28,7 +28,7 @@ type Details = Pick<StoreNews, "layerEnds" | "flushes">;
 const numbersCount = 7;
 const noDetails: Details = { layerEnds: [], flushes: [] };
 
-/** Encodes news, in parts that follow each other. */
+/** Encodes an update as parts that the caller concatenates. */
 export function encodeNews(news: StoreNews): Uint8Array[] {
   const { layerEnds, flushes, run } = news;
   const hasDetails = layerEnds.length > 0 || flushes?.length !== 0;
@@ -48,7 +48,7 @@ export function encodeNews(news: StoreNews): Uint8Array[] {
   return parts;
 }
 
-/** Reads what `encodeNews` has made, joined. The changes stay where they lie. */
+/** Decodes the concatenated output of `encodeNews`. The changes are not copied. */
 export function readNews(bytes: Uint8Array): StoreNews {
   const numbers = new Float64Array(numbersCount);
   const numbersEnd = numbers.byteLength;

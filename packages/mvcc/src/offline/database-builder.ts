@@ -10,13 +10,13 @@ import { encodeRun, type RunChange, RunMemory } from "../record/run.js";
 import type { StoredRecord } from "./stored-record.js";
 
 const cacheBytesDefault = 32 * 1024 * 1024;
-/** Records that are sorted and written together: the more, the fewer pages are visited twice. */
+/** The size of a batch of records that are sorted and written together. Larger batches revisit fewer pages. */
 const batchShareOfCache = 1 / 4;
 const batchRecordsMax = 25_000;
-/** What a record takes in memory beside its own bytes, about. */
+/** The approximate memory of a record in addition to its bytes. */
 const recordOverheadBytes = 200;
 
-/** What a store is beside its records. */
+/** The state of a store apart from its records. */
 export type BuiltState = Readonly<{
   applied: EntryId;
   revision: Revision;
@@ -78,7 +78,7 @@ export class DatabaseBuilder {
     this.#bucketChanges.push({ bucket, key, value });
   }
 
-  /** Writes the rest; the file is on disk as a whole when this returns. @throws as `add`. */
+  /** Writes the remaining records and the state, and syncs the file. @throws as `add`. */
   finish(state: BuiltState): void {
     const { applied, revision, compactedRevision, finishedCompaction } = state;
     assert(revision >= (this.#last?.main ?? 1), "a store's revision is that of its last record, or later");
@@ -117,7 +117,7 @@ export class DatabaseBuilder {
     this.#batchBytes = 0;
   }
 
-  /** Gives each record its place and that of the one it supersedes. */
+  /** Assigns each record its row ID, and finds that of the record which it supersedes. */
   #changesOf(records: readonly StoredRecord[]): RunChange[] {
     const places = new Map<string, number>();
     return records.map((stored, i) => {
@@ -132,14 +132,14 @@ export class DatabaseBuilder {
       }
       const version = isDeletion ? 0 : this.#versionOf(stored);
       const key = keyLatin1Of(record);
-      // The first version of a key supersedes nothing, so nothing is looked for.
+      // The first version of a key supersedes nothing, so it needs no lookup.
       const previousSeq = version === 1 ? 0 : (places.get(key) ?? this.#placeOf(record));
       places.set(key, isDeletion ? 0 : seq);
       return { ...placed, end: isDeletion ? keyEndOf(record) : record.length, previousSeq, version };
     });
   }
 
-  /** The place of a key's last record among those that are written; 0: it does not exist. */
+  /** The row ID of a key's last written record, or 0 if the key does not exist. */
   #placeOf(record: Uint8Array): number {
     return (this.#latest.get(keyOf(record)) as number | undefined) ?? 0;
   }

@@ -37,8 +37,7 @@ type ReaderOptions = Readonly<{ isFrozen?: boolean | undefined }>;
 type DeferredRecord = Readonly<{ length: number; writeTo(target: Uint8Array): void }>;
 
 /**
- * One state of a database file, which others may go on writing to. Reading it takes no more memory
- * than a few megabytes.
+ * Reads a consistent snapshot of a database file in a few megabytes of memory, while others may write to it.
  */
 export class DatabaseReader {
   readonly facts: DatabaseFacts;
@@ -89,7 +88,10 @@ export class DatabaseReader {
     }
   }
 
-  /** The same, but a compressed record is decompressed only by its `writeTo`, into the caller's memory. That throws likewise. */
+  /**
+   * Like `records`, but a compressed record is decompressed only by its `writeTo`, into the caller's memory. `writeTo`
+   * throws the same errors.
+   */
   *deferredRecords(): Generator<Omit<StoredRecord, "record"> & Readonly<{ record: Uint8Array | DeferredRecord }>> {
     const scan = this.#scan;
     let count = 0;

@@ -24,9 +24,9 @@ export function changeBuckets(path: string, changes: readonly BucketChange[]): v
 }
 
 /**
- * Reads a whole database that nobody has open and looks whether it is sound: every checksum,
- * SQLite's own check, and whether the tables fit together.
- * @returns what is wrong, in words; nothing when all is well.
+ * Verifies a whole database that no process has open: every checksum, SQLite's own check, and the consistency
+ * between the tables.
+ * @returns descriptions of the corruption, or an empty list if there is none.
  * @throws MvccError when it cannot even be opened.
  */
 export function findDamage(path: string): readonly string[] {

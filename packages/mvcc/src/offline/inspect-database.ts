@@ -6,7 +6,7 @@ import { verifyAll } from "../body/verify/verify.js";
 import { Buckets } from "../head/buckets.js";
 import type { EntryId } from "../mvcc.js";
 
-/** What a database file holds, as far as it can be told without reading its keys. */
+/** The metadata of a database file, which can be read without reading its keys. */
 export type DatabaseFacts = Readonly<{
   applied: EntryId;
   revision: Revision;
@@ -17,8 +17,8 @@ export type DatabaseFacts = Readonly<{
 }>;
 
 /**
- * Looks into a whole database file that nobody has open, as a backup is one: whether it is ours, of a format that can be read, and as long as it says.
- * The file stays as it is.
+ * Reads the metadata of a complete database file that is not open elsewhere, such as a backup. It checks that the file
+ * is a Quorate database, has a supported format, and is as long as its header says. The file is not changed.
  * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path.
  */
 export function inspectDatabase(path: string): DatabaseFacts {
@@ -26,9 +26,9 @@ export function inspectDatabase(path: string): DatabaseFacts {
 }
 
 /**
- * Verifies a whole database file and what SQLite keeps beside it, which takes as long as that. Nobody else may have it open.
+ * Verifies a whole database file, including SQLite's log. It reads all of it, and the file must not be open elsewhere.
  * @param options `skipsRecords`: verifies everything but the checksums of the records, which every read verifies.
- * @throws MvccError as `inspectDatabase`: "mvcc/corrupt" says what is wrong first.
+ * @throws MvccError as `inspectDatabase`. "mvcc/corrupt" describes the first problem found.
  */
 export function checkDatabase(path: string, options: { skipsRecords?: boolean } = {}): void {
   openWhole(path, (db) => {
@@ -36,7 +36,7 @@ export function checkDatabase(path: string, options: { skipsRecords?: boolean } 
   });
 }
 
-/** What an open database holds. */
+/** Reads the metadata of an open database. */
 export function factsOf(db: Connection): DatabaseFacts {
   const state = readState(db);
   const buckets = new Buckets(readBuckets(db));
@@ -49,8 +49,9 @@ export function factsOf(db: Connection): DatabaseFacts {
 }
 
 /**
- * Puts a whole, synced database file in the place of the one at `path`, which nobody has open. What SQLite keeps beside that one goes first, since it
- * would be taken for the new one's: a crash in between leaves the old file without its last changes, so do this only if it can be done again.
+ * Replaces the closed database at `path` with the complete, synced file `by`. The old file's SQLite log and index are
+ * removed first, because SQLite would apply them to the new file. A crash in between leaves the old file without its
+ * last changes, so call this only if it can be repeated.
  */
 export function replaceDatabase(replacement: { path: string; by: string }): void {
   replaceFile(replacement);

@@ -9,32 +9,38 @@ export type Claim = rules.Use &
   Readonly<{
     /** For the log and for `diagnose`. */
     client?: string | undefined;
-    /** The owner's `delayed` when the work was requested, if that was before it first asked. */
+    /** The value of `FileOwner.delayed` when the work was requested, if that was before its first call to the owner. */
     since?: Delayed;
-    /** Of a watcher: for how long its client has read nothing. */
+    /** For a watcher: how long its client has read nothing. */
     stalledMs?: (() => number) | undefined;
-    /** It has to end and be released soon. This and `press` may be called repeatedly. */
+    /**
+     * `cancel` demands that the use end soon. `press` asks a slow client's use to spill to a file, or to end. Both may
+     * be called repeatedly.
+     */
     cancel?(error: Error): void;
     press?(pressure: "spill" | "end"): void;
   }>;
 
-/** The hold of lagging watchers on the history that one compaction removes. */
+/** A grace period, during which lagging watchers may still read the history that one compaction removes. */
 export type Grace = Readonly<{
-  /** @returns the test of which watchers may continue now. */
+  /** @returns a predicate that tells whether a watcher with this lag may continue now. */
   decide(): (lag: rules.Lag) => boolean;
   /** Names the client that causes the delay, for the log and for `diagnose`. */
   attribute(client: string | undefined): void;
   release(): void;
 }>;
 
-/** For how long copies and clients have delayed maintenance in all, and how much the database has grown meanwhile. */
+/**
+ * Cumulative counters: how long copies and clients have delayed maintenance, and how much the database has grown
+ * meanwhile.
+ */
 type Delayed = Readonly<{ ms: number; bytes: number }>;
 type Request = { since: Delayed; blockers: readonly Claim[]; blockedAtMs: number; logged?: Pick<Claim, "client"> };
 
 /** A client that has delayed maintenance. `atMs` is when it last did. */
 type SlowClient = Readonly<{ client: string; delayMs: number; atMs: number }>;
 
-/** `fileBytes` includes the write buffer. `wake` makes the work that uses `mayRun` ask again. */
+/** `fileBytes` includes the write buffer. `wake` makes waiting tasks call `mayRun` again. */
 type OwnedStore = Readonly<{
   usedBytes(): number;
   fileBytes(): number;
@@ -48,7 +54,11 @@ type Ports = Pick<MvccPorts, "clock" | "logger"> & Readonly<{ measureFreeBytes()
 /** While anyone waits or has a temporary file, delays and free space are checked this often. */
 const reviewMs = 250;
 
-/** Knows who uses the database file and who waits for it, and applies the rules. It outlives an installed snapshot. */
+/**
+ * The lock manager for the database file. Readers, copies, scrubs, compactions and defragmentations conflict over its
+ * rows, over disk space and over threads. This class tracks the holders and waiters, applies the decisions of
+ * `rules.ts`, and bounds how long slow clients can delay maintenance. It outlives the installation of a snapshot.
+ */
 export class FileOwner {
   slowClient: SlowClient | undefined;
   readonly #options: Options;
@@ -61,7 +71,7 @@ export class FileOwner {
   #timer: Timer | undefined;
   #isMeasuring = false;
   #delayed: Delayed = { ms: 0, bytes: 0 };
-  /** Delays up to here no longer count. */
+  /** A baseline for `#delayed`. Delay that accrued before it no longer counts. */
   #forgiven = this.#delayed;
   /** The time and the used bytes at the last count, while maintenance is being delayed. */
   #counted: Delayed | undefined;
@@ -71,7 +81,9 @@ export class FileOwner {
     this.#ports = ports;
   }
 
-  /** The previous store has stopped. Of its claims, only temporary files remain. */
+  /**
+   * Switches to another store after the previous one has stopped. Of that store's uses, only temporary files remain.
+   */
   attach(store: OwnedStore | undefined): void {
     for (const claim of this.claims) {
       if (!rules.isTemporaryFile(claim) && !this.#holders.delete(claim)) this.#queue.delete(claim);
@@ -92,15 +104,18 @@ export class FileOwner {
 
   readonly hasSpareThread = (): boolean => rules.hasSpareThread([...this.#holders], this.#options.copyThreads);
 
-  /** For a reader, which nothing keeps from starting, and for a rewrite that `mayRun`. @returns what releases it. */
+  /**
+   * Registers a holder without a conflict check: a reader, or a rewrite that `mayRun` has allowed. @returns the
+   * function that releases it.
+   */
   hold(claim: Claim): () => void {
     this.#holders.add(claim);
     return () => this.release(claim);
   }
 
   /**
-   * For a compaction that is being applied. The claim has no purpose, so that a paused watcher does not use up
-   * the delay that other clients' snapshots and responses may cause.
+   * Starts the grace period of a compaction that is being applied. Its hold has no `purpose`, so that a paused watcher
+   * does not use up the delay that other clients' snapshots and responses may cause.
    */
   beginGrace(revision: number): Grace {
     const [{ clock }, { quotaBytes = Infinity }] = [this.#ports, this.#options];
@@ -122,12 +137,12 @@ export class FileOwner {
     };
   }
 
-  /** For work in slices, before each one. Its claim stays in the queue until it is released. */
+  /** Sliced work calls this before each slice. The request keeps its position in the queue until it is released. */
   mayRun(claim: Claim): boolean {
     return this.#decide(claim, undefined).action === "start";
   }
 
-  /** Resolves when the claim is held. @throws MvccError "mvcc/no-space" for a refusal; the signal's reason. */
+  /** Resolves when the use is granted. @throws MvccError "mvcc/no-space" if it is rejected; the signal's reason. */
   async acquire(claim: Claim, signal: AbortSignal): Promise<void> {
     signal.addEventListener("abort", this.#notify);
     try {
@@ -156,7 +171,7 @@ export class FileOwner {
     }
   }
 
-  /** The claim's temporary file is complete. */
+  /** Marks a holder's temporary file as complete, so that it holds only disk space from now on. */
   written(claim: Claim, bytes = claim.bytes): void {
     Object.assign(claim, { isWritten: true, bytes });
     this.#notify();
@@ -176,7 +191,10 @@ export class FileOwner {
     return findShortage("copy", nextBytes, await this.#ports.measureFreeBytes()) === undefined;
   }
 
-  /** @throws MvccError "mvcc/no-space" if a copy for a peer would not fit, even in the place of all other files. */
+  /**
+   * @throws MvccError "mvcc/no-space" if a copy for a peer would not fit, even after all other temporary files were
+   * removed.
+   */
   async checkSpaceForPeer(bytes: number): Promise<void> {
     const takenBytes = rules.bytesOf([...this.#holders].filter(rules.takesSpace));
     const shortage = findShortage("copy", bytes, ((await this.#ports.measureFreeBytes()) ?? Infinity) + takenBytes);

@@ -1,18 +1,23 @@
-// Who may use the database file, and who waits for whom. These functions are pure; `FileOwner` carries their decisions out.
+// The conflict rules for the database file: whether a use starts, waits, is rejected or cancels other uses.
+// They give priority to a peer's copy, on which a quorum may depend, and bound how long clients can delay maintenance.
+// These functions are pure, and `FileOwner` carries out their decisions.
 import type { CopyPurpose } from "../mvcc.js";
 import { findShortage, floorBytes } from "./space.js";
 
 export type Kind =
   /** Reads the history at `revision`. */
   | "reader"
-  /** These open the file by its name. All but the scrub need its rows to stay as they are. */
+  /**
+   * These open the file by its name; "live" is a live backup. All but the scrub need the existing rows to stay
+   * unchanged.
+   */
   | "scrub"
   | "copy"
   | "stream"
   | "live"
   /** The rest of a slow client's response or stream, in a temporary file. */
   | "spill"
-  /** These ask before each slice, and hold nothing in between. */
+  /** These request permission before each slice, and hold nothing in between. */
   | "compaction"
   | "conversion"
   | "defragmentation"
@@ -25,27 +30,33 @@ export type Use = Readonly<{
   /** Absent for the member's own work. */
   purpose?: CopyPurpose;
   revision?: number;
-  /** The size of what it writes or sends. */
+  /** The number of bytes that the use writes or sends. */
   bytes?: number;
   /** Its temporary file is complete, so it holds only disk space. */
   isWritten?: boolean;
-  /** The live file has been checked, so its thread has ended. */
+  /** A live backup has been verified, so its thread has ended. */
   isVerified?: boolean;
 }>;
 
-/** What copies and clients have cost a request so far. `growth` is that of the database, as a share of `growthBytesMax`. */
+/**
+ * How long copies and clients have delayed a request. `growth` is the database's growth meanwhile, as a share of
+ * `growthBytesMax`.
+ */
 export type Delay = Readonly<{ ms: number; growth: number }>;
 
 export type Situation<U> = Readonly<{
   holders: readonly U[];
-  /** The requests in their order. `isBlocked`: it was last told to wait. */
+  /** The waiting requests, in order. `isBlocked` means that the last decision on the request was to wait. */
   queue: readonly Readonly<{ use: U; isBlocked: boolean; delay: Delay }>[];
   freeBytes: number | undefined;
-  /** For copies and scrubs, each of which takes a thread and its memory. */
+  /** The limit on concurrent copies and scrubs, each of which takes a thread and its memory. */
   threadsMax?: number | undefined;
 }>;
 
-/** `others` are in the way. After "cancel" they are ended, and the request is decided again when they are gone. */
+/**
+ * `others` are the conflicting uses. After "cancel" they are aborted, and the request is decided again once they have
+ * ended.
+ */
 export type Decision<U> = Readonly<{ action: "start" | Conflict; others: readonly U[]; reason: string }>;
 type Conflict = "wait" | "refuse" | "cancel";
 
@@ -66,7 +77,7 @@ export const noThreadReason = "the memory limit allows no further copy or scrub"
 const copies = (conflict: Conflict) => ({ copy: conflict, stream: conflict, live: conflict });
 const dispensable = { "compaction-rewrite": "cancel" } as const;
 
-/** What a request does about each kind of holder. All other pairs run side by side. */
+/** The conflict matrix, as `conflicts[request][holder]`. All other pairs run concurrently. */
 const conflicts: Readonly<Partial<Record<Kind, Partial<Record<Kind, Conflict>>>>> = {
   scrub: dispensable,
   stream: dispensable,
@@ -105,7 +116,7 @@ function requestsAhead<U extends Use>(request: U, { holders, queue }: Situation<
     if (use.kind === "copy" && request.kind === "copy") {
       return (use.purpose === "peer") === (request.purpose === "peer") ? at < place : use.purpose === "peer";
     }
-    // Neither readers in a row nor overlapping ones may starve maintenance.
+    // A stream of consecutive or overlapping readers must not starve maintenance.
     const isNext = use.kind === "defragmentation" && isBlocked && !holders.some((one) => conflictOf(use, one));
     const isStarved =
       ["compaction", "defragmentation"].includes(use.kind) && (delay.ms >= starvedMs || delay.growth >= 1);
@@ -144,7 +155,10 @@ function decideSpace<U extends Use>(request: U, { holders, freeBytes = Infinity 
     : { action: "refuse", others: [], reason: shortage };
 }
 
-/** The holder that is given up next, because estimates were too low or others have filled the disk. A peer's copy is the last. */
+/**
+ * Selects the holder to cancel when the disk is nearly full, because of low estimates or other writers. A peer's copy
+ * goes last.
+ */
 export function findEvicted<U extends Use>(holders: readonly U[], freeBytes: number, fileBytes: number): U | undefined {
   const short = holders.filter(({ kind, bytes = 0 }) => {
     if (kind !== "live") return (kind === "copy" || kind === "spill") && freeBytes < floorBytes[kind];
@@ -156,7 +170,9 @@ export function findEvicted<U extends Use>(holders: readonly U[], freeBytes: num
   );
 }
 
-/** What a holder that waits for its client has to do about the delay that it causes. "end" applies if it cannot spill. */
+/**
+ * The demand on a holder whose slow client has caused this delay. "end" takes effect only if the holder cannot spill.
+ */
 export function pressureOn({ bytes = 0 }: Use, { ms, growth }: Delay): "spill" | "end" | undefined {
   if (ms >= heldMsMax(bytes) || growth >= 1) return "end";
   return ms >= spillAfterMs || growth >= 0.5 ? "spill" : undefined;
@@ -165,7 +181,10 @@ export function pressureOn({ bytes = 0 }: Use, { ms, growth }: Delay): "spill" |
 /** A watcher that still reads compacted history. `stalledMs` is for how long its client has read nothing. */
 export type Lag = Readonly<{ revisions: number; stalledMs: number }>;
 
-/** A compaction since it was applied. `isAwaited`: a request or a defragmentation waits for the removal of its rows. */
+/**
+ * The state of an applied compaction whose rows still exist. `isAwaited`: a request or a defragmentation waits for
+ * their removal.
+ */
 export type PendingRemoval = Delay & Readonly<{ isAwaited: boolean; usedQuotaShare: number }>;
 
 /** Its `stalledMs` is below etcdctl's timeout for a physical compaction or a defragmentation. */
@@ -180,13 +199,18 @@ export function hasGrace({ revisions, stalledMs }: Lag, removal: PendingRemoval)
   return removal.ms < grace.totalMs && stalledMs < grace.stalledMs;
 }
 
-/** Whether a watcher in the middle of a large revision has to end before `pressureOn` says so. */
+/**
+ * Whether a watcher that has stalled within a large revision must end now, even if `pressureOn` does not demand it yet.
+ */
 export const blocksRemoval = (stalledMs: number, isAwaited: boolean): boolean =>
   isAwaited && stalledMs >= shortGrace.stalledMs;
 
 export const heldMsMax = (bytes: number): number => heldMsMin + bytes / 10_000;
 
-/** How much the database may grow while clients delay a compaction: 64 MiB or a quarter, but only half of the quota's rest. */
+/**
+ * How much the database may grow while clients delay a compaction: the larger of 64 MiB and a quarter of its size, but
+ * at most half of the remaining quota.
+ */
 export function growthBytesMax(usedBytes: number, quotaBytes: number): number {
   return Math.max(2 ** 20, Math.min(Math.max(2 ** 26, usedBytes / 4), (quotaBytes - usedBytes) / 2));
 }

@@ -2,7 +2,10 @@ import { formatGoBytes } from "@quorate/common";
 
 const mebibyte = 1024 * 1024;
 
-/** The free space that each kind of temporary file leaves. The more dispensable it is, the earlier it yields. */
+/**
+ * The free space that each kind of temporary file must leave. A more dispensable file leaves more, so it is given up
+ * earlier.
+ */
 export const floorBytes = {
   /** Twice the amount below which a member refuses writes. */
   copy: 16 * mebibyte,

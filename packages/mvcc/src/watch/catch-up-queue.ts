@@ -1,7 +1,10 @@
 import type { Revision } from "@quorate/common";
 import type { WatcherState } from "./watcher-state.js";
 
-/** The watchers that are behind: in turn, by sink and by position. A member's `next` must not change. */
+/**
+ * The round-robin queue of watchers that are catching up, also indexed by sink and by next revision. A queued watcher's
+ * `next` may change only through `move`.
+ */
 export class CatchUpQueue<Handle> {
   readonly all = new Set<WatcherState<Handle>>();
   readonly #byPosition = new Map<Revision, Set<WatcherState<Handle>>>();
@@ -22,7 +25,7 @@ export class CatchUpQueue<Handle> {
     this.#deletePosition(watcher);
   }
 
-  /** Changes a member's position, and keeps its turn. */
+  /** Changes a watcher's next revision without moving it in the queue. */
   move(watcher: WatcherState<Handle>, next: Revision): void {
     this.#deletePosition(watcher);
     watcher.next = next;

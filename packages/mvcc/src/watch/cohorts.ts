@@ -11,7 +11,10 @@ export class Cohorts<Handle> {
   /** Each begins with its representative. */
   readonly #cohorts: WatcherState<Handle>[][] = [];
 
-  /** @param firstRevision of the changes. Positions up to it are alike. */
+  /**
+   * @param firstRevision the revision of the first change. All watchers at or before it count as having the same
+   * position.
+   */
   constructor(firstRevision: Revision) {
     this.#firstRevision = firstRevision;
   }
@@ -34,7 +37,7 @@ export class Cohorts<Handle> {
     return representatives;
   }
 
-  /** Gives the others what their representatives have gathered, and adds those that get events to `touched`. */
+  /** Copies each representative's events to the rest of its cohort, and adds the watchers with events to `touched`. */
   share(touched: WatcherState<Handle>[]): void {
     for (const cohort of this.#cohorts) {
       const { list, failure } = cohort[0] as WatcherState<Handle>;

@@ -10,7 +10,7 @@ export const kvTag = 0x12;
 export const prevKvTag = 0x1a;
 const deleteType = 1;
 
-/** One change on its way to watchers. Encoded when the first watcher wants it, once with and once without the previous record. */
+/** A change as a watch event. It is encoded lazily, at most once with and once without the previous record. */
 export class WatchEvent {
   readonly change: Change;
   readonly #onEncode: (bytes: number) => void;
@@ -69,7 +69,7 @@ function writeRecord(bytes: Uint8Array, position: number, tag: number, record: U
   return at + record.length;
 }
 
-/** True when a put made its key: create_revision, the field after the key, equals mod_revision, the one after that. */
+/** True if a put created its key. It compares the two fields after the key: create_revision and mod_revision. */
 export function isCreation(record: Uint8Array): boolean {
   const create = keyEndOf(record) + 1;
   let length = 1;
@@ -80,9 +80,9 @@ export function isCreation(record: Uint8Array): boolean {
 }
 
 /**
- * A list of events that many watchers share. Lists grow by `with`, one event at a time, in the order of the changes; all that add the
- * same event to the same list get the same new list. So watchers with equal needs end up with one batch, at the cost of a pointer
- * each, and nothing has to be compared.
+ * An immutable linked list of events that many watchers share. `with` appends one event, and returns the same list
+ * object to all watchers that append the same event to the same list. Watchers that receive the same events thus end up
+ * with one batch, which is encoded once, without any lists being compared.
  */
 export class EventList implements WatchBatch {
   readonly revision: Revision;
@@ -117,7 +117,9 @@ export class EventList implements WatchBatch {
     return new EventList({ revision, withPrevious: options.withPrevious });
   }
 
-  /** This list and `event` after it. Calls for one event come together: only the last one asked for is remembered. */
+  /**
+   * This list with `event` appended. Only the last result is cached, so all calls for one event must be consecutive.
+   */
   with(event: WatchEvent): EventList {
     if (this.#next !== undefined && this.#nextEvent === event) return this.#next;
     const next = new EventList({ revision: this.revision, withPrevious: this.#withPrevious, before: this, event });

@@ -6,19 +6,22 @@ import { EventList, WatchEvent } from "./event-list.js";
 import type { WatcherIndex } from "./watcher-index.js";
 import type { WatcherState } from "./watcher-state.js";
 
-/** Watchers of a look-up table, and the lists that start in it. */
+/**
+ * The state of one pass that matches changes to watchers and builds their batches. `plain` and `withPrevious` are the
+ * empty lists from which all batches grow.
+ */
 export type Gathering<Handle> = {
   readonly index: WatcherIndex<WatcherState<Handle>>;
   readonly plain: EventList;
   readonly withPrevious: EventList;
-  /** Those that have a list, in the order in which they got it. */
+  /** The watchers with at least one event, in the order of their first one. */
   readonly touched: WatcherState<Handle>[];
   /** Bytes of the events that were encoded. */
   bytes: number;
   readonly onEncode: (bytes: number) => void;
 };
 
-/** Nothing gathered yet. `revision` is for the headers. */
+/** Starts a pass. `revision` is for the response headers. */
 export function newGathering<Handle>(
   index: WatcherIndex<WatcherState<Handle>>,
   revision: Revision,
@@ -39,8 +42,8 @@ export function newGathering<Handle>(
 }
 
 /**
- * Gathers the whole revisions of `changes` until their events weigh `bytesMax`. A revision whose
- * events are above `revisionBytesMax` is left out, with all that follows.
+ * Appends whole revisions of `changes` to the watchers' lists until the events reach `bytesMax`. A revision whose
+ * events exceed `revisionBytesMax` is left out, as are all later ones.
  * @returns the first revision that is left out; undefined when none is.
  */
 export function gatherRevisions<Handle>(
@@ -76,7 +79,7 @@ function gatherChanges<Handle>(
   return undefined;
 }
 
-/** Adds a change to the lists of all that want it. */
+/** Appends a change to the list of every watcher that it matches. */
 function gather<Handle>(gathering: Gathering<Handle>, change: Change, cohorts: Cohorts<Handle> | undefined): void {
   const { revision } = change;
   const isPut = change.kind === "put";

@@ -1,6 +1,6 @@
 import { withCode } from "@quorate/common";
 
-/** A value under the half-open interval from `start` to `end` (undefined: no end). Strings compare as their bytes do. */
+/** The half-open interval [start, end). An undefined `end` is unbounded. Strings compare like their bytes. */
 export type Interval = { readonly start: string; readonly end: string | undefined };
 
 type Node<Item extends Interval> = {
@@ -8,13 +8,14 @@ type Node<Item extends Interval> = {
   left: Node<Item> | undefined;
   right: Node<Item> | undefined;
   height: number;
-  /** The furthest end below and at this node; undefined: one of them has none. */
+  /** The greatest end in this subtree, or undefined if one of its intervals is unbounded. */
   furthest: string | undefined;
 };
 
 /**
- * Distinct intervals, and which of them contain a point: an AVL tree in the order of (start, end) where each node knows how far
- * the intervals below it reach. `add` and `remove` cost O(log n), `collect` O(log n) and what it finds.
+ * A set of distinct intervals that finds those containing a point. It is an AVL tree ordered by (start, end), in which
+ * each node stores the greatest end in its subtree. `add` and `remove` cost O(log n); `collect` costs that plus its
+ * results.
  * @see Cormen et al., Introduction to Algorithms, "Interval trees".
  */
 export class IntervalTree<Item extends Interval> {
@@ -25,7 +26,7 @@ export class IntervalTree<Item extends Interval> {
     return this.#size;
   }
 
-  /** The one with exactly these bounds. */
+  /** The interval with exactly these bounds. */
   find(bounds: Interval): Item | undefined {
     let node = this.#root;
     while (node !== undefined) {
@@ -36,13 +37,13 @@ export class IntervalTree<Item extends Interval> {
     return undefined;
   }
 
-  /** Adds an interval that is not there yet: `find` says so. */
+  /** Adds an interval. The caller has checked with `find` that it is absent. */
   add(item: Item): void {
     this.#root = insert(this.#root, item);
     this.#size += 1;
   }
 
-  /** Takes out the one with these bounds. False when there was none. */
+  /** Removes the interval with these bounds. @returns false if there was none. */
   remove(bounds: Interval): boolean {
     if (this.find(bounds) === undefined) return false;
     this.#root = removeFrom(this.#root, bounds);
@@ -50,19 +51,19 @@ export class IntervalTree<Item extends Interval> {
     return true;
   }
 
-  /** Appends to `found` all that contain `point`, in the order of (start, end). */
+  /** Appends the intervals that contain `point` to `found`, ordered by (start, end). */
   collect(point: string, found: Item[]): void {
     collectFrom(this.#root, point, found);
   }
 
-  /** All, in the order of (start, end). */
+  /** All intervals, ordered by (start, end). */
   items(): Item[] {
     const items: Item[] = [];
     appendAll(this.#root, items);
     return items;
   }
 
-  /** For tests. @throws Error when the tree is not as it says. */
+  /** For tests. @throws Error if an invariant of the tree is broken. */
   check(): void {
     checkNode(this.#root);
   }

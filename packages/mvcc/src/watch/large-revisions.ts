@@ -5,20 +5,21 @@ import type { LargeBatch } from "./watch-types.js";
 import { isInterested, WatcherIndex } from "./watcher-index.js";
 import type { Measured, WatcherState } from "./watcher-state.js";
 
-/** What looking at a change costs, in bytes of work. */
+/** The cost of examining a change, in bytes of work. */
 const changeBytes = 128;
 /** Changes that one step looks at, at most. */
 const stepChanges = 1024;
 
-/** A watcher as the survey sees it, so that the hub can remove the watcher itself at any time. */
+/** A separate index entry for a watcher, so that the hub can remove the watcher itself at any time. */
 type Entry<Handle> = Pick<WatcherState<Handle>, "interest" | "place"> & {
   readonly watcher: WatcherState<Handle>;
   measured: Measured | undefined;
 };
 
 /**
- * Reads a revision that does not fit into memory once for all its watchers, and finds out where the
- * events of each one lie and how many bytes they take.
+ * The first of two passes over a revision that does not fit into memory. All events of a revision form one batch, whose
+ * size the sink needs in advance. This pass reads the revision once for all watchers, and measures the position and
+ * size of each one's events. `MeasuredBatch` is the second pass.
  */
 export class Survey<Handle> {
   readonly revision: Revision;

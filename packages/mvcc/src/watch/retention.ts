@@ -4,8 +4,8 @@ import type { HistoryRetention, Watcher } from "./watch-types.js";
 import { isLagging, type WatcherState } from "./watcher-state.js";
 
 /**
- * The watchers that go on reading the history as it was before a compaction. One that has passed this compaction
- * is handed to the retention of the next, so it never delays more than it needs to.
+ * Lets lagging watchers survive one compaction, by pinning the history as it was before. A watcher that has caught up
+ * past this compaction moves to the retention of the next one, so that it delays no compaction longer than necessary.
  */
 export class Retention<Handle> implements HistoryRetention<Handle> {
   readonly #revision: Revision;
@@ -14,7 +14,7 @@ export class Retention<Handle> implements HistoryRetention<Handle> {
   #previous: Retention<Handle> | undefined;
   #next: Retention<Handle> | undefined;
 
-  /** @param revision of the compaction. */
+  /** @param revision the revision of the compaction. */
   constructor(revision: Revision, history: HistoryReader, previous: Retention<Handle> | undefined) {
     this.#revision = revision;
     this.#history = history;

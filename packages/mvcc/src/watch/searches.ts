@@ -3,21 +3,24 @@ import type { WatchSource } from "./watch-types.js";
 import { isSameInterest, rangeOf } from "./watcher-index.js";
 import type { WatcherState } from "./watcher-state.js";
 
-/** Searches that are kept between steps. Further ones must end in their first step, or their watchers scan. */
+/** The maximum number of searches in progress. A further search must finish in its first step, or its watcher scans. */
 const keptMax = 128;
 /** Searches that are abandoned add at most about this share to the cost of scanning. */
 const wastedShare = 1 / 16;
 /** Starting a search costs about this share of a scan step. */
 const startShare = 1 / 32;
-/** Scan steps of a watcher before it searches again, at least. */
+/** The minimum number of scan steps between an abandoned search and the watcher's next one. */
 const scansMin = 8;
 
-/** Chooses between a search of the indexes for one range and a scan that all ranges share, and keeps the searches in progress. */
+/**
+ * A lagging watcher can catch up by a scan of the history, which all watchers share, or by an index search for its own
+ * range, which is cheaper for a few keys. This class chooses between them, and holds the searches in progress.
+ */
 export class Searches<Handle> {
   readonly #rowsMax: number;
   readonly #kept = new Map<WatcherState<Handle>, HistorySearch>();
 
-  /** @param rowsMax of one scan step. */
+  /** @param rowsMax the rows in one scan step. */
   constructor(rowsMax: number) {
     this.#rowsMax = rowsMax;
   }
@@ -68,7 +71,7 @@ export class Searches<Handle> {
     const rowsMax = this.#rowsMax;
     const ranges = new Set<string>();
     for (const { interest } of round) ranges.add(interest.kind === "key" ? interest.key : interest.start);
-    // A change that is found is read a second time, so a search may take half of its range's share of a scan.
+    // Each change that a search finds is read again, so a search may cost only half of its range's share of a scan.
     const share = Math.min(wastedShare, 1 / (2 * ranges.size));
     return source.searchHistory?.(rangeOf(first.interest), first.next, {
       stepRows: Math.ceil(rowsMax / 4),

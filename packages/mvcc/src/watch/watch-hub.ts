@@ -20,7 +20,7 @@ import type {
 import { isSameInterest, rangeOf, WatcherIndex } from "./watcher-index.js";
 import { after, isLagging, type Measured, type Outlet, WatcherState } from "./watcher-state.js";
 
-/** Bounds of the catching up. */
+/** Limits for watchers that catch up from the history. */
 export type WatchHubOptions = Readonly<{
   /** Distinct revisions in one history read, so in one batch. Default 1000. */
   revisionsMax: number;
@@ -34,32 +34,35 @@ export type WatchHubOptions = Readonly<{
   watchersMax: number;
 }>;
 
-/** etcd's numbers, and a bound in bytes. */
+/** The same counts as in etcd, plus a limit in bytes. */
 export const defaultWatchHubOptions: WatchHubOptions = { revisionsMax: 1000, bytesMax: 1 << 20, watchersMax: 512 };
 
 /**
- * Brings the changes of a store to those who watch it. Each watcher gets every matching change from its start revision on, in order,
- * once, whole revisions at a time. Those that are up to date get a revision right after its commit (`publish`); the others read
- * history in bounded slices (`advance`), outside of the commit path, many of them sharing one read. A watcher of few keys
- * finds their changes through the indexes instead, where that costs less.
+ * Delivers the changes of a store to its watchers. Each watcher receives every matching change from its start revision
+ * on: in order, exactly once, and in whole revisions.
  *
- * Synchronous and without timers: the owner calls `publish` after each commit, and `advance` while it says "more", each 100 ms or so,
- * and when a full sink has room again. A full sink costs a position per watcher, no data. An owner that schedules its consumers
- * itself uses `WatchSink.fellBehind` and `advanceSink` in place of `advance`.
+ * A slow or late watcher must not delay commits or hold memory. As in etcd, synced watchers therefore receive a
+ * revision right after its commit (`publish`), while the others catch up from the history in bounded steps outside of
+ * the commit path (`advance`). Many of them share one read; a watcher of few keys searches the indexes instead if that
+ * is cheaper. For a full sink the hub buffers no events, but only keeps each watcher's next revision.
+ *
+ * The hub is synchronous and has no timers. Its owner calls `publish` after each commit. It calls `advance` while that
+ * returns "more", about every 100 ms, and when a full sink has drained. An owner that schedules its consumers itself
+ * uses `WatchSink.fellBehind` and `advanceSink` instead of `advance`.
  */
 export class WatchHub<Handle> {
   #source: WatchSource;
   readonly #options: Required<WatchHubOptions>;
-  /** The last revision that was published: those who are synced have had all up to here. */
+  /** The last published revision. Synced watchers have received all events up to it. */
   #published: Revision;
   readonly #live = new WatcherIndex<WatcherState<Handle>>();
-  /** Those that are behind, in turn. */
+  /** The watchers that are catching up, in round-robin order. */
   readonly #behind = new CatchUpQueue<Handle>();
   readonly #searches: Searches<Handle>;
-  /** Those that wait for a survey, by revision, and the survey in progress. */
+  /** The watchers that wait for a large revision to be measured, by revision, and the measurement in progress. */
   readonly #large = new Map<Revision, Set<WatcherState<Handle>>>();
   #survey: Survey<Handle> | undefined;
-  /** While the parts of a large transaction are announced: the watchers that it may concern. */
+  /** While the parts of a large transaction are announced, the synced watchers that it may affect. */
   #concerned: Set<WatcherState<Handle>> | undefined;
   readonly #outlets = new Map<WatchSink<Handle>, Outlet<Handle>>();
   readonly #blockedOutlets = new Set<Outlet<Handle>>();
@@ -78,7 +81,7 @@ export class WatchHub<Handle> {
     this.#encodedTotal += 1;
   };
 
-  /** @param source from now on, `publish` is to be called for every commit of it. */
+  /** @param source the store. From now on the caller must `publish` each of its commits. */
   constructor(source: WatchSource, options: Partial<WatchHubOptions> = {}) {
     this.#source = source;
     this.#published = source.revision;
@@ -91,7 +94,7 @@ export class WatchHub<Handle> {
     this.#searches = new Searches(this.#options.rowsMax);
   }
 
-  /** Begins a watch. Nothing is delivered before this returns, so that the caller can announce it first. */
+  /** Adds a watcher. Nothing is delivered before this returns, so the caller can confirm the creation first. */
   add(request: WatchRequest<Handle>): Watcher<Handle> {
     const { revision } = this.#source;
     const watcher = new WatcherState(request, this.#outletOf(request.sink), revision);
@@ -102,7 +105,7 @@ export class WatchHub<Handle> {
     return watcher;
   }
 
-  /** Ends a watch. Nothing is delivered any more. Does nothing when it has ended. */
+  /** Removes a watcher, which receives nothing further. Calling it again has no effect. */
   remove(watcher: Watcher<Handle>): void {
     const state = watcher as WatcherState<Handle>;
     if (state.at === "removed") return;
@@ -115,19 +118,22 @@ export class WatchHub<Handle> {
     if (!this.#isBusy && this.#large.size === 0) this.#endSurvey();
   }
 
-  /** A copy of the keys that it watches, so that the caller need not keep them. */
+  /** A copy of the watcher's range, so that the caller need not keep one. */
   rangeOf(watcher: Watcher<Handle>): KeyRange {
     return rangeOf((watcher as WatcherState<Handle>).interest);
   }
 
-  /** True when it has had all events up to the present revision, and a start in the future has been reached. */
+  /**
+   * True if the watcher has received all events up to the current revision, and its start revision is not in the
+   * future.
+   */
   isSynced(watcher: Watcher<Handle>): boolean {
     const state = watcher as WatcherState<Handle>;
     if (state.at !== "synced" || this.#published < this.#source.revision) return false;
     return !state.isStartGiven || state.startRevision <= this.#source.revision;
   }
 
-  /** True when it is not synced only because events up to the present revision may still be due. */
+  /** True if the watcher may still be owed events up to the current revision. */
   isCatchingUp(watcher: Watcher<Handle>): boolean {
     const state = watcher as WatcherState<Handle>;
     return isLagging(state) || (state.at === "synced" && this.#published < this.#source.revision);
@@ -144,7 +150,8 @@ export class WatchHub<Handle> {
   ): HistoryRetention<Handle> | undefined {
     const blocked = Array.from(this.#blockedOutlets, (outlet) => outlet.blocked);
     const oldest = this.#source.compactedRevision ?? 0;
-    if (revision <= oldest || revision > this.#source.revision) return undefined; // The store refuses it.
+    // The store will reject this compaction.
+    if (revision <= oldest || revision > this.#source.revision) return undefined;
     const watchers = [this.#behind.all, ...blocked, ...this.#large.values()]
       .flatMap((group) => [...group])
       .filter(({ next, retained }) => retained === undefined && next >= oldest && next <= revision)
@@ -176,7 +183,10 @@ export class WatchHub<Handle> {
     };
   }
 
-  /** Revisions that the watcher furthest behind has not had. It looks at all that are behind: for metrics, not for each event. */
+  /**
+   * The number of revisions that the slowest watcher is behind. It visits all lagging watchers, so use it only for
+   * metrics.
+   */
   lag(): number {
     let oldest = this.#published + 1;
     for (const { next } of this.#behind.all) oldest = Math.min(oldest, next);
@@ -186,8 +196,8 @@ export class WatchHub<Handle> {
   }
 
   /**
-   * Takes a part of a large transaction before its commit. Either all parts are announced or none.
-   * Watchers that none of them concerns stay up to date, instead of reading the revision from the history.
+   * Announces a part of a large transaction before its commit. The caller must announce either all parts or none.
+   * Watchers that no part affects stay synced, instead of reading the revision from the history.
    */
   announce(changes: readonly Change[]): void {
     this.#concerned ??= new Set();
@@ -195,7 +205,7 @@ export class WatchHub<Handle> {
     for (const watcher of this.#liveWatchersOf(changes)) this.#concerned.add(watcher);
   }
 
-  /** Delivers what a transaction did to those that are up to date. To be called after each commit, in order, before anything else. */
+  /** Delivers a transaction's changes to the synced watchers. Call it right after each commit, in order. */
   publish(committed: Committed | LargeCommit): void {
     const concerned = this.#concerned;
     this.#concerned = undefined;
@@ -216,12 +226,13 @@ export class WatchHub<Handle> {
   }
 
   /**
-   * The store was replaced as a whole, by a snapshot from the leader. What happened between the last commit that was published and
-   * the snapshot is read from its history; who needs revisions that it does not have is told so.
+   * Call it after a snapshot from the leader has replaced the store. Watchers read the revisions since the last
+   * published one from the new history. A watcher that needs revisions which it lacks is notified that they are
+   * compacted.
    */
   restore(source: WatchSource): void {
     this.#source = source;
-    // Places in the history belong to one file.
+    // Row IDs are valid only within one database file.
     this.#endSurvey();
     this.#searches.clear();
     for (const watcher of this.#behind.all) watcher.measured = undefined;
@@ -230,7 +241,7 @@ export class WatchHub<Handle> {
     this.#readFromHistory(this.#live.members());
   }
 
-  /** The store has revisions that were not published. Those who were up to date read them from its history. */
+  /** The store has revisions that were not published, so these synced watchers must read them from the history. */
   #readFromHistory(synced: Iterable<WatcherState<Handle>>): void {
     this.#fallBehind(synced, after(this.#published));
     this.#published = this.#source.revision;
@@ -246,9 +257,10 @@ export class WatchHub<Handle> {
   }
 
   /**
-   * Lets those that are behind catch up, at most `slices` history reads long.
-   * @param bytesMax of each read, in place of the option: for a host that is short of memory.
-   * @returns "more": call it again at once or soon; "waiting": call it when a sink has room; "idle": all are up to date.
+   * Advances the lagging watchers by at most `slices` history reads.
+   * @param bytesMax overrides the size of each read, for a host that is short of memory.
+   * @returns "more": call it again soon; "waiting": call it when a full sink has drained; "idle": all watchers are
+   * synced.
    */
   advance(slices = 1, bytesMax: number = this.#options.bytesMax): WatchProgress {
     if (this.#isBusy) return "more";
@@ -264,13 +276,15 @@ export class WatchHub<Handle> {
   }
 
   /**
-   * Does one step of catching up for the watchers of one sink, which take turns: at most one history read of `rowsMax` changes or
-   * one step of a search, and one step through a large revision. How many watchers other sinks have does not delay them.
-   * Those that need the same read get its events too, so a sink may receive events, or become idle, in another sink's step.
+   * Does one catch-up step for the watchers of one sink, in round-robin order: at most one history read of `rowsMax`
+   * changes or one search step, and one step through a large revision. The number of other sinks' watchers does not
+   * delay it. Watchers of other sinks that need the same read receive its events too, so a sink may receive events, or
+   * become idle, in another sink's step.
    *
    * Start calling it when `WatchSink.fellBehind` is called. It may be mixed with `advance`.
    * @param bytesMax as in `advance`.
-   * @returns for this sink, "more": call it again; "waiting": call it when the sink has room; "idle": wait for `fellBehind`.
+   * @returns for this sink, "more": call it again; "waiting": call it when the sink has drained; "idle": wait for
+   * `fellBehind`.
    */
   advanceSink(sink: WatchSink<Handle>, bytesMax: number = this.#options.bytesMax): WatchProgress {
     const outlet = this.#outlets.get(sink);
@@ -324,7 +338,7 @@ export class WatchHub<Handle> {
     return [...groups].flat();
   }
 
-  /** One step for the first watcher of a queue. It keeps its turn until it has read what its search has found. */
+  /** Does one step for the first watcher of a queue. It stays first until it has read the results of its search. */
   #advanceFirst(queue: Iterable<WatcherState<Handle>>, bytesMax: number): void {
     const first = this.#firstReader(queue);
     if (first === undefined) return;
@@ -348,17 +362,17 @@ export class WatchHub<Handle> {
 
   #scan(first: WatcherState<Handle>, round: readonly WatcherState<Handle>[], bytesMax: number): void {
     const { next } = first;
-    // A little earlier, if that takes others along that are close behind the first. New ones may
-    // keep arriving there, so it does not wait for them twice in a row.
+    // Start a little earlier if that includes watchers just behind the first one, so that they share later reads. New
+    // ones may keep arriving there, so the first watcher never waits for them twice in a row.
     const reach = first.hasWaited ? 1 : this.#options.revisionsMax;
     const nearby = round.map((watcher) => watcher.next).filter((position) => position > next - reach);
     this.#read(this.#sourceOf(first), Math.min(...nearby) as Revision, round, bytesMax, undefined);
     first.hasWaited = first.next === next;
-    // Behind those that it took along, so that each gets to try a search.
+    // Requeue it behind the watchers that shared the read, so that each of them gets to try a search.
     if (first.at === "behind") this.#continueFrom(first, first.next);
   }
 
-  /** One history read, for all in the round whose position lies in what was read. */
+  /** Does one history read, and delivers it to every watcher in `round` whose next revision lies within it. */
   #read(
     source: WatchSource,
     from: Revision,
@@ -375,7 +389,7 @@ export class WatchHub<Handle> {
     try {
       read = search?.read(from, limits) ?? source.history(from, limits);
     } catch (error) {
-      // The others may begin behind the corrupt record.
+      // The other watchers may start after the corrupt record, so they do not fail.
       return this.#fail(
         round.filter((watcher) => watcher.next === from),
         error,
@@ -400,7 +414,7 @@ export class WatchHub<Handle> {
     if (next === from) this.#awaitSurvey(from);
   }
 
-  /** All that are behind at a revision which is too large for memory wait for one survey of it. */
+  /** Makes all watchers whose next revision is too large for memory wait for one shared measurement of it. */
   #awaitSurvey(revision: Revision): void {
     const waiting = this.#large.get(revision) ?? new Set();
     for (const watcher of this.#behind.at(revision)) {
@@ -442,7 +456,8 @@ export class WatchHub<Handle> {
       const [revision, watchers] = this.#large.entries().next().value as [Revision, Set<WatcherState<Handle>>];
       const source = Array.from(watchers, (watcher) => this.#sourceOf(watcher)).reduce(withLongerHistory);
       if (revision < (source.compactedRevision ?? 0)) {
-        for (const watcher of watchers) this.#continueFrom(watcher, revision); // to be told so
+        // Their next step reports the compaction.
+        for (const watcher of watchers) this.#continueFrom(watcher, revision);
         return;
       }
       this.#survey = new Survey(revision, openRevision(source, revision), watchers);
@@ -474,7 +489,10 @@ export class WatchHub<Handle> {
     this.#continueFrom(watcher, after(watcher.next));
   }
 
-  /** Offers again what a full sink has refused. @returns false when a compaction has changed the events since. */
+  /**
+   * Redelivers a large revision that a full sink rejected. @returns false if a compaction has invalidated the
+   * measurement.
+   */
   #deliverMeasured(watcher: WatcherState<Handle>, measured: Measured): boolean {
     const reader = openRevision(this.#sourceOf(watcher), watcher.next);
     watcher.measured = undefined;
@@ -492,7 +510,10 @@ export class WatchHub<Handle> {
     return undefined;
   }
 
-  /** False for a watcher that is served without a read: its revisions are gone, or its next one has been surveyed. */
+  /**
+   * Handles a watcher that needs no history read, because its next revision is compacted or already measured, and
+   * returns false for it.
+   */
   #needsRead(watcher: WatcherState<Handle>): boolean {
     if (watcher.at !== "behind") return false;
     const { compactedRevision } = this.#sourceOf(watcher);
@@ -522,14 +543,15 @@ export class WatchHub<Handle> {
   }
 
   #continueFrom(watcher: WatcherState<Handle>, next: Revision): void {
-    if (watcher.at === "removed") return; // By its sink, after it took the events.
-    this.#leavePlace(watcher); // To the end of the queue, so that one with much history does not hold up the others.
+    if (watcher.at === "removed") return; // Its sink removed it during the delivery.
+    // It goes to the end of the queue, so that a watcher with a long backlog does not delay the others.
+    this.#leavePlace(watcher);
     watcher.next = next;
     this.#placeByPosition(watcher, this.#source.revision);
   }
 
   #block(watcher: WatcherState<Handle>, next: Revision, events: number): void {
-    if (watcher.at === "removed") return; // By its sink, instead of taking the events.
+    if (watcher.at === "removed") return; // Its sink removed it instead of taking the events.
     this.#leavePlace(watcher);
     this.#setPending(watcher, events);
     watcher.at = "blocked";
@@ -539,7 +561,7 @@ export class WatchHub<Handle> {
     this.#blockedOutlets.add(watcher.outlet);
   }
 
-  /** Puts the watchers of a sink back into the queue if it has room again. */
+  /** Requeues the blocked watchers of a sink that is no longer full. */
   #unblock(outlet: Outlet<Handle>): void {
     if (outlet.sink.isFull) return;
     for (const watcher of outlet.blocked) {
@@ -554,7 +576,7 @@ export class WatchHub<Handle> {
       watcher.at = "synced";
       watcher.scansDue = 0;
       this.#live.add(watcher);
-      this.#concerned?.add(watcher); // It has missed the earlier parts.
+      this.#concerned?.add(watcher); // It has missed the earlier parts of the large transaction.
     } else {
       watcher.at = "behind";
       this.#behind.add(watcher);

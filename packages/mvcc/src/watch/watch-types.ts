@@ -2,19 +2,19 @@ import type { Revision } from "@quorate/common";
 import type { KeyRange } from "../record/key-range.js";
 import type { Mvcc } from "../mvcc.js";
 
-/** What the hub reads of the store. */
+/** The part of the store that the hub reads. */
 export type WatchSource = Pick<Mvcc, "revision" | "compactedRevision" | "history"> &
   Partial<Pick<Mvcc, "openRevision" | "openHistory" | "searchHistory">>;
 
 /** What to watch. */
 export type WatchRequest<Handle> = Readonly<{
-  /** The caller's own name for it (stream and watch id); given back with every delivery, not looked at. */
+  /** An opaque value that identifies the watcher to the caller, such as its stream and watch ID. */
   handle: Handle;
   range: KeyRange;
-  /** The first revision wanted, in the past or in the future. Undefined: what comes after the present revision. */
+  /** The first revision to deliver, in the past or future. Undefined means the one after the current revision. */
   startRevision: Revision | undefined;
   filters: Readonly<{ noPut: boolean; noDelete: boolean }>;
-  /** True: events carry the key's record before the change, where there was one that is not compacted. */
+  /** etcd's prev_kv: events include the key's previous record, unless there was none or it is compacted. */
   previous: boolean;
   sink: WatchSink<Handle>;
 }>;
@@ -23,20 +23,20 @@ export type WatchRequest<Handle> = Readonly<{
 export interface Watcher<Handle> {
   readonly handle: Handle;
   readonly sink: WatchSink<Handle>;
-  /** The first revision asked for; the revision after the present one when none was. */
+  /** The requested start revision, or else the one after the revision at which the watcher was added. */
   readonly startRevision: Revision;
 }
 
 /**
- * The way to one consumer, usually one stream with many watchers. Calls come from inside `publish` and `advance`; a sink must not
- * throw, and may call `add` and `remove`, but not `publish` or `advance`.
+ * Receives the events for one consumer, usually a stream with many watchers. The hub calls it from inside `publish` and
+ * `advance`. A sink must not throw. It may call `add` and `remove`, but not `publish` or `advance`.
  */
 export interface WatchSink<Handle> {
-  /** True while `deliver` would refuse. */
+  /** True while `deliver` would return false. */
   readonly isFull: boolean;
   /**
-   * Takes the next events of a watcher. False: no room, nothing was taken; the hub goes on from there once `isFull` is false, in
-   * an `advance`. The batch is shared with other watchers and must not be changed.
+   * Delivers the next events of a watcher. The batch is shared with other watchers and must not be changed.
+   * @returns false if the sink is full and took nothing. A later `advance` resumes there once `isFull` is false.
    */
   deliver(watcher: Watcher<Handle>, batch: WatchBatch): boolean;
   /**
@@ -44,7 +44,9 @@ export interface WatchSink<Handle> {
    * it at its consumer's pace and closes it; until then it must be full.
    */
   deliverLarge?(watcher: Watcher<Handle>, batch: LargeBatch): boolean;
-  /** The watcher needs revisions that are gone. It gets nothing any more, and counts as not synced until it is removed. */
+  /**
+   * The watcher needs compacted revisions. It receives no more events, and counts as not synced until it is removed.
+   */
   compacted(watcher: Watcher<Handle>, compactedRevision: Revision): void;
   /** The watcher needs a corrupt record, and has been removed. Without this method, the hub throws the error. */
   failed?(watcher: Watcher<Handle>, error: Error): void;
@@ -53,24 +55,29 @@ export interface WatchSink<Handle> {
    * such watcher, from inside `add`, `publish` and `restore`. It must only schedule that work, and not call the hub.
    */
   fellBehind?(): void;
-  /** Called once at the end of a `publish` or `advance` that delivered something here: the moment for one write of it all. */
+  /**
+   * Called once at the end of a `publish` or `advance` that delivered to this sink, so that it can send everything in
+   * one write.
+   */
   flush?(): void;
 }
 
-/** Events of whole revisions for one watcher, in order, encoded once for all watchers that get the same. */
+/**
+ * The events of whole revisions for one watcher, in order. Watchers that receive the same events share one encoding.
+ */
 export interface WatchBatch {
-  /** For the response's header: of live events their own, of history the store's when it was read. */
+  /** The revision for the response header: that of live events, or the store's revision when the history was read. */
   readonly revision: Revision;
   /** Revisions of the first and the last event. */
   readonly firstRevision: Revision;
   readonly lastRevision: Revision;
-  /** Events in it; at least one. */
+  /** The number of events, which is at least one. */
   readonly count: number;
   /** Bytes of all `parts`. */
   readonly byteLength: number;
   /** For each event one `events` field of etcdserverpb.WatchResponse: tag, length, mvccpb.Event. Made on first use. */
   readonly parts: readonly Uint8Array[];
-  /** All `parts` in one piece, ready to follow the other fields of the response. Made on first use. */
+  /** All `parts` concatenated, ready to follow the other fields of the response. Created on first use. */
   readonly bytes: Uint8Array;
 }
 
@@ -81,7 +88,7 @@ export interface LargeBatch extends Pick<WatchBatch, "revision" | "firstRevision
    * @throws MvccError "mvcc/replaced", "mvcc/closed".
    */
   next(bytesMax: number): Readonly<{ parts: readonly Uint8Array[]; isLast: boolean }>;
-  /** Lets physical compaction go on. */
+  /** Unpins the revision, so that physical compaction can continue. */
   close(): void;
 }
 
@@ -89,27 +96,27 @@ export interface LargeBatch extends Pick<WatchBatch, "revision" | "firstRevision
 export interface HistoryRetention<Handle> {
   /**
    * Releases the watchers that have passed the compacted revision, and those that `keeps` rejects.
-   * @param keeps is told by how many revisions a watcher is behind the compaction.
+   * @param keeps receives the number of revisions by which a watcher is behind the compaction.
    * @returns true while a watcher is left, here or in the retention of an earlier compaction.
    */
   review(keeps: (watcher: Watcher<Handle>, behind: number) => boolean): boolean;
 }
 
-/** What is left to do after an `advance`: go on at once, wait until a sink has room, or nothing. */
+/** The work left after an `advance`: continue at once, wait until a full sink has drained, or none. */
 export type WatchProgress = "more" | "waiting" | "idle";
 
 /** Numbers for metrics. */
 export type WatchStats = Readonly<{
-  /** All that were added and not removed. */
+  /** Watchers that have been added and not removed. */
   watchers: number;
-  /** Those that catch up or wait for room in their sink. */
+  /** Watchers that are catching up or waiting for a full sink. */
   slowWatchers: number;
-  /** Those whose revisions are gone, not removed yet. */
+  /** Watchers that were cancelled by a compaction and have not been removed yet. */
   compactedWatchers: number;
-  /** Events that sinks had no room for and still have not taken, as far as they were looked at. */
+  /** Events in the batches that full sinks have rejected and not taken since. Later events are not counted. */
   pendingEvents: number;
   /** Events delivered, each counted for every watcher that got it. */
   eventsTotal: number;
-  /** Events encoded: at most two for an event of a revision that is read once, with and without the previous record. */
+  /** Event encodings. Each read of a revision encodes an event at most twice: with and without the previous record. */
   encodedTotal: number;
 }>;

@@ -3,19 +3,19 @@ import type { KeyRange } from "../record/key-range.js";
 import { bytesFromLatin1, latin1FromBytes, spanHas } from "../record/key-range.js";
 import { type Interval, IntervalTree } from "./interval-tree.js";
 
-/** Something that watches a range. Owned by one index while it is in it. */
+/** An item of a `WatcherIndex`. It can be in only one index at a time. */
 export interface Indexed {
   readonly interest: Interest;
-  /** Its place among those with the same range; undefined while it is in no index. */
+  /** Its position in the group of items with the same range, or undefined while it is in no index. */
   place: number | undefined;
 }
 
-/** A range in the form the index looks it up by: latin1 strings. */
+/** A watched key or range as latin1 strings, which the index can look up directly. */
 export type Interest =
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "span"; readonly start: string; readonly end: string | undefined };
 
-/** The form of a range that the index looks up. */
+/** Converts a range to the form that the index uses. */
 export function interestOf(range: KeyRange): Interest {
   if (range.kind === "key") return { kind: "key", key: latin1FromBytes(range.key) };
   const end = range.end === undefined ? undefined : latin1FromBytes(range.end);
@@ -41,8 +41,8 @@ export function isInterested(interest: Interest, key: string): boolean {
 type SpanGroup<Item> = Interval & { readonly members: Item[] };
 
 /**
- * Who watches a key: single keys in a hash table, spans in an interval tree, those with the same range together. The cost of a
- * look-up does not grow with the watchers it does not find.
+ * Finds the watchers of a key. As in etcd's watcherGroup, single keys are in a hash table and ranges in an interval
+ * tree. Watchers with the same range form one group. A lookup does not visit the watchers that do not match.
  */
 export class WatcherIndex<Item extends Indexed> {
   readonly #keys = new Map<string, Item[]>();
@@ -59,14 +59,14 @@ export class WatcherIndex<Item extends Indexed> {
     const { interest } = item;
     const members = this.#membersOf(interest);
     item.place = members?.length ?? 0;
-    // A push onto an empty array would reserve 17 places, and most ranges have one watcher.
+    // A push onto an empty array would make V8 reserve 17 elements, and most ranges have one watcher.
     if (members !== undefined) members.push(item);
     else if (interest.kind === "key") this.#keys.set(interest.key, [item]);
     else this.#spans.add({ start: interest.start, end: interest.end, members: [item] });
     this.#size += 1;
   }
 
-  /** Takes out a member: the last one of its group takes its place. */
+  /** Removes an item. The last item of its group takes over its position. */
   remove(item: Item): void {
     const { interest, place } = item;
     const members = this.#membersOf(interest);
@@ -83,7 +83,7 @@ export class WatcherIndex<Item extends Indexed> {
     else this.#spans.remove(interest);
   }
 
-  /** Calls `visit` with each group that watches `key`. Neither is to change the index. */
+  /** Calls `visit` with each group that watches `key`. `visit` must not change the index. */
   match(key: string, visit: (members: readonly Item[]) => void): void {
     const members = this.#keys.get(key);
     if (members !== undefined) visit(members);
@@ -93,7 +93,7 @@ export class WatcherIndex<Item extends Indexed> {
     this.#found.length = 0;
   }
 
-  /** All of them: by key in the order of the first watch, then by span. */
+  /** All items: those of single keys in insertion order, and then those of ranges in key order. */
   members(): Item[] {
     const all = [...this.#keys.values()].flat();
     for (const group of this.#spans.items()) all.push(...group.members);

@@ -5,17 +5,17 @@ import type { Watcher, WatchRequest, WatchSink } from "./watch-types.js";
 import { type Indexed, type Interest, interestOf } from "./watcher-index.js";
 
 /**
- * Where a watcher is:
- * - "synced": in the live index; it has all up to the present revision, or waits for a start in the future;
- * - "behind": in the queue of those that read history;
- * - "blocked": its sink had no room; it goes on from `next` once there is;
- * - "large": `next` is too large for memory, and it waits for a survey of that revision;
- * - "compacted": it was told so, and waits to be removed;
- * - "removed".
+ * The status of a watcher:
+ * - "synced": it is in the live index, and has all events up to the current revision or starts in the future;
+ * - "behind": it is queued to catch up from the history, like an unsynced watcher in etcd;
+ * - "blocked": its sink was full, like a victim in etcd, and it resumes at `next` once the sink has drained;
+ * - "large": revision `next` does not fit into memory, and the watcher waits for a `Survey` to measure it;
+ * - "compacted": it has been notified that its revisions are compacted, and waits to be removed;
+ * - "removed": it has ended.
  */
 export type Place = "synced" | "behind" | "blocked" | "large" | "compacted" | "removed";
 
-/** Where a watcher's events lie in a large revision, and how large they are. */
+/** The rows that a watcher's events span in a large revision, and their number and encoded size. */
 export type Measured = {
   readonly hasPrevious: boolean;
   readonly firstSeq: number;
@@ -24,19 +24,19 @@ export type Measured = {
   byteLength: number;
 };
 
-/** A sink and those of its watchers that are not up to date. */
+/** The hub's state for one sink, including its watchers that are not synced. */
 export type Outlet<Handle> = {
   readonly sink: WatchSink<Handle>;
   watchers: number;
   readonly behind: Set<WatcherState<Handle>>;
-  /** How many wait for a survey. */
+  /** The number of its watchers with the status "large". */
   atLarge: number;
   readonly blocked: Set<WatcherState<Handle>>;
-  /** True while it waits for its `flush`. */
+  /** True if the sink has been notified in the current hub call, and must be flushed at its end. */
   isTouched: boolean;
 };
 
-/** A watcher as the hub knows it. */
+/** The hub's state for one watcher. */
 export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   readonly handle: Handle;
   readonly outlet: Outlet<Handle>;
@@ -50,19 +50,19 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   place: number | undefined = undefined;
   /** Events of this revision and later ones have not been delivered. */
   next: Revision;
-  /** What is about to be delivered, while a revision or a slice of history is looked through. */
+  /** The events collected for delivery while a revision or a slice of the history is being matched. */
   list: EventList | undefined = undefined;
-  /** Set with `list`: an event that it wants has a corrupt record. */
+  /** Set while `list` is built, if one of the watcher's events has a corrupt record. */
   failure: Error | undefined = undefined;
-  /** Its events in `next`, when that is a large revision and has been surveyed. */
+  /** Set once revision `next` has been measured as a large revision. */
   measured: Measured | undefined = undefined;
-  /** The history before a compaction that would have cancelled it. */
+  /** A pinned view of the history, which lets the watcher survive a compaction that would have cancelled it. */
   retained: HistoryReader | undefined = undefined;
-  /** Events its sink refused. */
+  /** The number of events in the batch that its sink last rejected. */
   pendingEvents = 0;
-  /** Scan steps that it takes before it tries a search of the indexes again. */
+  /** The number of scan steps before the watcher may try an index search again. */
   scansDue = 0;
-  /** True when its last turn only moved watchers that were further behind. */
+  /** True if its last step advanced only watchers that were further behind. */
   hasWaited = false;
 
   constructor(request: WatchRequest<Handle>, outlet: Outlet<Handle>, present: Revision) {
@@ -82,7 +82,7 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   }
 }
 
-/** True when it has to read the history before it is up to date. */
+/** True if the watcher must read the history to become synced. */
 export function isLagging({ at }: Readonly<{ at: Place }>): boolean {
   return at === "behind" || at === "blocked" || at === "large";
 }

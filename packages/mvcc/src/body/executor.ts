@@ -28,7 +28,7 @@ import { WrittenFile } from "./file/written-file.js";
 const checkpointedFramesAt = 96;
 const mebibyte = 1024 * 1024;
 
-/** What a job answers, before size and time are added. */
+/** A job's result, before its size and duration are added. */
 type Outcome = Omit<BodyResult, "size" | "workMs">;
 
 /** Carries out the store thread's jobs on the writing connection, one at a time. */
@@ -52,7 +52,7 @@ export class BodyExecutor {
   #gatherer: Gatherer | undefined;
   #survey: Readonly<{ scan: SizeSurvey; size: BodySize; content: Content }> | undefined;
   #estimate: SizeEstimate | undefined;
-  /** Of the records that compactions have removed in place, as they were stored. */
+  /** The stored size of the records that compactions have removed in place. */
   #removedBytes = 0;
 
   /** @throws MvccError when the file can not be opened. */
@@ -72,7 +72,7 @@ export class BodyExecutor {
     }
   }
 
-  /** Says what was found in the file. To be called before the first job of a process. */
+  /** Loads the file's state. Call it before the first job of a process. */
   readOpened(): BodyOpened {
     rewriteLog(this.#db, realPathOf(this.#path));
     return this.#writer.readOpened();
@@ -92,10 +92,10 @@ export class BodyExecutor {
       const cause = withSystemCause(this.#path, error);
       if (consequences[job.kind][failureKindOf(cause)] === "stop") this.#forgetCheckpoints();
       this.#rollBack();
-      // What the compactor remembers may be ahead of the file, which has gone back to the state before the job.
+      // The compactor's state may be ahead of the file, which has been rolled back.
       this.#compactor = new Compactor(this.#db);
       if (job.kind === "hash") this.#hasher = undefined;
-      // The store's own writes need the space more.
+      // Free the space of a running rewrite, because the store's own writes have priority.
       if (failureKindOf(cause) === "no-space") this.#rewriter.end();
       throw cause;
     }
@@ -191,7 +191,7 @@ export class BodyExecutor {
     }
   }
 
-  /** Goes back to the last commit, in the file and in what the writer remembers of it. */
+  /** Rolls back to the last commit, both in the file and in the writer's cached state. */
   #rollBack(): void {
     if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
     this.#writer = new BodyWriter(this.#db);
@@ -261,7 +261,10 @@ export class BodyExecutor {
     return usage;
   }
 
-  /** The result describes the file as it was when the survey began. Rows that are added meanwhile belong to the next one. */
+  /**
+   * Measures unused space. The result describes the file when the measurement began; rows added meanwhile count in the
+   * next one.
+   */
   #advanceSurvey(begins: boolean): boolean {
     const size = this.#writer.size();
     if (begins || this.#survey === undefined || this.#survey.scan.afterSeq !== this.#estimate?.surveyedSeq) {
@@ -317,7 +320,7 @@ export class BodyExecutor {
       return { rewrite, removed };
     } catch (cause) {
       this.#db.close();
-      // Without a code the error stops the store, which cannot go back to the old file. Either file is whole.
+      // This error stops the store, which cannot go back to the old file. Both files are complete.
       throw withCode(
         "mvcc/defragment-failed",
         new Error(`the defragmented file could not be put to use: ${(cause as Error).message}`, { cause }),
@@ -354,7 +357,10 @@ export class BodyExecutor {
     return hash;
   }
 
-  /** A requested hash reads everything. So does each one in format 1, where only a comparison of hashes finds corruption. */
+  /**
+   * Only a compaction's hash uses the summary, and not in format 1, where comparing hashes is the only way to find
+   * corruption.
+   */
   #beginHash(request: HashRequest): Hasher {
     const { pages, freePages, pageBytes, savedBytes, isConverted } = this.#writer.size();
     if (!request.isCompaction || !isConverted) return new Hasher(this.#db, request, this.#writer.end());

@@ -5,15 +5,16 @@ import { backupPath, probeSpace } from "./file/files.js";
 import type { BodyJob } from "./jobs.js";
 import { isCorruption } from "./format/schema.js";
 
-/** What is wrong, as far as it decides what comes next. */
+/** The classes of errors that determine how a failed job is handled. */
 export type FailureKind = "no-space" | "locked" | "damaged" | "other";
 
 /**
- * What follows when work on the database file has failed.
+ * How the store handles a failed job on the database file.
  *
- * - `again`: nothing is lost, since the log has what is to be written. It is tried again after a moment, and whoever waits for it is refused.
- * - `refuse`: the request fails, and nothing else.
- * - `stop`: the file or the disk cannot be trusted, or the program is wrong. The process ends before it serves guesses.
+ * - "again": the job is retried after a delay, and its waiters are rejected. Nothing is lost, because the caller's log
+ * has the changes.
+ * - "refuse": only this request fails.
+ * - "stop": the file or disk cannot be trusted, or there is a bug. The process exits rather than serve wrong data.
  */
 export type Consequence = "again" | "refuse" | "stop";
 
@@ -21,13 +22,13 @@ const written = { "no-space": "again", locked: "again", damaged: "stop", other: 
 const optional = { "no-space": "refuse", locked: "refuse", damaged: "stop", other: "stop" } as const;
 const harmless = { "no-space": "refuse", locked: "refuse", damaged: "refuse", other: "refuse" } as const;
 
-/** What follows, for each kind of work and of failure. `copy` makes backups, in a thread of its own. */
+/** The handling for each kind of job and failure. `copy` is a backup, which runs in its own thread. */
 export const consequences: Readonly<Record<BodyJob["kind"] | "copy", Readonly<Record<FailureKind, Consequence>>>> = {
   flush: written,
   "roll-back": { "no-space": "stop", locked: "stop", damaged: "stop", other: "stop" },
-  // A sync that has failed is among the others: what the disk has is not known after it.
+  // A failed sync counts as "other", because the contents of the disk are unknown after it.
   checkpoint: written,
-  // It writes only the table of slack, without which the data is complete.
+  // A write-back writes only the estimate of unused space, which the data does not depend on.
   "write-back": { ...optional, damaged: "refuse" },
   compact: written,
   "finish-compaction": written,
@@ -37,32 +38,32 @@ export const consequences: Readonly<Record<BodyJob["kind"] | "copy", Readonly<Re
   trim: optional,
   pack: { ...optional, damaged: "refuse" },
   survey: { ...optional, damaged: "refuse" },
-  // Failures of the new file are results. These are failures of the database itself.
+  // Failures of the new file are returned as results. These entries are for failures of the database itself.
   rewrite: optional,
   replace: optional,
   "end-rewrite": harmless,
-  // It only reads: neither a full disk nor another program's lock is in its way.
+  // A hash only reads, so it should meet neither a full disk nor another program's lock.
   hash: { "no-space": "stop", locked: "stop", damaged: "refuse", other: "stop" },
-  // Reads do without it; if the database itself cannot be read, they tell.
+  // Reads work without prefetching, and report an unreadable database themselves.
   gather: harmless,
   usage: harmless,
   "end-usage": harmless,
   "release-pages": harmless,
-  // Most of what can go wrong belongs to the file that is being made. If the database itself cannot be read, other work tells.
+  // Most failures concern the new file. Other work reports an unreadable database.
   copy: harmless,
 };
 
-/** Codes of SQLite. The memory that SQLite's connections share is a file, too, which may find no room. */
+/** SQLite's codes for a full disk. Its shared memory is a file too, which may fail to grow. */
 const noSpaceCodes: ReadonlySet<string> = new Set(["SQLITE_FULL", "SQLITE_IOERR_SHMSIZE"]);
 
-/** Tells by the code of an error what is wrong. Classes of errors do not survive the way between threads; codes do. */
+/** Classifies an error by its code, because an error's class is lost when it crosses threads. */
 export function failureKindOf(error: unknown): FailureKind {
   if (corruptionOf(error) !== undefined) return "damaged";
   const code = (error as { code?: unknown } | undefined)?.code;
   if (typeof code !== "string") return "other";
   if (noSpaceCodes.has(code) || isNoSpace(error)) return "no-space";
   if (code.startsWith("SQLITE_BUSY") || code.startsWith("SQLITE_LOCKED")) return "locked";
-  // A row can only be in the way of a new one if the file has lost the write that said how far it is.
+  // A constraint can fail only if the file has lost the write that recorded its last row ID.
   return isCorruption(error) || code.startsWith("SQLITE_CONSTRAINT") ? "damaged" : "other";
 }
 
@@ -75,7 +76,8 @@ const ambiguousCodes: ReadonlySet<unknown> = new Set([
 ]);
 
 /**
- * SQLite does not pass on the system's error number. A test write beside the database tells a lack of space from a broken disk.
+ * SQLite does not pass on the system's error number. A test write beside the database distinguishes a full disk from a
+ * broken one.
  * @returns an error that says so when there is no space, otherwise `error`.
  */
 export function withSystemCause(path: string, error: unknown, probe: (path: string) => void = probeSpace): unknown {
@@ -90,12 +92,12 @@ export function withSystemCause(path: string, error: unknown, probe: (path: stri
   return error;
 }
 
-/** True when an error means that the database file is damaged, whether it comes from the store or from SQLite. */
+/** True if an error from the store or from SQLite means that the database file is corrupt. */
 export function isDamage(error: unknown): boolean {
   return failureKindOf(error) === "damaged";
 }
 
-/** The failure as those see it who asked for the work. */
+/** Describes a job's error for the callers that requested the job. */
 export function failureFault(path: string, error: unknown): MvccFault {
   const reason = error instanceof Error ? error.message : String(error);
   switch (failureKindOf(error)) {

@@ -1,3 +1,6 @@
+// The protocol between the store and its SQLite backend. The main thread must not block on writes, so it sends each one
+// to the store thread as a job. Jobs run one at a time, and long work is divided into slices so that flushes can run in
+// between. A "flush" job commits buffered changes; most others are maintenance.
 import type { BucketChange, DataFormat } from "../mvcc.js";
 import type { MvccFault } from "../mvcc-error.js";
 import type { TextSpan } from "../record/key-range.js";
@@ -5,29 +8,29 @@ import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import type { FenceEdits } from "./format/fences.js";
 import type { Savings } from "./format/savings.js";
 
-/** Numbers kept in table `meta`. 0 stands for "none yet" of the two compaction numbers (no compaction is at 0 with rows). */
+/** The counters in the table `meta`. The compaction revisions are stored plus one, so that 0 can mean "none". */
 export type BodyState = Savings &
   Readonly<{
     appliedIndex: number;
     appliedTerm: number;
     revision: number;
-    /** Logical compaction + 1; 0: never. */
+    /** The revision of the last applied compaction + 1, or 0. */
     compactedPlusOne: number;
-    /** Finished compaction + 1; 0: never. */
+    /** The revision + 1 of the last compaction whose rows have been removed, or 0. */
     finishedPlusOne: number;
     lastSeq: number;
     /** Rows of the history. */
     historyRows: number;
     /** Rows of all side tables. Only format 2 counts them. */
     bucketRows: number;
-    /** In an upgraded file: rows from here on may still have format 1. 0: none has. */
+    /** In an upgraded file, the row ID from which rows may still have format 1. It is 0 if none has. */
     unconvertedSeq: number;
     /** A checksum chained over the commits to this file, and its value before the last one. They tie SQLite's log to the file. */
     stamp: number;
     previousStamp: number;
   }>;
 
-/** What the body was found to hold when it was opened. */
+/** The state that is loaded when the backend is opened. */
 export type BodyOpened = Readonly<{
   state: BodyState;
   fences: readonly Readonly<{ key: string; count: number }>[];
@@ -35,13 +38,16 @@ export type BodyOpened = Readonly<{
   size: BodySize;
 }>;
 
-/** Pages of the file and of its log, after a job. */
+/** The size of the file and of SQLite's log, after a job. */
 export type BodySize = Savings &
   Readonly<{
     pageBytes: number;
     pages: number;
     freePages: number;
-    /** See `slack.ts`. Undefined: not measured in this file. */
+    /**
+     * The pages that a rewrite would save beyond the free ones, or undefined if that has not been measured in this
+     * file.
+     */
     slackPages: number | undefined;
     walBytes: number;
     lastSeq: number;
@@ -54,14 +60,16 @@ export type BodySize = Savings &
 /** The size that the file would have after a defragmentation. */
 export function inUseBytesOf({ pages, freePages, slackPages = 0, pageBytes }: BodySize): number {
   const usedPages = pages - freePages;
-  // The slack is out of date while a compaction runs, and after an earlier release has written to the file.
+  // The estimate of unused space is out of date while a compaction runs, and after an earlier release has written to
+  // the file.
   return (slackPages < usedPages ? usedPages - slackPages : usedPages) * pageBytes;
 }
 
 /**
- * Where the rewrite of the file stands. `copied`: only newer changes are missing. `busy`: nothing is, but a
- * reader has held the checkpoint back. After `no-space` and `failed` the new file is gone.
- * `mount-point`: the file cannot be replaced, so nothing was begun. `unneeded`: a compaction has just rewritten it.
+ * The state of a rewrite of the file:
+ * - "copied": only newer changes are missing. "busy": nothing is missing, but a reader has blocked the checkpoint.
+ * - "no-space", "failed": the new file has been removed.
+ * - "mount-point": the file cannot be replaced, so nothing was begun. "unneeded": a compaction has just rewritten it.
  */
 export type RewriteState = Readonly<
   | { kind: "copying" | "copied" | "busy" | "complete" }
@@ -71,7 +79,10 @@ export type RewriteState = Readonly<
   | { kind: "failed"; fault: MvccFault }
 >;
 
-/** What a compaction has to remove, estimated from the superseding rows. `leafBytes` lacks overflow pages, which are freed without being written. */
+/**
+ * The size of a compaction, estimated from the superseding rows. `leafBytes` excludes overflow pages, which are freed
+ * without being written. `runs` counts the groups of adjacent rows.
+ */
 export type Removal = Readonly<{ bytes: number; leafBytes: number; runs: number }>;
 
 /** Work for the store thread. One job runs at a time, in order. */
@@ -80,7 +91,7 @@ export type BodyJob =
       kind: "flush";
       /** Sends what earlier flushes have left in SQLite's log to the disk meanwhile. */
       writesBack?: boolean;
-      /** Packed changes, in order. */
+      /** The flush batches, in order. */
       runs: readonly Uint8Array<ArrayBuffer>[];
       bucketChanges: readonly BucketChange[];
       state: Pick<BodyState, "appliedIndex" | "appliedTerm" | "revision" | "compactedPlusOne" | "lastSeq">;
@@ -91,7 +102,9 @@ export type BodyJob =
   | { kind: "checkpoint" }
   /** Sends SQLite's log to the disk in small steps. Before a checkpoint, it does the same for the database file. */
   | { kind: "write-back"; isBeforeCheckpoint: boolean }
-  /** If it finds `rewriteBytesMin` to remove, it reports that `removal` before it removes anything. */
+  /**
+   * If at least `rewriteBytesMin` are obsolete, it first returns a `removal`, so that the caller can choose a rewrite.
+   */
   | { kind: "compact"; from: number; to: number; afterSeq: number; rows: number; rewriteBytesMin?: number }
   | { kind: "finish-compaction"; to: number }
   | { kind: "vacuum"; pages: number }
@@ -101,7 +114,10 @@ export type BodyJob =
   | { kind: "survey"; begins: boolean }
   /** With `compactedTo`, the new file leaves out the `removal` of that compaction. */
   | { kind: "rewrite"; begins?: Readonly<{ compactedTo: number | undefined }> }
-  /** Goes on with the rewrite. If the result is "complete", the new file has replaced the old one. `guard` is a `FileGuard`'s memory. */
+  /**
+   * Continues the rewrite. If the result is "complete", the new file has replaced the old one. `guard` is a
+   * `FileGuard`'s memory.
+   */
   | { kind: "replace"; guard: SharedArrayBuffer }
   | { kind: "end-rewrite" }
   | { kind: "upgrade" }
@@ -111,7 +127,7 @@ export type BodyJob =
   /** A slice of a `UsageScan`. The first one has the query. */
   | { kind: "usage"; id: number; query: UsageQuery | undefined }
   | { kind: "end-usage"; id: number }
-  /** Reads blocks of whole fences. No spans: that was all for now, and its connection can be closed. */
+  /** Builds the cache blocks of whole key partitions. An empty `spans` ends prefetching and closes its connection. */
   | { kind: "gather"; spans: readonly TextSpan[] };
 
 /** One HashKV computation. Revisions that do not exist are undefined. */
@@ -119,23 +135,23 @@ export type HashRequest = Readonly<{
   upTo: number;
   compacted: number | undefined;
   finished: number | undefined;
-  /** The hash taken by a compaction: deletions at `upTo` belong to the keep set (storage.md 1.4). */
+  /** True for the hash of a compaction, whose keep set includes the deletions at `upTo`, as in etcd. */
   isCompaction: boolean;
 }>;
 
-/** The records of a fence in key order, and where each begins: what a `Block` is made of. */
+/** The contents of a `Block`: the records of a key partition in key order, and their offsets. */
 export type GatheredBlock = Readonly<{ bytes: Uint8Array<ArrayBuffer>; starts: Uint32Array<ArrayBuffer> }>;
 
-/** What a job answers. */
+/** The result of a job. Most fields apply only to some kinds of jobs. */
 export type BodyResult = Readonly<{
   size: BodySize;
   fenceEdits?: FenceEdits;
-  /** Flush: its runs again. Their memory may hold something else from now on. */
+  /** Flush: returns its batches, whose memory may be reused from now on. */
   runs?: readonly Uint8Array<ArrayBuffer>[];
   /** Checkpoint: everything in the log file was written to the database file and synced. Survey: it is over. */
   isComplete?: boolean;
   rewrite?: RewriteState;
-  /** Where a job in slices stands; undefined: it is over. */
+  /** The row ID after which the next slice resumes, or undefined if the work has finished. */
   afterSeq?: number | undefined;
   removal?: Removal;
   /** Compact: SQLite's log has little space to grow. */
@@ -152,12 +168,12 @@ export type BodyResult = Readonly<{
   workMs: number;
 }>;
 
-/** The store thread, or what stands in for it. */
+/** The writing side of the SQLite backend: the store thread, or a substitute in the calling thread. */
 export interface Body {
   readonly opened: BodyOpened;
   /**
-   * Runs a job; one of the two is called, later or at once. After a failure nothing of the job is in the file, and the next job may run. If
-   * the body itself is gone, neither is called.
+   * Runs a job, and calls `done` or `failed`, possibly synchronously. A failed job leaves nothing in the file, and the
+   * next one may run. If the store thread has died, neither is called.
    */
   run(job: BodyJob, done: (result: BodyResult) => void, failed: (error: Error) => void): void;
   /** Ends the connection and the thread. No job may be running. */
@@ -167,5 +183,5 @@ export interface Body {
 /** A copy or a verification. It yields after each slice. In a thread of its own, it may yield a promise to wait for. */
 export type Slices<Result> = Generator<unknown, Result>;
 
-/** `report` takes the fraction that is done. Only a job in a thread of its own has `rest`, which blocks. */
+/** `report` receives the completed fraction. `rest` blocks for pacing, so only a job in its own thread has it. */
 export type JobHost = Readonly<{ report(fraction: number): void; rest?: () => void }>;

@@ -6,18 +6,20 @@ import { checkedPieceBytes } from "../file/files.js";
 import { WrittenFile } from "../file/written-file.js";
 import { ThreadPace } from "../threads/thread-pace.js";
 
-/** A streamed copy travels through a ring of pieces in shared memory. Two numbers precede them. */
+/** The layout of the shared ring buffer for a streamed copy: a header of two 32-bit words, followed by the chunks. */
 export const ring = {
   pieces: 3,
   pieceBytes: checkedPieceBytes,
   headerBytes: 8,
-  /** How many pieces the reader has finished with. */
+  /** The index of the header word that counts the chunks which the reader has consumed. */
   takenAt: 0,
-  /** 1 once the rest may go to a file. */
+  /** The index of the header word that becomes 1 once the rest may spill to a file. */
   maySpillAt: 1,
 } as const;
 
-/** From the thread that makes a streamed copy. `overflow`: all further bytes are in the file `to`. */
+/**
+ * A message from the thread that writes a streamed copy. "overflow" means that all further bytes are in the file `to`.
+ */
 export type StreamMessage =
   | { kind: "size"; bytes: number }
   | { kind: "piece"; bytes: number }
@@ -36,10 +38,10 @@ export class CopyOutput {
   #sent = 0;
   #filledBytes = 0;
   #overflow: WrittenFile | undefined;
-  /** Of the pieces in that file. The last one is still growing. */
+  /** The checksums of the chunks in the spill file. The last chunk is still growing. */
   readonly #checksums = [0];
 
-  /** @param sizeBytes exactly so many bytes will be written. */
+  /** @param sizeBytes the exact number of bytes that will be written. */
   constructor(request: CopyRequest, sizeBytes: number) {
     assert(request.ring !== undefined, "the copy is one that is streamed");
     this.#request = request;
@@ -89,7 +91,7 @@ export class CopyOutput {
   }
 }
 
-/** `set` and `Buffer.copy` move shared memory word by word. `fill` copies a pattern in one piece. */
+/** `set` and `Buffer.copy` copy shared memory word by word, whereas `fill` copies its pattern in one operation. */
 export function copyBytes(source: Uint8Array, target: Buffer, at: number): void {
   target.fill(source, at, at + source.length);
 }

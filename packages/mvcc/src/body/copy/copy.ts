@@ -15,10 +15,11 @@ const sliceRowsMax = 8192;
 const rowOverheadBytes = 32;
 
 /**
- * Writes one consistent state of the database into another file, compact, and verifies it. Writers go on
- * meanwhile, but no row of the history may be removed or rewritten: it is read in short transactions,
- * which do not hold checkpoints back.
- * @returns the checksums of the file for `readChunks`. @throws MvccError "mvcc/corrupt" about the original; SQLite's error.
+ * Writes a compact, consistent copy of the database into another file, and verifies it. Writes may continue, but no
+ * history row may be removed or rewritten, because the history is read in short transactions that do not block
+ * checkpoints.
+ * @returns the file's checksums for `readChunks`.
+ * @throws MvccError "mvcc/corrupt" if the original is corrupt; SQLite's error.
  */
 export function* copyDatabase(request: CopyRequest, host: JobHost): Slices<readonly number[]> {
   const db = openCopy(request);

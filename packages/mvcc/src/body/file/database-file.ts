@@ -3,7 +3,7 @@ import { type Clock, withCode } from "@quorate/common";
 import { freeInSteps, reopenRemoved } from "./free-in-steps.js";
 import { backgroundCalls, type FileCalls } from "./file-calls.js";
 
-/** One such read is in flight, so the WAL's syncs queue behind little. */
+/** The size of one preload read. Only one is in flight, so the syncs of the Raft WAL wait behind little I/O. */
 const preloadedPieceBytes = 256 * 1024;
 
 export type Preloading = Readonly<{ restBytes: number; ended: Promise<void> }>;
@@ -25,14 +25,17 @@ export class DatabaseFile {
     this.#path = path;
   }
 
-  /** Valid in every thread, until `close`. */
+  /** The file descriptor, which is valid in every thread until `close`. */
   get descriptor(): number {
     if (this.#isClosed) throw withCode("mvcc/closed", new Error("the database file is closed"));
     this.#descriptor ??= openSync(this.#path, "r");
     return this.#descriptor;
   }
 
-  /** Opens it before it is replaced. Its space is then freed by `close`, which blocks no thread of the store. */
+  /**
+   * Opens the file before it is replaced, so that its space is freed by `close`, which blocks none of the store's
+   * threads.
+   */
   hold(): void {
     try {
       void this.descriptor;
@@ -76,8 +79,8 @@ export class DatabaseFile {
   }
 
   /**
-   * Call it after SQLite's connections have been closed, or the file has lost its name.
-   * @param replaced another file has taken its name, so its space is freed gradually.
+   * Call it after SQLite's connections have been closed, or the file has been unlinked.
+   * @param replaced given if another file has replaced this one. Its space is then freed gradually.
    */
   async close(replaced?: Readonly<{ clock: Clock }>): Promise<void> {
     const descriptor = this.#descriptor;

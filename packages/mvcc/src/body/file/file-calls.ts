@@ -8,16 +8,16 @@ import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal
 /** The file operations of the thread that owns the store. */
 export type FileCalls = Readonly<{
   open(path: string, flags: string): Promise<number>;
-  /** These two return the number of bytes. */
+  /** `read` and `write` return the number of bytes. */
   read(file: number, into: Uint8Array, position: number): Promise<number>;
   write(file: number, parts: readonly Uint8Array[], position: number): Promise<number>;
   sync(file: number): Promise<void>;
   /** Renames a file within its directory, and makes that durable. */
   rename(from: string, to: string): Promise<void>;
   list(directory: string): Promise<string[]>;
-  /** This and the following never reject. */
+  /** `close`, `remove` and `freeBytes` never reject. */
   close(file: number): Promise<void>;
-  /** For temporary files: the next start removes one that stays. */
+  /** For temporary files. If it fails, the next start removes the file. */
   remove(path: string): Promise<void>;
   /** The free space beside a file, if it is known. */
   freeBytes(path: string): Promise<number | undefined>;
@@ -26,7 +26,7 @@ export type FileCalls = Readonly<{
 const [open, read, write] = [promisify(fs.open), promisify(fs.read), promisify(fs.writev)];
 const ignore = (): undefined => undefined;
 
-/** They run in Node's thread pool. */
+/** File operations that run in Node's thread pool. */
 export const backgroundCalls: FileCalls = {
   async open(path, flags) {
     const file = await open(path, flags, 0o600);
@@ -47,7 +47,7 @@ export const backgroundCalls: FileCalls = {
   freeBytes: (path) => statfs(dirname(path)).then(freeBytesOf, ignore),
 };
 
-/** Each is complete when it returns, so that a simulation decides the order of everything. */
+/** File operations that complete before they return, so that a simulation controls the order of events. */
 export const blockingCalls: FileCalls = {
   async open(path, flags) {
     const file = fs.openSync(path, flags, 0o600);

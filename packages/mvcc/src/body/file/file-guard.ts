@@ -4,25 +4,25 @@ const lockAt = 0;
 const fileAt = 1;
 
 /**
- * Keeps a database from being opened in one thread while another one puts a different file in its place: SQLite would make companions for the old
- * file, which would then lie beside the new one.
+ * A mutex in shared memory that keeps one thread from opening the database while another replaces the file. SQLite
+ * would otherwise create -wal and -shm files for the old file, which would then lie beside the new one.
  */
 export class FileGuard {
   readonly memory: SharedArrayBuffer;
   readonly #state: Int32Array;
 
-  /** @param memory of the guard that another thread has. */
+  /** @param memory the `memory` of the same guard in another thread. */
   constructor(memory = new SharedArrayBuffer(8)) {
     this.memory = memory;
     this.#state = new Int32Array(memory);
   }
 
-  /** How often the file has been replaced. */
+  /** The file's generation: the number of times that it has been replaced. */
   get fileNumber(): number {
     return Atomics.load(this.#state, fileAt);
   }
 
-  /** @returns false when another thread is at the file. Otherwise `release` it. */
+  /** @returns false if another thread holds the guard. After true, the caller must `release` it. */
   tryHold(): boolean {
     return Atomics.compareExchange(this.#state, lockAt, free, held) === free;
   }

@@ -1,6 +1,6 @@
 import { identifyFile } from "./files.js";
 
-/** What the names of the database and of its SQLite log led to when they were opened. */
+/** The device and inode numbers of the database and its SQLite log when they were opened. */
 export type FileIdentities = readonly Readonly<{ path: string; identity: string }>[];
 
 const removedCode = "FILE_REMOVED";
@@ -19,8 +19,8 @@ export function identifyDatabase(path: string): FileIdentities {
 }
 
 /**
- * Writes to a file that has lost its name succeed, but the next start does not find them.
- * @throws when a name no longer leads to its file.
+ * Detects that a file was unlinked or replaced. Writes to it would still succeed, but be lost at the next start.
+ * @throws if a path no longer leads to its file.
  */
 export function checkIdentities(files: FileIdentities): void {
   for (const { path, identity } of files) {

@@ -23,14 +23,15 @@ import { copyOwnerAndMode, inheritOwner } from "@quorate/common/internal";
 import { type FileCalls, openScratch, SharedFile, syncPath } from "./file-calls.js";
 import { exemptLogIndexFromCopyOnWrite } from "./log-index.js";
 
-// Nothing here may open a file that SQLite has open in any thread of the process: `createPrivateFile` says why.
+// File system helpers for the database and its temporary copies. None of them may open a file that SQLite has open in
+// any thread of the process: see `createPrivateFile`.
 
 /**
- * Makes the file with mode 0600 when it does not exist. SQLite gives its companions (-wal, -shm) the same mode.
+ * Creates the file with mode 0600 if it does not exist. SQLite gives its -wal and -shm files the same mode.
  *
- * A file that is there is not opened, not even for a moment: closing any descriptor of a file gives up all POSIX locks that
- * the process has on it, those of SQLite's connections in other threads included. Another program that looks into the
- * database would then take itself for its only user, and remove the log file that SQLite still writes.
+ * An existing file is never opened. Closing any descriptor of a file releases all of the process's POSIX locks on it,
+ * including those of SQLite connections in other threads. Another program that opened the database would then consider
+ * itself the only user, and remove the log that SQLite still writes.
  */
 export function createPrivateFile(path: string): void {
   try {
@@ -41,7 +42,7 @@ export function createPrivateFile(path: string): void {
   }
 }
 
-/** Makes an empty file with the mode and, as far as this process may, the owner of `model`, in the place of whatever has its name. */
+/** Creates an empty file, replacing any existing one, with the mode and, if permitted, the owner of `model`. */
 export function createFileLike(path: string, model: string): void {
   removeFile(path);
   createPrivateFile(path);
@@ -82,7 +83,10 @@ export function identifyFile(path: string): string | undefined {
 
 const probeBytes = 1_048_576;
 
-/** Writes a file and removes it. Its bytes are random, since some file systems store no zeros. @throws the system's error. */
+/**
+ * Tests for free space by writing and removing a file. Its bytes are random, because some file systems store no zeros.
+ * @throws the system's error.
+ */
 export function probeSpace(path: string): void {
   try {
     writeFileSync(path, process.getBuiltinModule("node:crypto").randomBytes(probeBytes), { mode: 0o600, flush: true });
@@ -92,8 +96,8 @@ export function probeSpace(path: string): void {
 }
 
 /**
- * Keeps the bytes of files although their names go, until the returned function is called. Closing
- * them drops SQLite's locks, so that is for after its connections have been closed.
+ * Keeps files open, so that unlinking them does not free their space until the returned function is called.
+ * That function drops SQLite's locks, so call it only after SQLite's connections have been closed.
  */
 export function holdFiles(...paths: readonly string[]): () => void {
   const held = paths.flatMap((path) => {
@@ -111,7 +115,8 @@ export function holdFiles(...paths: readonly string[]): () => void {
 const rewrittenBytes = 4_194_304;
 
 /**
- * Writes the first `length` bytes of a file over themselves. Only for a file on which nobody holds locks: SQLite has none on its log file, whose locks are in the index beside it.
+ * Overwrites the first `length` bytes of a file with themselves, which marks the pages as dirty. The file must have no
+ * POSIX locks. SQLite's log qualifies, because its locks are on the -shm file.
  */
 export function rewriteFile(path: string, length: number): void {
   const file = openSync(path, "r+");
@@ -130,7 +135,7 @@ export function rewriteFile(path: string, length: number): void {
 
 const backupMark = ".backup-";
 
-/** The name of a temporary file beside the database. Its suffix tells it from an operator's own copies. */
+/** The name of a temporary file beside the database. The suffix distinguishes it from an operator's own copies. */
 export function backupPath(path: string, label: number | "link" | "probe"): string {
   return `${path}${backupMark}${label}.quorate-tmp`;
 }
@@ -193,7 +198,10 @@ export async function* readChunks(
   }
 }
 
-/** The checksums of a file for `readChunks`. Take them before its verification, so that they cover no later change. */
+/**
+ * Computes a file's checksums for `readChunks`. Call it before verifying the file, so that they cannot include later
+ * corruption.
+ */
 export function* checksumsOf(descriptor: number, sizeBytes: number): Generator<void, readonly number[]> {
   const memory = Buffer.allocUnsafeSlow(checkedPieceBytes);
   const checksums: number[] = [];
@@ -209,7 +217,9 @@ export function freeBytesBeside(path: string): number {
   return freeBytesOf(statfsSync(dirname(path))) ?? Number.POSITIVE_INFINITY;
 }
 
-/** A cache's file. Its reads block, and its failures are not errors. */
+/**
+ * An unlinked temporary file for a cache. Its reads block, and failures are reported as false instead of being thrown.
+ */
 export class ScratchFile {
   readonly #file: SharedFile;
   #descriptor = -1;
@@ -232,7 +242,7 @@ export class ScratchFile {
     try {
       return readSync(this.#descriptor, bytes, 0, bytes.length, position) === bytes.length;
     } catch {
-      return false; // whoever asks has the same from elsewhere
+      return false; // The caller reads the data from the database instead.
     }
   }
 
@@ -242,8 +252,8 @@ export class ScratchFile {
 }
 
 /**
- * Gives the file `by` the name `path`. SQLite's companions of the file that was there go first, and that is made durable: found beside the new file they
- * would be taken for its own.
+ * Renames the file `by` to `path`. The old file's -wal, -shm and -journal files are durably removed first, because
+ * SQLite would otherwise apply them to the new file.
  */
 export function replaceFile({ path, by }: { path: string; by: string }): void {
   if (isMountPoint(path)) {
@@ -263,7 +273,7 @@ export function replaceFile({ path, by }: { path: string; by: string }): void {
   exemptLogIndexFromCopyOnWrite(path);
 }
 
-/** Waits until a file that nobody has open is on disk, its name included. */
+/** Syncs a file that is not open elsewhere, and its directory entry. */
 export function syncFile(path: string): void {
   syncPath(path);
   syncPath(dirname(path));

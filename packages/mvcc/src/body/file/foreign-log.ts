@@ -1,4 +1,6 @@
-// SQLite replays whatever log lies beside a database. These functions read both files before it does.
+// SQLite replays any log that lies beside a database, even a "foreign" one that belongs to another state of the file,
+// as after an operator has replaced only the database. That would corrupt it. These functions detect such a log before
+// SQLite opens it, by the stamps that each commit writes to the table `meta` (see `BodyState.stamp`).
 // They drop SQLite's locks, so this process must not have the database open.
 import { closeSync, openSync, readSync, renameSync } from "node:fs";
 import type { Logger } from "@quorate/common";
@@ -24,7 +26,10 @@ export function setForeignLogAside(path: string, logger: Logger): void {
   logger.warn("ignored a SQLite log that belongs to another state of the database", fields);
 }
 
-/** A log belongs to a file that is in the state before or after one of its commits. In doubt, it does. */
+/**
+ * A log belongs to a file whose state is the one before or after one of the log's commits. In doubt, the log is not
+ * foreign.
+ */
 export function hasForeignLog(path: string): boolean {
   const files: number[] = [];
   try {
@@ -50,7 +55,10 @@ export function hasForeignLog(path: string): boolean {
   }
 }
 
-/** Releases up to 0.3.0 leave the stamps as they are. Between two entries, only a compaction moves these numbers. */
+/**
+ * Whether a state in the log is at least as recent as the file's. The stamps alone do not show that, because releases
+ * up to 0.3.0 do not update them. At the same applied index, only a compaction changes these numbers.
+ */
 function hasReached(log: BodyState, file: BodyState): boolean {
   if (log.appliedIndex !== file.appliedIndex) return log.appliedIndex > file.appliedIndex;
   return (

@@ -4,7 +4,9 @@ import { constants } from "node:os";
 import type { Clock } from "@quorate/common";
 import { loadSystemCalls } from "@quorate/common/internal";
 
-/** Freed at a time. The disk then has this many times as long for other work. */
+/**
+ * The bytes freed in one step. After each, the disk is left to other work for `restFactor` times the step's duration.
+ */
 export const freedStepBytes = 16 * 1024 * 1024;
 const restFactor = 2;
 /** The store's other threads close a replaced file after their running reads. */
@@ -17,7 +19,7 @@ const control = { setSignal: 10, setLease: 1024, exclusive: 1, release: 2 };
  */
 export const safeFileSystems: readonly number[] = [0xef53, 0x58465342, 0x9123683e];
 
-/** @returns a writable handle if this is a large file that has lost its last name, and `freeInSteps` can work. */
+/** @returns a writable handle if the file is large and unlinked, and `freeInSteps` can work on it. */
 export async function reopenRemoved(descriptor: number): Promise<FileHandle | undefined> {
   try {
     const { nlink, size, dev, ino } = fstatSync(descriptor);

@@ -3,16 +3,19 @@ import { frameHeaderBytes, logHeaderBytes } from "../rewrite/rewrite-log.js";
 import type { Connection } from "../format/schema.js";
 
 /**
- * The most that is queued at the disk at a time, and so the most that a sync of the member's WAL waits for.
- * Either takes 8 ms on a volume with 3,000 IOPS and 125 MiB/s.
+ * The most I/O that is queued at the disk at a time, which bounds how long a sync of the Raft WAL waits behind it.
+ * Either limit takes 8 ms on a volume with 3,000 IOPS and 125 MiB/s.
  */
 export const stepLimits = { operations: 24, bytes: 1024 * 1024 } as const;
-/** Frames whose page numbers are sorted together. Only a log that a reader has held back has more. */
+/**
+ * The number of log frames whose page numbers are sorted together. A log has more only if a reader has blocked
+ * checkpoints.
+ */
 const sortedFramesMax = 262_144;
 
 export type ByteRange = readonly [from: number, to: number];
 
-/** Divides a range that is all dirty into steps. */
+/** Divides a completely dirty range into steps. */
 export function* stepsOfRange([from, to]: ByteRange): Generator<ByteRange> {
   for (let at = from; at < to; at += stepLimits.bytes) yield [at, Math.min(at + stepLimits.bytes, to)];
 }
@@ -36,8 +39,9 @@ export function* stepsOfPages(pages: Iterable<number>, pageBytes: number): Gener
 type LogState = Readonly<{ log: number; checkpointed: number }>;
 
 /**
- * Sends what SQLite has written to the disk in small steps, so that its syncs find little left.
- * Durability does not depend on it: SQLite syncs both files as usual.
+ * Sends SQLite's dirty pages to the disk in small steps. Otherwise a checkpoint's sync would queue them all at once,
+ * and the syncs of the Raft WAL would wait behind them. Durability does not depend on it: SQLite syncs both files as
+ * usual.
  * @see docs/decisions/0058-writes-on-rationed-disks.md
  */
 export class WriteBack {
@@ -46,7 +50,7 @@ export class WriteBack {
   readonly #path: string;
   #file: WrittenFile | undefined;
   #log: WrittenFile | undefined;
-  /** The last step of the log that has been started. */
+  /** The range of SQLite's log whose write-back was started last. */
   #started: ByteRange | undefined;
 
   /** @param path the real path of the file that `db` has open. */
@@ -84,8 +88,9 @@ export class WriteBack {
   }
 
   /**
-   * Copies the log into the database file, and writes that. Call it after `writeLog` and after a commit that the
-   * store's reader has not seen: SQLite then stops before that commit, and neither syncs the file nor reuses the log.
+   * Copies SQLite's log into the database file, and writes those pages back. Call it after `writeLog`, and after a
+   * commit that the store's reader has not seen. SQLite then stops before that commit, and neither syncs the file nor
+   * reuses the log.
    */
   writeDatabase(): void {
     this.#file ??= WrittenFile.openIfPossible(this.#path);
@@ -107,7 +112,7 @@ export class WriteBack {
     this.#file = this.#log = undefined;
   }
 
-  /** A frame begins with the number of its page. */
+  /** The offset of a frame in SQLite's log. A frame begins with its page number. */
   #frameAt(frame: number): number {
     return logHeaderBytes + frame * (frameHeaderBytes + this.#pageBytes);
   }

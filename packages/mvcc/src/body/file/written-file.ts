@@ -8,7 +8,10 @@ const prototype = "int sync_file_range(int, int64_t, int64_t, unsigned int)";
 
 let writeRange: SystemCall | undefined;
 
-/** A file that a worker thread writes, mostly through SQLite. Closing it releases SQLite's locks on that file. */
+/**
+ * A writable descriptor for a worker thread, mostly to write back pages that SQLite has written. Closing it releases
+ * SQLite's locks on the file.
+ */
 export class WrittenFile {
   readonly descriptor: number;
   readonly #word = Buffer.alloc(4);
@@ -19,7 +22,7 @@ export class WrittenFile {
     if (flags.startsWith("w")) inheritOwner(path);
   }
 
-  /** For work that can do without, for example while the process has no descriptor left. */
+  /** For optional work. Returns undefined on failure, for example if the process has no descriptor left. */
   static openIfPossible(path: string): WrittenFile | undefined {
     try {
       return new WrittenFile(path);

@@ -40,7 +40,7 @@ export function readMeta(db: Connection): Map<string, number> {
   return rows;
 }
 
-/** Reads the numbers of a body; a new one has those of an empty store. */
+/** Reads the backend's counters. A new file has those of an empty store. */
 export function readState(db: Connection): BodyState {
   return stateOf(readMeta(db));
 }
@@ -51,7 +51,10 @@ export function stateOf(meta: ReadonlyMap<string, number>): BodyState {
   return state;
 }
 
-/** Gives `meta` the stamps of a new commit. @param content a checksum of what else the commit writes. */
+/**
+ * Advances the chained checksum that identifies a commit (see `BodyState.stamp`). @param content a checksum of the
+ * commit's other writes.
+ */
 export function advanceStamp(meta: Map<string, number>, content: number): Map<string, number> {
   meta.set(stateNames.previousStamp, meta.get(stateNames.stamp) ?? 0);
   return meta.set(stateNames.stamp, (metaChecksum(meta) ^ content) >>> 0);
@@ -76,7 +79,7 @@ export function decoderOf(db: Connection): RecordDecoder {
 
 const checksumSql = (format: DataFormat): string => (format === 1 ? "NULL" : "checksum");
 
-/** Reads and verifies the stretches of keys, in order. */
+/** Reads and verifies the key partitions, in order. */
 export function readFences(db: Connection): BodyOpened["fences"] {
   const format = formatOf(db);
   const rows = db

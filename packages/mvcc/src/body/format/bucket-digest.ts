@@ -1,5 +1,6 @@
-// A page whose last write was lost holds rows with valid checksums. The sum of those checksums is therefore committed
-// in `meta`, with the applied index. An older release advances only the index, which makes the sum void.
+// Row checksums cannot detect a lost write, because the page then holds older rows with valid checksums. The sum of the
+// side tables' checksums is therefore committed in `meta`, together with the applied index. An older release advances
+// the applied index without the sum, which invalidates the sum.
 import type { Connection } from "./schema.js";
 
 export const digestNames = { sum: "bucket_digest", index: "bucket_digest_index" } as const;
@@ -10,7 +11,7 @@ export const digestNames = { sum: "bucket_digest", index: "bucket_digest_index" 
  */
 const digested = ["alarm", "auth", "authRoles", "authUsers", "lease", "members", "members_removed"];
 
-/** @param checksum negative for a row that goes. */
+/** @param checksum negative for a row that is removed. */
 export function addToDigest(digest: number, bucket: string, checksum: number): number {
   return digested.includes(bucket) ? (digest + checksum) >>> 0 : digest;
 }

@@ -1,26 +1,28 @@
+// CRC-32C arithmetic. A CRC is linear, so checksums can be combined and reversed without reading the data again.
+// That lets many concatenated records be verified in one pass, and lets HashKV reuse stored checksums.
 import { crc32c } from "@node-rs/crc32";
 
 /** CRC-32C, with its bits reversed. */
 const polynomial = 0x82f63b78;
 
-/** The register that four more zero bytes turn into the initial one. */
+/** The CRC register value that four zero bytes turn into the initial value. */
 const beforeInitial = rewind(-1, 32);
 
-/** The register as it was so many zero bits earlier. */
+/** Runs the CRC register backwards over this many zero bits. */
 function rewind(later: number, bits: number): number {
   let register = later | 0;
   for (let bit = 0; bit < bits; bit++) register = register < 0 ? ((register ^ polynomial) << 1) | 1 : register << 1;
   return register;
 }
 
-/** The CRC-32C of some bytes, from the `closingChecksum` of those bytes and one more. */
+/** Recovers the CRC-32C of some bytes from the `closingChecksum` of those bytes followed by `lastByte`. */
 export function crcBefore(lastByte: number, checksum: number): number {
   return ~(rewind(checksum ^ beforeInitial, 8) ^ lastByte) >>> 0;
 }
 
 /**
- * The four bytes, little endian, after which the CRC-32C of `bytes` is 0. That is also its initial
- * value, so any number of such pieces, joined, are verified with one computation.
+ * The four bytes, little endian, that make the CRC-32C of `bytes` 0 when they are appended. 0 is also the CRC of no
+ * bytes, so a concatenation of any number of such records is verified with one computation.
  */
 export function closingChecksum(bytes: Uint8Array): number {
   return (~crc32c(bytes) ^ beforeInitial) >>> 0;
@@ -50,7 +52,9 @@ const shortPowers = new Int32Array(16_384);
 const bytePowers = [0x0080_0000];
 while (bytePowers.length < 32) bytePowers.push(multiply(bytePowers.at(-1) as number, bytePowers.at(-1) as number));
 
-/** The CRC-32C of two pieces together, from that of each and the length of the second, which is below 4 GiB. */
+/**
+ * The CRC-32C of a concatenation, from the CRCs of both parts and the length of the second, which must be below 4 GiB.
+ */
 export function combineCrc(first: number, second: number, secondBytes: number): number {
   const short = secondBytes % shortPowers.length;
   shortPowers[short] ||= shift(1 << 31, short);

@@ -1,26 +1,34 @@
-/** A fence keeps this many keys when it is cut. */
+/** The number of keys that a partition gets in a split. */
 export const fenceKeys = 256;
-/** More, and it is cut. */
+/** A partition with more keys is split. */
 export const fenceKeysMax = 512;
-/** Fewer, and it joins its neighbour. */
+/** A partition with fewer keys is merged into the previous one, if they fit together. */
 export const fenceKeysMin = 64;
 
-/** Replaces `remove` fences from `at` on. */
+/** Replaces `remove` partitions from index `at` on. */
 export type FenceSplice = Readonly<{
   at: number;
   remove: number;
   insert: readonly Readonly<{ key: string; count: number }>[];
 }>;
 
-/** How a flush changed the fences: counts by place (`[place, count, place, count, ...]`) first, then the splices in order. */
+/**
+ * How a flush changed the partitions. Apply `counts` first, as `[index, count, index, count, ...]`, and then the
+ * splices in order.
+ */
 export type FenceEdits = Readonly<{
   counts: Float64Array;
   splices: readonly FenceSplice[];
-  /** Places of all fences that were written into, before the splices. */
+  /** The indexes, before the splices, of all partitions that the flush wrote into. */
   touched: Float64Array;
 }>;
 
-/** All keys cut into stretches with known counts. The first begins at the empty key. Keys are latin1 strings. */
+/**
+ * Divides the key space into consecutive partitions of a few hundred keys, each with its start key and key count. Every
+ * range response includes a count, for which SQLite would have to scan the whole range. With partitions, a count is a
+ * sum plus two short scans. They are also the unit of the block cache. The first one starts at the empty key. Keys are
+ * latin1 strings.
+ */
 export class Fences {
   readonly #keys: string[];
   readonly #counts: number[];
@@ -48,7 +56,7 @@ export class Fences {
     return this.#counts[place] as number;
   }
 
-  /** The fence a key lies in, looked for from `from` on. */
+  /** The index of the partition that contains a key. The search starts at index `from`. */
   find(key: string, from = 0): number {
     let low = from;
     let high = this.#keys.length - 1;
@@ -60,7 +68,7 @@ export class Fences {
     return low;
   }
 
-  /** Keys in the fences of [from, to). */
+  /** The number of keys in the partitions [from, to). */
   sum(from: number, to: number): number {
     if (this.#sums === undefined) {
       const sums = new Float64Array(this.#counts.length + 1);

@@ -11,7 +11,7 @@ import { decompress, resetContexts } from "./zstd.js";
 const keyTag = 0x0a;
 const valueTag = 0x2a;
 
-/** Verified records that lie one after the other. Each ends at its `ends`, where its trailer begins. */
+/** The offsets of concatenated, verified records. Each of `ends` is where a record's trailer begins. */
 export type JoinedRecords = Readonly<{ starts: readonly number[]; ends: readonly number[] }>;
 
 /** `lengthsOnly`: compressed values come as zeros of their original length. */
@@ -37,7 +37,10 @@ export class RecordDecoder {
     return end;
   }
 
-  /** The original of one record. It may be a view of `stored`. */
+  /**
+   * Verifies a stored record, and returns it uncompressed and without its trailer. The result may be a view of
+   * `stored`.
+   */
   decode(stored: Uint8Array, options: DecodeOptions = {}): Uint8Array {
     const end = this.verify(stored);
     if (!isCompressedAt(stored, end)) return end === stored.length ? stored : stored.subarray(0, end);
@@ -46,7 +49,7 @@ export class RecordDecoder {
     return record;
   }
 
-  /** The original of a compressed record that has been verified, and lies in `bytes` with its trailer at `end`. */
+  /** Decompresses a verified record that lies in `bytes` from `start`, with its trailer at `end`. */
   decompress(bytes: Uint8Array, start: number, end: number, slab: ByteSlab): Uint8Array {
     const record = slab.take(originalAt(bytes, end).bytes);
     this.#inflate(bytes.subarray(start), end - start, record, {});
@@ -59,7 +62,7 @@ export class RecordDecoder {
     else record.set(stored.subarray(0, end));
   }
 
-  /** Verifies records that SQL has joined. Stand-ins may be among them. */
+  /** Verifies and delimits records that SQL has concatenated. They may include placeholders for large records. */
   split(joined: Uint8Array): JoinedRecords {
     const isVerified = !this.acceptsUnchecked && crc32c(joined) === 0;
     const starts: number[] = [];
@@ -82,7 +85,7 @@ export class RecordDecoder {
     return { starts, ends };
   }
 
-  /** The originals of records that SQL has joined. `joined` is overwritten. */
+  /** Decodes records that SQL has concatenated. `joined` is overwritten. */
   decodeAll(joined: Uint8Array | null, options: DecodeOptions = {}): Block {
     if (joined === null) return new Block(new Uint8Array(0));
     const { starts, ends } = this.split(joined);
@@ -120,7 +123,7 @@ export class RecordDecoder {
     const { valueStart, valueEnd } = parseRecord(stored, 0, end);
     const lengthAt = valueStart - varintLength(valueEnd - valueStart);
     const tailAt = record.length - (end - valueEnd);
-    // The value and its length share what lies between.
+    // The space in between holds the value and its varint length, so solve for the value's length.
     let valueBytes = tailAt - lengthAt - 1;
     while (valueBytes + varintLength(valueBytes) > tailAt - lengthAt) valueBytes--;
     record.set(stored.subarray(0, lengthAt));
@@ -131,7 +134,7 @@ export class RecordDecoder {
       decompress(stored.subarray(valueStart, valueEnd), record.subarray(valueAt, tailAt));
       if (crc32c(record) === originalAt(stored, end).crc) return;
     } catch {
-      // Node's public zstd functions throw, where its internals leave a wrong result.
+      // On bad input Node's public zstd functions throw, whereas its internals return a wrong result.
     }
     resetContexts();
     throw undecodable(this.#path, keyOf(stored));
@@ -174,7 +177,10 @@ function trailerBytesAt(bytes: Uint8Array, end: number): number {
   return bytes[end] === trailer.compressedTag ? trailer.compressedBytes : 0;
 }
 
-/** Where the fields of the mvccpb.KeyValue at `start` end; -1 when the bytes are none. They need not be verified. */
+/**
+ * The offset at which the fields of the mvccpb.KeyValue at `start` end, or -1 if it is malformed. The bytes may be
+ * unverified.
+ */
 function fieldsEnd(bytes: Uint8Array, start: number): number {
   const { length } = bytes;
   if (bytes[start] !== keyTag) return -1;

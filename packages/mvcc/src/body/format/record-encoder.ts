@@ -10,7 +10,7 @@ import { compress, compressedBytesMax } from "./zstd.js";
 //   plain:       0x7d checksum
 //   compressed:  0x71 length crc 0x6d checksum
 //
-// Each number has four bytes, little endian. `checksum` closes everything before it (see `closingChecksum`).
+// Each number has four bytes, little endian. `checksum` covers everything before it (see `closingChecksum`).
 // A compressed record has a zstd frame as its value; `length` and `crc` are those of the original record.
 export const trailer = {
   plainTag: 0x7d,
@@ -66,7 +66,10 @@ export class RecordEncoder {
     if (isCompressed) this.#savings = addSavings(this.#savings, record.length, this.end - start);
   }
 
-  /** No record is needed any more. Memory that a large one took is freed. @returns the savings since the last call. */
+  /**
+   * Discards all encoded records, and frees a buffer that a large one has grown. @returns the savings since the last
+   * call.
+   */
   finish(): Savings {
     if (this.bytes.length > keptBytes) this.bytes = Buffer.allocUnsafeSlow(keptBytes);
     this.end = 0;

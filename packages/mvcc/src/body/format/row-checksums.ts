@@ -5,7 +5,7 @@ import type { DataFormat } from "../../mvcc.js";
 
 const prime = 0x7fff_ffff;
 const two32 = 0x1_0000_0000;
-/** The checksum of a row of `latest` leaves the same remainder as its `seq`, so that SQL can verify a join. */
+/** The checksum of a row of `latest` is congruent to its row ID modulo this number, so that SQL can verify a join. */
 const seqModulus = 251;
 const leaseHalves = new DataView(new ArrayBuffer(8));
 
@@ -27,7 +27,10 @@ export function historyChecksum(seq: number, row: HistoryNumbers, size: number):
   return (sum + 61 * size) % prime;
 }
 
-/** SQL for the columns that only format 2 has, in a row of `history` that is called `h`, and of `latest` called `l`. */
+/**
+ * Format-dependent SQL expressions over a row of `history` with the alias `h`, and a row of `latest` with the alias
+ * `l`.
+ */
 export type RowSql = Readonly<{
   /** True unless the numbers of `h` fail their checksum. */
   isSound: string;
@@ -55,7 +58,7 @@ export function rowSqlOf(format: DataFormat): RowSql {
   };
 }
 
-/** For the key that lies in `bytes` from `start` to `end`. */
+/** The checksum of a row of `latest` whose key lies in `bytes` from `start` to `end`. */
 export function latestChecksum(bytes: Uint8Array, start: number, end: number, row: LatestNumbers): number {
   let hash = 0x811c9dc5;
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
@@ -84,7 +87,7 @@ export function bucketChecksum(name: string, key: Uint8Array, value: Uint8Array)
   return crc32c(value, crc32c(key, crc32c(name, key.length)));
 }
 
-/** Over all other rows of `meta`. */
+/** The checksum over all other rows of `meta`. */
 export function metaChecksum(rows: ReadonlyMap<string, number>): number {
   return crc32c(
     [...rows]
@@ -94,7 +97,7 @@ export function metaChecksum(rows: ReadonlyMap<string, number>): number {
   );
 }
 
-/** A lease ID that SQL has cast to text. One that is no integer fails its checksum. */
+/** Parses a lease ID that SQL has cast to text. A non-integer yields 0, which then fails the row's checksum. */
 export function leaseFromText(text: string | null): bigint | undefined {
   if (text === null || text === "") return undefined;
   return /^-?\d+$/.test(text) ? BigInt(text) : 0n;

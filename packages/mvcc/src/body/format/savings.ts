@@ -1,7 +1,10 @@
-/** What compression saves on some records: by how many bytes they are shorter than their originals. */
+/** The bytes that compression saves on a set of records. */
 export type Savings = Readonly<{
   savedBytes: number;
-  /** The part of that which comes from records that shrink by more than `extremeRatio`, such as runs of zeros. */
+  /**
+   * The part of `savedBytes` from records that shrink by more than `extremeRatio`, such as runs of zeros. It counts
+   * towards the quota.
+   */
   extremeBytes: number;
 }>;
 

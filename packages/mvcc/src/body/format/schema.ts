@@ -11,23 +11,30 @@ export type Connection = Database.Database;
 
 /** "QUOR": marks a file as ours. */
 const applicationId = 0x51554f52;
-/** What is kept of SQLite's log file when it begins anew: it may have grown while a backup read an older state. */
+/**
+ * The size to which SQLite truncates its log when it restarts it. The log may have grown while a backup read an older
+ * snapshot.
+ */
 const walBytesKept = 128 * 1024 * 1024;
 
-/** Raised when an older program could not read the file any more. */
+/** Incremented for a change after which an older release cannot read the file. */
 const formatVersion = 2;
 
 /**
- * Latest state and history apart. `latest` points into `history`, which holds every record once, in the order of the changes:
- * a put writes its value at the end of one table and a few bytes at a random place of a small one.
+ * The tables of the backend. They separate the latest state from the history, so that a put appends its value to one
+ * table and changes only a few bytes at a random position in a small one.
  *
- * - `history`: one row a change. `previous` is the row it supersedes (the same key's, absent after a creation or a deletion), so
- *   compaction to R walks the rows of (last, R] and removes what they supersede. `kind`: 0 put, 1 deletion, 2 put that has a row
- *   in `versions`.
- * - `versions`: signposts for reads at old revisions: all deletions, and every eighth version of a key. Such a read finds the first
- *   signpost after its revision, or the latest row, and follows `previous` at most eight times.
- * - `leased`: the keys that hang on a lease, by lease, so that a start finds them without reading the others.
- * - `fences`: stretches of a few hundred keys with their counts, so that nothing counts by walking.
+ * - `history` holds every record once, with one row per change, in revision order. `seq` is the row ID, and `main` and
+ * `sub` are etcd's revision. `previous` is the row of the same key that this one supersedes, and is NULL if the key did
+ * not exist. A compaction to R therefore scans the rows in (last, R] and removes the rows that they supersede. `kind`
+ * is 0 for a put, 1 for a deletion, and 2 for a put with a row in `versions`.
+ * - `latest` maps each live key to its row in `history` and its metadata.
+ * - `versions` is a sparse index for reads at old revisions: it has all deletions, and every eighth version of a key.
+ * Such a read finds the first entry after its revision, or else the latest row, and follows `previous` at most eight
+ * times.
+ * - `leased` indexes keys by lease, so that startup finds them without reading the other keys.
+ * - The key partitions, with their counts, are in the table "fences". They spare a count from scanning its range.
+ * - `bucket` holds the side tables, and `meta` the store's counters.
  *
  * Format 2 adds a `checksum` to rows (`row-checksums.ts`) and a trailer to records, whose large values it compresses
  * (`record-encoder.ts`). `size` is the original length of such a record.
@@ -62,8 +69,8 @@ export const rowKind = { put: 0, deletion: 1, signpost: 2 } as const;
 export const isBlankSql = "iif(octet_length(record) > 7, 0, substr(record, 2, 1) = x'00')";
 
 /**
- * SQL for a limit that is given with each run. A plain `?` there has SQLite plan the statement anew for each run, which takes ten times as
- * long as a short run itself.
+ * SQL for a limit that is bound as a parameter. With a plain `?`, SQLite would plan the statement again for each
+ * execution, which takes ten times as long as a short query itself.
  */
 export const givenLimit = "LIMIT ? + 0";
 
@@ -79,7 +86,7 @@ export type WriterSettings = Readonly<{
   /** @see `MvccOptions` */
   compactionHashBytes?: number | undefined;
   compactionVerifyBytes?: number | undefined;
-  /** Of a new file. The newest by default. */
+  /** The format of a new file. The newest by default. */
   format?: DataFormat | undefined;
 }>;
 
@@ -109,8 +116,9 @@ export function openForWriting(settings: WriterSettings): Connection {
 }
 
 /**
- * Makes a database that nobody reads before it is whole: it has no journal on disk, and nothing is synced. The file has to be thrown away when
- * something fails. @throws MvccError "mvcc/cannot-open" when there is one already.
+ * Creates a database that is not read until it is complete. It has no journal on disk and is not synced, so it must be
+ * discarded after a failure.
+ * @throws MvccError "mvcc/cannot-open" if the file exists.
  */
 export function openForBuilding(settings: WriterSettings): Connection {
   return withOpenFaults(settings.path, () => {
@@ -146,7 +154,7 @@ export function openForReading(settings: { path: string; cacheBytes: number }): 
 }
 
 /**
- * Opens a whole file that is nobody's at the moment, for a look. Nothing beside it counts.
+ * Opens a complete database file that is not in use, checks its header, length and tables, and passes it to `look`.
  * @throws MvccError as `openForWriting`, and when the file is empty.
  */
 export function openWhole<T>(path: string, look: (db: Connection) => T): T {
@@ -177,7 +185,7 @@ function createTables(db: Connection, format: DataFormat = formatVersion): void 
   db.exec("COMMIT");
 }
 
-/** True when the file is empty and ours to fill. */
+/** Checks that the file is a Quorate database of a supported format, or empty. @returns true if it is empty. */
 function checkOwner(db: Connection, path: string): boolean {
   const owner = db.pragma("application_id", { simple: true });
   const format = db.pragma("user_version", { simple: true }) as number;
@@ -205,7 +213,7 @@ export function checkSchema(db: Connection): void {
   }
 }
 
-/** A file cut short opens without complaint and fails much later. Say so now. */
+/** SQLite opens a truncated file without an error and fails much later, so check the length now. */
 function checkLength(db: Connection, path: string): void {
   if (fileBytes(`${realPathOf(path)}-wal`) > 0) return;
   const pages = db.pragma("page_count", { simple: true }) as number;
@@ -233,7 +241,7 @@ export function closeOnError<T>(opened: { close(): unknown }, setUp: () => T): T
   }
 }
 
-/** Names the path and the case of whatever SQLite and the file system answer to an attempt to open. */
+/** Converts the errors of SQLite and the file system during `open` into an `MvccError` with the path. */
 export function withOpenFaults<T>(path: string, open: () => T): T {
   try {
     return open();
@@ -253,7 +261,7 @@ function openFault(path: string, error: unknown): MvccFault {
   return { code: "mvcc/cannot-open", path, reason };
 }
 
-/** True for SQLite's errors that mean a damaged file. */
+/** True for the SQLite errors that indicate a corrupt file. */
 export function isCorruption(error: unknown): boolean {
   const code = (error as { code?: unknown }).code;
   // Outside a statement, SQLite reports an unreadable sector as SQLITE_IOERR_CORRUPTFS.

@@ -1,8 +1,8 @@
 import type { Connection } from "./schema.js";
 
-// Slack is the number of pages that a rewrite would save beyond the free ones, because pages are partly
-// empty. It describes one file and not the data, so it has a table of its own, which copies leave out
-// and earlier releases ignore.
+// Stores the file's unused space ("slack"): the number of pages that a rewrite would save in addition to the free ones,
+// because pages are partly empty. It describes one file rather than the data, so it has its own table, which copies
+// omit and earlier releases ignore.
 
 export function hasSlack(db: Connection): boolean {
   return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'slack'").get() !== undefined;

@@ -14,7 +14,7 @@ type StreamInternals = Readonly<{
 
 let codecs: Readonly<{ compress: Codec; decompress: Codec }> | undefined;
 
-/** The room that `compress` needs for so many bytes, whatever they are. */
+/** The buffer size that `compress` needs for any input of this length. */
 export function compressedBytesMax(bytes: number): number {
   return bytes + (bytes >>> 7) + 1024;
 }

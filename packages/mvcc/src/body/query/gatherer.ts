@@ -10,8 +10,9 @@ import { openForReading } from "../format/schema.js";
 const cacheBytes = 1024 * 1024;
 
 /**
- * Reads the blocks of whole fences from the last committed state. Its connection keeps that state as long as it is open, so it is
- * closed before anything is written. It is not the writer's, whose memory keeps what writing needs.
+ * Builds the cache blocks of whole key partitions in the store thread. Its connection holds a snapshot while it is
+ * open, so it is closed before any write. The writer's connection is not used, because that would evict the pages which
+ * writes need.
  */
 export class Gatherer {
   readonly #reader: BodyReader;
@@ -20,7 +21,7 @@ export class Gatherer {
     this.#reader = new BodyReader(openForReading({ path, cacheBytes }));
   }
 
-  /** @returns undefined for a fence with records that are too large for a block, or corrupt. */
+  /** @returns a block for each span, or undefined if its records are too large for a block, or corrupt. */
   gather(spans: readonly TextSpan[]): (GatheredBlock | undefined)[] {
     return spans.map((span) => {
       try {
@@ -38,7 +39,7 @@ export class Gatherer {
   }
 }
 
-/** Memory that can go to another thread. */
+/** Copies a block into a buffer that can be transferred to another thread. */
 function ownPartsOf(block: Block): GatheredBlock {
   const { bytes, starts } = block.parts;
   const own = new Uint8Array(Buffer.allocUnsafeSlow(bytes.length).buffer as ArrayBuffer);

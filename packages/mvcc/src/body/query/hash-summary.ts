@@ -1,7 +1,10 @@
 import { combineCrc } from "../format/crc.js";
 import { SeqSet } from "../write/seq-set.js";
 
-/** A piece is read again as a whole when it loses a row. Up to this length that costs about the page which the removal reads anyway. */
+/**
+ * A chunk is read again completely when it loses a row. Up to this length, that costs about the one page which the
+ * removal reads anyway.
+ */
 const pieceBytesMin = 4096;
 const pieceBytesMax = 2 ** 30;
 const numbersPerPiece = 4;
@@ -9,7 +12,9 @@ const bytesPerPiece = 4 * numbersPerPiece;
 const piecesPerSegment = 1024;
 const two32 = 0x1_0000_0000;
 
-/** Neighboring rows of the history, from the end of the previous piece to just before `endSeq`, as the hash has taken them in. */
+/**
+ * The CRC and hashed length of consecutive history rows, from the end of the previous chunk to just before `endSeq`.
+ */
 export type Piece = {
   endSeq: number;
   crc: number;
@@ -21,23 +26,24 @@ export type Piece = {
 };
 
 export type SummaryBounds = Readonly<{
-  /** Memory for the pieces. The larger the store, the longer each piece becomes. */
+  /** Memory for the chunks. The larger the store, the longer each chunk becomes. */
   bytesMax: number;
   /** Each hash reads this much of the unchanged rows nevertheless, in rotation, which verifies them. */
   verifyBytes: number;
 }>;
 
 /**
- * What the hash of one compaction leaves for that of the next: a queue of the CRCs of its pieces. They add up to the CRC of the
- * whole, so the next hash reads only new rows, and pieces that have lost a row. It takes the old pieces from the front of the queue
- * and appends its own.
+ * Makes the hash of a compaction incremental, which would otherwise read the whole history. The summary is a queue with
+ * the CRC of each chunk of rows from the previous hash. These combine into the CRC of the whole, so the next hash reads
+ * only new rows and the chunks that have lost a row. It takes the old chunks from the front of the queue and appends
+ * its own.
  *
- * Pieces name rows by their places, which a defragmentation keeps. The summary lives in memory only.
+ * Chunks refer to row IDs, which a defragmentation preserves. The summary exists only in memory.
  */
 export class HashSummary {
-  /** The revision of the last hash. It has marked the pieces that its own compaction changes. */
+  /** The revision of the last hash, which has marked the chunks that its own compaction changes. */
   #revision = 0;
-  /** What later compactions have removed without a hash. */
+  /** The rows that later compactions have removed without computing a hash. */
   #removed = new SeqSet();
   readonly #bounds: SummaryBounds;
   readonly #segments: Uint32Array[] = [];
@@ -49,7 +55,9 @@ export class HashSummary {
   #oldCount = 0;
   #pieceBytes = pieceBytesMin;
   readonly #open: Piece = { endSeq: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
-  /** The rotation has an end, so that it does not chase a growing history. */
+  /**
+   * The progress of the rotating verification. Each round has a fixed end, so that it does not chase a growing history.
+   */
   readonly #rotation = { fromSeq: 0, endSeq: 0, bytesLeft: 0 };
 
   constructor(bounds: SummaryBounds) {
@@ -68,15 +76,15 @@ export class HashSummary {
 
   /**
    * Begins the next hash.
-   * @param storeBytes at least what it takes in.
-   * @returns the rows that were removed since the last one, and that its pieces are not marked for.
+   * @param storeBytes an upper bound on the bytes to hash.
+   * @returns the rows that were removed since the last hash without their chunks being marked.
    */
   begin(revision: number, storeBytes: number): SeqSet {
     const [removed, rotation] = [this.#removed, this.#rotation];
     this.#removed = new SeqSet();
     this.#revision = revision;
     this.#oldCount = this.#count;
-    // Any two neighbors are longer than this together, which bounds their number.
+    // Any two adjacent chunks together exceed this size, which bounds their number.
     const pieceBytes = (2 * storeBytes * bytesPerPiece) / Math.max(this.#bounds.bytesMax, 1);
     this.#pieceBytes = Math.min(Math.max(pieceBytes, pieceBytesMin), pieceBytesMax);
     const lastEndSeq = this.#open.endSeq;
@@ -86,7 +94,7 @@ export class HashSummary {
     return removed;
   }
 
-  /** Takes the next piece of the previous hash. One whose turn it is to be verified comes as outdated. */
+  /** Takes the next chunk of the previous hash. A chunk that is due for verification is marked as outdated. */
   takeOld(): Piece | undefined {
     if (this.#oldCount === 0) return undefined;
     this.#oldCount--;
@@ -94,19 +102,19 @@ export class HashSummary {
     const rotation = this.#rotation;
     if (piece.endSeq > rotation.fromSeq && rotation.fromSeq < rotation.endSeq && rotation.bytesLeft > 0) {
       rotation.fromSeq = piece.endSeq;
-      // An outdated piece is read in any case, and may have lost most of its length.
+      // An outdated chunk is read anyway, and may have lost most of its length, so it does not count.
       if (!piece.isOutdated) rotation.bytesLeft -= piece.bytes;
       piece.isOutdated = true;
     }
     return piece;
   }
 
-  /** Whether so many bytes still fit into one piece. */
+  /** Whether this many bytes fit into one chunk. */
   fits(bytes: number): boolean {
     return bytes <= this.#pieceBytes;
   }
 
-  /** Appends a piece. Short neighbors become one. */
+  /** Appends a chunk, and merges it with the previous one if both are short. */
   add(piece: Readonly<Piece>): void {
     const open = this.#open;
     if (!this.fits(open.bytes + piece.bytes)) this.#close();
@@ -117,7 +125,7 @@ export class HashSummary {
     open.isOutdated ||= piece.isOutdated;
   }
 
-  /** Ends a hash that has taken all old pieces. */
+  /** Ends a hash that has taken all old chunks. */
   end(): void {
     this.#close();
   }

@@ -13,17 +13,17 @@ import { SeqSet } from "../write/seq-set.js";
 const keyBucket = Buffer.from("key");
 const underscore = 0x5f;
 const deletionMark = 0x74;
-/** Short records are gathered and hashed together, in pieces of this size. */
+/** Short records are copied into a buffer of this size and hashed together. */
 const inputBytes = 65_536;
 const gatheredBytesMax = 1024;
 const revisionBytes = 17;
 /** A scan reads about 1 MiB at a time. With one such read in each job, the thread would mostly wait for the next job. */
 const bytesPerAdvanceMax = 4 * 1024 * 1024;
-/** To take a piece from the summary costs a fraction of what reading a row does. */
+/** Taking a chunk from the summary costs a fraction of reading a row. */
 const piecesPerRow = 8;
 /** To begin a read costs as much as this many rows. */
 const rowsPerScan = 8;
-/** Without a summary, pieces end only so that their length has 32 bits. */
+/** Without a summary, a chunk is limited only so that its length fits into 32 bits. */
 const pieceBytesMax = 2 ** 30;
 const supersedersSql = "SELECT previous FROM history WHERE seq >= ? AND seq < ? AND previous <= ?";
 
@@ -33,14 +33,14 @@ export function emptyHash(): number {
 }
 
 /**
- * One HashKV computation, in slices. Rows that come meanwhile are later than its revision; physical compaction must not go beyond
- * `request.compacted` until it is over.
+ * One HashKV computation, in slices, with the same result as in etcd 3.7.1. Rows that are added meanwhile are later
+ * than its revision. Physical compaction must not go beyond `request.compacted` until it has finished.
  *
- * etcd skips records at or below the compaction revision that are not live at the hashed one. Here a row is live when no row up to
- * that revision supersedes it, which the first pass finds out from the `previous` of the rows since the last finished compaction.
+ * etcd skips the records at or below the compaction revision that are not live at the hashed one; it calls the live
+ * ones the keep set. Here a row is live if no row up to that revision supersedes it. A first pass determines that from
+ * the `previous` column of the rows since the last finished compaction.
  *
- * With the summary of the previous compaction, only the pieces that have lost a row since then are read, and the newer rows.
- * @see storage.md sections 1.1 to 1.4 (etcd 3.7.1).
+ * With the `HashSummary` of the previous compaction, only newer rows and the chunks that have lost a row are read.
  */
 export class Hasher {
   /** Complete once the hash is known. Absent if none was given, or if this hash can neither use nor continue it. */
@@ -49,24 +49,24 @@ export class Hasher {
   #scan: HistoryScan;
   #superseders: Statement;
   readonly #superseded: SeqSet;
-  /** The last place of the rows at or below the compaction revision; 0: all rows count. */
+  /** The last row ID at or below the compaction revision. 0 means that all rows are hashed. */
   readonly #compactedSeq: number;
   readonly #endSeq: number;
   readonly #keepSeq: number;
   #markSeq: number;
   #hashSeq = 1;
-  /** Rows are read up to just before this place. `#unchanged` follows them. */
+  /** Rows are read up to just before this row ID. `#unchanged` follows them. */
   #readEndSeq = 1;
   #unchanged: Piece | undefined;
-  /** The superseded rows in order. `next` is the first that lies behind the pieces taken so far. */
+  /** An iterator over the superseded rows. `next` is the first one after the chunks taken so far. */
   #lost: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
   #hash = emptyHash();
-  /** The rows that follow those in `#hash`. Its CRC lacks what is still in `#input`. */
+  /** The chunk being hashed, which follows the rows in `#hash`. Its CRC does not include `#input` yet. */
   readonly #piece: Piece = { endSeq: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
   readonly #input = Buffer.allocUnsafeSlow(inputBytes);
   #inputEnd = 0;
 
-  /** @param earlier is for the hash of a compaction. Its summary is used up, also if the hash is never finished. */
+  /** @param earlier the previous compaction's summary. It is consumed even if this hash never finishes. */
   constructor(
     db: Connection,
     request: HashRequest,
@@ -90,7 +90,7 @@ export class Hasher {
     this.#markSeq = marksNothing ? this.#endSeq : finished === undefined ? 1 : seqOf(finished + 1);
   }
 
-  /** Goes on in another file with the same rows. */
+  /** Continues in another file with the same rows. */
   reconnect(db: Connection): void {
     this.#scan = new HistoryScan(db);
     this.#superseders = db.prepare(supersedersSql).pluck();
@@ -123,7 +123,10 @@ export class Hasher {
     return undefined;
   }
 
-  /** Extends the rows to read by the next piece of the summary, unless that is unchanged. @returns false after the last. */
+  /**
+   * Takes the summary's next chunk, and adds its rows to those to read unless it is unchanged. @returns false after the
+   * last.
+   */
   #takeOldPiece(): boolean {
     const piece = this.summary?.takeOld();
     if (piece === undefined) {
@@ -132,13 +135,13 @@ export class Hasher {
     }
     if (!this.#hasLostRowBefore(piece.endSeq) && !piece.isOutdated) this.#unchanged = piece;
     else if (piece.isOneRow && this.#superseded.has(piece.endSeq - 1) && this.#hashSeq === this.#readEndSeq) {
-      // Nothing is left of it. A read that is due anyway would cost more if it ended here.
+      // The chunk's only row is gone. It is skipped only if no read is pending, because splitting a read costs more.
       this.#hashSeq = this.#readEndSeq = Math.min(piece.endSeq, this.#endSeq);
     } else this.#readEndSeq = Math.min(piece.endSeq, this.#endSeq);
     return true;
   }
 
-  /** Whether a row between the previous call's place and this one is superseded. */
+  /** Whether a row between the previous call's `endSeq` and this one is superseded. */
   #hasLostRowBefore(endSeq: number): boolean {
     if (this.#lost === undefined) {
       const rest = this.#superseded.ascending();
@@ -168,7 +171,7 @@ export class Hasher {
   /** A long record is neither decompressed nor read again: its trailer gives the CRC of the original. */
   #hashRow({ seq, main, sub, kind, bytes, start, end }: ScannedRow): void {
     const [input, piece] = [this.#input, this.#piece];
-    const isBlank = end - start === blankRecord.length; // its place counts, and it has no bytes
+    const isBlank = end - start === blankRecord.length; // Only the revision of a blank record is hashed.
     const original = !isBlank && isCompressedAt(bytes, end) ? originalAt(bytes, end) : undefined;
     const rowBytes =
       revisionBytes + Number(kind === rowKind.deletion) + (isBlank ? 0 : (original?.bytes ?? end - start));

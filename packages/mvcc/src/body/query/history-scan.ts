@@ -7,7 +7,7 @@ import type { RecordDecoder } from "../format/record-decoder.js";
 import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, givenLimit } from "../format/schema.js";
 
-/** Bytes that one slice reads, about: a few milliseconds. */
+/** The approximate bytes in one slice, which take a few milliseconds to read. */
 const sliceBytesMax = 1024 * 1024;
 
 /** A verified row of the history. Its record lies in `bytes` as it is stored, with its trailer from `end` on. */
@@ -28,10 +28,10 @@ export class HistoryScan {
   readonly #rows: Statement;
   readonly #record: Statement;
   readonly #bytes: Statement;
-  /** Bytes of an average record of the slice before. */
+  /** The average record size in the previous slice. */
   #averageBytes = 1024;
 
-  /** @param origin the database that the rows were copied from, which is to blame for corrupt ones. */
+  /** @param origin the database that the rows were copied from, which errors about corrupt rows name. */
   constructor(db: Connection, origin: Connection = db) {
     this.#path = origin.name;
     this.decoder = decoderOf(origin);

@@ -19,7 +19,10 @@ type EdgeQueries = Readonly<{ before: Query; from: Query }>;
 /** A record begins with a tag and the length of its key, which take at most this many bytes. */
 const keyHeaderBytesMax = 6;
 
-/** SQL for signposts with the beginning of their records, and whether a compaction has reached them. */
+/**
+ * SQL for the entries of the sparse version index, with the start of their records and whether a compaction has reached
+ * them.
+ */
 export const selectSignposts = `SELECT key, main, seq,
   (SELECT iif(h.main = v.main, substr(h.record, 1, length(v.key) + ${keyHeaderBytesMax}), 0) FROM history h WHERE h.seq = v.seq),
   main < (SELECT value FROM meta WHERE name = '${stateNames.compactedPlusOne}') FROM versions v`;

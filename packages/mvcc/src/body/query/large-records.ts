@@ -1,21 +1,24 @@
 import type { RowSql } from "../format/row-checksums.js";
 
 /**
- * SQLite hands many records over as one value, joined: that costs a fifth of a buffer for each. One value can hold a gigabyte at most, and all
- * of it is in memory at once, so what is joined has to be bounded in bytes and not in rows alone. Records larger than this stay out of the
- * join. A stand-in marks their place, and they are read one at a time when it is their turn.
+ * Queries return many records concatenated into one value, which costs a fifth as much as a buffer for each. That value
+ * is limited to a gigabyte and is in memory at once, so it must be bounded in bytes and not only in rows. Records above
+ * this size are therefore replaced by a placeholder with their row ID, and read one at a time when they are needed.
  */
 export const joinedRecordBytesMax = 16_384;
 
 const digits = 16;
-/** How a stand-in begins: a record with an empty key, which no stored record has that is longer than that, and a value of sixteen digits. */
+/**
+ * A placeholder is a record with an empty key and a value of sixteen digits. No stored record has both an empty key and
+ * a value.
+ */
 const standInHead = "0a002a10";
 
 export const standInBytes = standInHead.length / 2 + digits;
 
 /**
- * SQL for the record of the row `h` of table `history` that is about to be joined: itself, or its stand-in if it is large as
- * stored or in its original `size`. A row for which `isRight` does not hold gives a zero byte, which `RecordDecoder` refuses.
+ * SQL for the record of the `history` row `h` in a concatenation: the record, or a placeholder if its stored or
+ * original `size` is large. A row that fails the condition `isRight` yields a zero byte, which `RecordDecoder` rejects.
  */
 export function joinedRecord({ size }: Pick<RowSql, "size">, isRight: string): string {
   return `CASE WHEN (${isRight}) IS NOT 1 THEN x'00'
@@ -30,17 +33,17 @@ export function joinedRecord({ size }: Pick<RowSql, "size">, isRight: string): s
 export const scannedLength =
   "iif(octet_length(record) BETWEEN 4000 AND 65536, length(CAST(record AS BLOB)), octet_length(record))";
 
-/** SQL that joins what `joinedRecord` has named `name`. The casts change no byte. */
+/** SQL that concatenates the `joinedRecord` expression `name` over all rows. The casts change no byte. */
 export function join(name: string): string {
   return `CAST(group_concat(CAST(${name} AS TEXT), '') AS BLOB)`;
 }
 
-/** True when a record out of a join only stands for a larger one. */
+/** True if a record from a concatenation is a placeholder for a large one. */
 export function isStandIn(record: Uint8Array): boolean {
   return record[1] === 0 && record.length > 2;
 }
 
-/** The place in the history of the record that a stand-in stands for. */
+/** The row ID of the record that a placeholder represents. */
 export function seqOfStandIn(record: Uint8Array): number {
   let seq = 0;
   for (let i = record.length - digits; i < record.length; i++) seq = seq * 10 + (record[i] as number) - 0x30;

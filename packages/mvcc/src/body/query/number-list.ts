@@ -38,7 +38,10 @@ export class NumberList {
     return this.#at === start + 1 ? null : number;
   }
 
-  /** Neighbouring keys often have the same lease. Another number must follow it. */
+  /**
+   * Reads a lease ID, which must not be the last number. Adjacent keys often have the same lease, so the last one is
+   * cached.
+   */
   lease(): LeaseId | undefined {
     const end = Math.max(this.#text.indexOf(",", this.#at), this.#at);
     const text = this.#text.slice(this.#at, end);

@@ -22,7 +22,10 @@ export type PieceRequest = Readonly<
   | { kind: "latest"; keys: readonly string[] }
 >;
 
-/** The lengths of the first records of a request. `bytes` has them framed, with gaps for the caller's own. */
+/**
+ * The lengths of the first records of a request. `bytes` has them as protobuf fields, with gaps for the caller's
+ * buffered records.
+ */
 export type Piece = Readonly<{ lengths: readonly number[]; bytes?: Uint8Array<ArrayBuffer> }>;
 
 /** The tag of `RangeResponse.kvs`. */
@@ -31,7 +34,7 @@ const kvsTag = 0x12;
 const listedRows = "json_each(?) j LEFT JOIN history h ON h.seq = j.value";
 const missing = "an index names a record that is missing";
 
-/** The bytes that a record takes in a piece. */
+/** The size of a record in a chunk, including its protobuf tag and length. */
 export function framedLength(recordBytes: number): number {
   return 1 + varintLength(recordBytes) + recordBytes;
 }

@@ -22,7 +22,7 @@ export type BodyRow = Readonly<{
   previous: number;
 }>;
 
-/** A key with its numbers, value unread. */
+/** A key with its metadata, but without its value. */
 export type BodyKey = Readonly<{
   key: string;
   seq: number;
@@ -32,7 +32,7 @@ export type BodyKey = Readonly<{
   lease: LeaseId | undefined;
 }>;
 
-/** A row of the history with its place, as `history` walks it. A large record has a stand-in: see `BodyReader.whole`. */
+/** A row of the history. A large record is represented by a placeholder: see `BodyReader.whole`. */
 export type HistoryRow = Readonly<{
   seq: number;
   main: number;
@@ -43,19 +43,21 @@ export type HistoryRow = Readonly<{
   record: Uint8Array;
 }>;
 
-/** The keys of a scan and their numbers, each joined, and how many there are. */
+/** The result of a key scan: the concatenated keys, their comma-separated metadata, and their number. */
 type KeysRow = [bytes: Uint8Array | null, numbers: string | null, count: number];
 
-/** SQLite passes this many rows in the time of one lookup. */
+/** SQLite skips this many rows in the time of one lookup. */
 const skippedRowsPerLookup = 16;
 const nothing = Buffer.alloc(0);
 const keysOnly: DecodeOptions = { lengthsOnly: true };
 
 /**
- * Reads the body at one state: that of the last confirmed flush. A read transaction stays open between two `refresh` calls, so
- * that a point read costs no locks (1 to 3 instead of 4 to 10 microseconds) and head and body fit together exactly.
+ * Runs the SQL for reads, on a snapshot of the backend as of the last confirmed flush. A read transaction stays open
+ * between two `refresh` calls. A point read therefore takes no locks (1 to 3 instead of 4 to 10 microseconds), and the
+ * snapshot ends exactly where the write buffer begins.
+ *
  * The file is not memory-mapped, because an unreadable sector in a mapping would kill the process.
- * What it returns has been verified; otherwise it throws "mvcc/corrupt".
+ * Every result has been verified; otherwise the method throws "mvcc/corrupt".
  */
 export class BodyReader {
   /** Bytes of all records that were read one at a time. A scan reads some that it does not return. */
@@ -79,13 +81,13 @@ export class BodyReader {
     this.#begin();
   }
 
-  /** Moves on to what has been committed since. */
+  /** Moves to a new snapshot with everything that has been committed. */
   refresh(): void {
     this.rest();
     this.#begin();
   }
 
-  /** Moves on to another file with the same content, and closes the old one. */
+  /** Switches to another file with the same content, and closes the old one. */
   reconnect(db: Connection): void {
     const [sql, edges] = [prepareReads(db), new IndexEdges(db, this.#decoder)];
     this.#db.close();
@@ -94,24 +96,24 @@ export class BodyReader {
     this.#begin();
   }
 
-  /** Holds no state of the file, until `refresh`. */
+  /** Releases the snapshot until the next `refresh`. */
   rest(): void {
     // SQLite refuses to commit a transaction in which a read has met a corrupt page.
     if (this.#db.inTransaction) this.#db.exec("ROLLBACK");
   }
 
-  /** The place of the last change in the file, and the revision that it was compacted to, logically. */
+  /** The last row ID in the file, and the revision of the last applied compaction. */
   bounds(): { lastSeq: number; compacted: Revision | undefined } {
     const [lastSeq, compactedPlusOne] = this.#sql.bounds.get() as [number | null, number | null];
     return { lastSeq: lastSeq ?? 0, compacted: compactedPlusOne ? ((compactedPlusOne - 1) as Revision) : undefined };
   }
 
-  /** Frees the pages that it keeps. */
+  /** Frees SQLite's page cache. */
   releasePages(): void {
     this.#db.pragma("shrink_memory");
   }
 
-  /** The keys that hang on a lease, lease by lease. */
+  /** The keys that are attached to a lease, ordered by lease. */
   *attachments(): IterableIterator<Attachment> {
     const sql = "SELECT lease, key FROM latest INDEXED BY leased WHERE lease IS NOT NULL ORDER BY lease, key";
     for (const row of this.#db.prepare(sql).raw().safeIntegers().iterate()) {
@@ -157,7 +159,7 @@ export class BodyReader {
     return this.#decoder.acceptsUnchecked;
   }
 
-  /** What a reader thread does, on this connection. */
+  /** Performs a reader thread's request on this connection. */
   piece(request: PieceRequest): Piece {
     this.#pieces ??= new PieceReader(this.#db);
     return this.#pieces.read(request, this);
@@ -183,7 +185,7 @@ export class BodyReader {
     };
   }
 
-  /** Up to `limit` records of the latest state, in key order. Large ones have stand-ins: see `whole`. */
+  /** Up to `limit` records of the latest state, in key order. Large ones are placeholders: see `whole`. */
   latest(span: TextSpan, limit: number): Block {
     const block = this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null);
     this.scannedRows += block.length;
@@ -202,7 +204,7 @@ export class BodyReader {
     return { changed, unchanged };
   }
 
-  /** The record itself, when a stand-in was read for it. */
+  /** Resolves a placeholder to its large record. Other records are returned unchanged. */
   whole(record: Uint8Array): Uint8Array {
     return isStandIn(record) ? this.record(seqOfStandIn(record)) : record;
   }
@@ -218,7 +220,7 @@ export class BodyReader {
     return record;
   }
 
-  /** Up to `limit` keys of the latest state with their numbers, in key order. Long keys are read when it is their turn. */
+  /** Up to `limit` keys of the latest state with their metadata, in key order. Long keys are read lazily. */
   keys(span: TextSpan, limit: number): Generator<BodyKey> {
     const row = runSpan(this.#sql.keys, span, limit) as KeysRow;
     this.#verifyScan(span, row[2]);
@@ -258,7 +260,7 @@ export class BodyReader {
     }
   }
 
-  /** Counts by walking: for stretches known to be short. */
+  /** Counts by scanning, so use it only for short spans. */
   count(span: TextSpan): number {
     const count = runSpan(this.#sql.count, span) as number;
     this.#verifyScan(span, count);
@@ -303,22 +305,23 @@ export class BodyReader {
     return volumeOf(this.#sql.leaseVolume.get(lease));
   }
 
-  /** The key's first signpost after a revision. */
+  /** The row ID in the key's first sparse index entry after a revision. */
   signpostAfter(key: Uint8Array, revision: number): number | undefined {
     this.lookups++;
     const row = this.#sql.signpost.get(key, revision) as [number, number] | undefined;
     return row === undefined ? undefined : this.#verifiedSignpost(key, row[0], row[1]);
   }
 
-  /** Verifies that `signpostAfter` has not missed a signpost. */
+  /** Verifies that `signpostAfter` has not missed an entry. */
   verifySignpostAfter(key: Uint8Array, revision: number): void {
     this.lookups += 2;
     this.#edges.verifySignposts({ key, revision: revision + 1, seq: 0 });
   }
 
   /**
-   * The first key of the span that has a signpost after a revision, and the first such signpost.
-   * @param after the revision, and the first `seq` after it. One corrupt number cannot hide a signpost from both.
+   * The first key of the span with a sparse index entry after a revision, and the row ID in its first such entry.
+   * @param after the revision, and the first row ID after it. One corrupt number cannot hide an entry from both
+   * conditions.
    */
   nextSigned(
     span: TextSpan,
@@ -333,7 +336,7 @@ export class BodyReader {
     return spanHas(span, key) ? { key, seq: found.seq } : undefined;
   }
 
-  /** The key of the signpost that comes after the first `rows` of a span. */
+  /** The key of the sparse index entry that follows the first `rows` entries of a span. */
   signedKeyAfter(span: TextSpan, rows: number): string | undefined {
     const key = runSpan(this.#sql.signedKeyAfter, span, rows);
     if (key === undefined) return undefined;
@@ -342,7 +345,7 @@ export class BodyReader {
     throw corruption(this.#db.name, "the index of old versions is out of order");
   }
 
-  /** The signpost that follows a position, if its key is below `end`. */
+  /** The sparse index entry that follows a position, if its key is below `end`. */
   nextSignpost({ key, revision, seq }: SignpostPosition, end: Uint8Array | undefined): SignpostPosition | undefined {
     const next = this.#edges.verifySignposts({ key, revision, seq: seq + 1 });
     if (next === undefined) return undefined;
@@ -351,7 +354,10 @@ export class BodyReader {
     return end === undefined || compareBytes(next.key, end) < 0 ? next : undefined;
   }
 
-  /** Signposts have no checksums. One after a revision that is kept names a row of its own revision. */
+  /**
+   * Sparse index entries have no checksums. Instead, an entry after the compacted revision must refer to a row of the
+   * same revision.
+   */
   #verifiedSignpost(key: Uint8Array, seq: number, matches: number): number {
     if (matches === 1) return seq;
     throw corruption(this.#db.name, "the index of old versions differs from the history", key);
@@ -363,12 +369,14 @@ export class BodyReader {
     throw corruption(this.#db.name, "an index entry differs from its record's key", keyOf(record));
   }
 
-  /** Rows have vanished from the history after `seq`. */
+  /** The error for rows that are missing from the history after `seq`. */
   lostRows(seq: number): Error {
     return corruption(this.#db.name, `the history lacks the change after number ${seq}`);
   }
 
-  /** Records lie in the order of their real keys, so the first and the last stand for all. */
+  /**
+   * Verifies that a block lies within a span. Its records are in key order, so checking the first and last suffices.
+   */
   #inSpan(block: Block, span: TextSpan): Block {
     if (block.length === 0) return block;
     for (const place of [0, block.length - 1]) this.verifyInSpan(block.record(place), span);
@@ -408,7 +416,7 @@ export class BodyReader {
       });
   }
 
-  /** The rows from `first` to `last` that made (1) or removed (-1) a key. Large records are read when it is their turn. */
+  /** The rows from `first` to `last` that created (1) or deleted (-1) a key. Large records are read lazily. */
   *countChanges(first: number, last: number): Generator<{ key: string; change: number }> {
     const [bytes, kinds] = this.#sql.changes.get(first, last) as [Uint8Array | null, string | null];
     const records = this.#decoder.decodeAll(bytes, keysOnly).records(0, Number.POSITIVE_INFINITY);
@@ -419,7 +427,7 @@ export class BodyReader {
     }
   }
 
-  /** The first row at or after `seq`: its place and revision. */
+  /** The row ID and revision of the first row at or after `seq`. */
   mainAt(seq: number): { seq: number; main: number } | undefined {
     return this.#sql.mainAt(seq);
   }

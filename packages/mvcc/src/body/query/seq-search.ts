@@ -3,7 +3,7 @@ import { queryOf } from "../format/query.js";
 import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf } from "../format/schema.js";
 
-/** What a search of the history needs: where it ends, and a look at the first row at or after a place. */
+/** The inputs of a search of the history: where it ends, and a probe for the first row at or after a row ID. */
 export type HistoryEnd = Readonly<{ lastSeq: number; lastRevision: number }>;
 export type RowProbe = (seq: number) => { seq: number; main: number } | undefined;
 
@@ -20,11 +20,11 @@ export function prepareProbe(db: Connection): RowProbe {
   };
 }
 
-/** The place of the first change at or after a revision; `lastSeq + 1` when there is none. */
+/** The row ID of the first change at or after a revision, or `lastSeq + 1` if there is none. */
 export function seqOfRevision(end: HistoryEnd, revision: number, rowAt: RowProbe): number {
   if (revision > end.lastRevision) return end.lastSeq + 1;
-  // Each revision has one change at least, so counting back from the end gives a place at or after the one looked for: the very
-  // place while every revision has one change. Then back in growing steps, then by halves.
+  // Each revision has at least one change, so counting back from the end gives an upper bound, which is exact if every
+  // revision has just one. From there, search backwards exponentially, and then bisect.
   let low = 1;
   let high = end.lastSeq + 1;
   let isBracketed = false;

@@ -12,9 +12,9 @@ import { type Connection, rowKind } from "../format/schema.js";
 import { SeqSet } from "../write/seq-set.js";
 
 const sliceRows = 1024;
-/** New changes that one slice follows: far more than are written between two slices. */
+/** The number of new changes whose superseded rows one slice records. Far fewer are written between two slices. */
 const followedRowsMax = 65_536;
-/** What a row of a table or an index typically takes beside its record or key. */
+/** The typical size of a table or index row in addition to its record or key. */
 const rowOverheadBytes = 24;
 
 type Reading = Readonly<{ db: Connection; history: HistoryScan; latest: Statement; superseded: Statement }>;

@@ -42,7 +42,10 @@ export class LeaseIndexCopy {
     this.#missing++;
   }
 
-  /** Keys whose lease has changed since they were copied are left to `add`. It ends at the entry that is the last one at first. */
+  /**
+   * Copies the index up to the entry that is last when it starts. Keys whose lease has changed since they were copied
+   * are left to `add`.
+   */
   *copySlices(): Generator<void> {
     const select = (rest: string): Statement =>
       this.#source.prepare(`SELECT key, lease FROM latest ${indexed} ${rest}`).raw().safeIntegers();

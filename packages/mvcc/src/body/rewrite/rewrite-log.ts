@@ -5,18 +5,19 @@ export const logHeaderBytes = 32;
 export const frameHeaderBytes = 24;
 
 /**
- * Writes what an earlier process has left in SQLite's log file once more, byte for byte, so that the next checkpoint's sync covers it.
+ * Rewrites, byte for byte, what an earlier process left in SQLite's log, so that the next checkpoint's sync covers it.
  *
- * After a failed sync the system counts the pages as clean: they are read from its cache, further syncs report success and write nothing, and with the power they are gone. SQLite syncs
- * its log before it copies it into the database; without that log, a loss of power in the middle of the copying would leave a database of which a part is old.
- * @see docs/decisions/0003-log-format.md for the same in the member's own log.
+ * After a failed sync, the kernel marks the pages as clean. Reads still find them in its cache, but later syncs succeed
+ * without writing them, and a power failure loses them. SQLite relies on a synced log while it copies pages into the
+ * database. Without that log, a power failure during a checkpoint would leave the database partly old.
+ * @see docs/decisions/0003-log-format.md for the same measure in the Raft WAL.
  */
 export function rewriteLog(db: Connection, path: string): void {
   const [row] = db.pragma("wal_checkpoint(NOOP)") as { log: number }[];
   const frames = Math.max(0, row?.log ?? 0);
   if (frames === 0) return;
   const pageBytes = db.pragma("page_size", { simple: true }) as number;
-  // Nobody else may add to the log meanwhile, or begin it anew.
+  // The write lock keeps other connections from appending to the log or restarting it meanwhile.
   db.exec("BEGIN IMMEDIATE");
   try {
     rewriteFile(`${path}-wal`, logHeaderBytes + frames * (frameHeaderBytes + pageBytes));

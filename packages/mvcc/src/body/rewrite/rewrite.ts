@@ -24,23 +24,23 @@ import { type LatestRow, verifyLatestRow } from "../verify/verify.js";
 const cacheBytes = 4 * 1024 * 1024;
 /** A slice also takes the changes that were written since the last one, up to this many. No flush has more. */
 const extraRowsMax = 250_000;
-/** What the numbers of a row of the history take, about. */
+/** The approximate size of a history row's integer columns. */
 const rowNumberBytes = 20;
 const noKey = Buffer.alloc(0);
 /** Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile, and mostly fit one step of the write-back. */
 const batchBytes = 768 * 1024;
 
-/** Rows of the history that the new file leaves out. Their signposts must be gone already. */
+/** The history rows that the new file omits. Their sparse index entries must have been removed already. */
 export type OmittedRows = Pick<SeqSet, "has">;
 
 type Signpost = [key: Uint8Array, main: number, seq: number];
 
 /**
- * Writes the database into a new file, each table in its order, while flushes go on between the slices.
+ * Copies the database into a new, compact file, each table in its own order, while flushes continue between the slices.
  *
- * No row of the history may be removed or rewritten meanwhile. The indexes are copied first, and are
- * inconsistent then. The history follows, and each change that is newer than the start has the index
- * rows of its key copied again. Rows are verified, and copied with the checksums that they have.
+ * No history row may be removed or rewritten meanwhile. The indexes are copied first, so they miss concurrent writes.
+ * The history follows, and for each change that is newer than the start, the index rows of its key are copied again.
+ * Rows are verified, and keep their checksums.
  */
 export class Rewrite {
   readonly path: string;
@@ -54,19 +54,21 @@ export class Rewrite {
   readonly #file: WrittenFile;
   readonly #omitted: OmittedRows | undefined;
   #syncedBytes = 0;
-  /** The end of the file. The disk is writing it while the next batch is copied. */
+  /** The range at the end of the file that the disk is writing while the next batch is copied. */
   #started: ByteRange = [0, 0];
   #batchRows = 64;
-  /** The end of the file when the history began, and the bytes of its records since. */
+  /** The file's size before the history was copied, and the record bytes copied since. */
   #indexEnd = 0;
   #recordBytes = 0;
-  /** Of the rows that the copy has. */
+  /** The compression savings of the copied rows. */
   #savings = noSavings;
   /** The last row of the history that was copied or omitted. */
   #copiedSeq = 0;
   /** The end of the history when `catchUp` last ran. */
   #seenSeq: number | undefined;
-  /** Of the copy. `signposts` is the number that the index has, less the number that the history calls for. */
+  /**
+   * Counts for the copy. `signposts` is the number of sparse index entries minus the number that the history requires.
+   */
   readonly #counts = { keys: 0, rows: 0, omitted: 0, signposts: 0 };
 
   /** @param paths `from` is the file that `source` has open. */
@@ -105,7 +107,7 @@ export class Rewrite {
     });
   }
 
-  /** After `advance`: copies later changes, faster than they come. @returns true when none is left. */
+  /** Call it after `advance`. Copies later changes faster than they arrive. @returns true if none is left. */
   catchUp(): boolean {
     const { lastSeq } = readState(this.#source);
     const added = lastSeq - (this.#seenSeq ?? lastSeq);
@@ -134,7 +136,7 @@ export class Rewrite {
     syncFile(this.path);
   }
 
-  /** After `finish`: the history of the new file, as a survey would find it. */
+  /** Call it after `finish`. The size of the new file's history, as a `SizeSurvey` would measure it. */
   copiedRows(pageBytes: number): SurveyedRows {
     const bytes = this.#recordBytes + this.#counts.rows * rowNumberBytes;
     return { bytes, pages: (this.#started[1] - this.#indexEnd) / pageBytes, lastSeq: this.#copiedSeq };
@@ -158,7 +160,10 @@ export class Rewrite {
     }
   }
 
-  /** Waits for the disk before the commit, which writes the next pages, so that it has had the time of a batch. */
+  /**
+   * Waits for the previous batch's write-back only now, before the commit writes more pages, so that it overlaps with
+   * copying.
+   */
   #commit(): void {
     const [file, [from, to]] = [this.#file, this.#started];
     if (from < to) file.writeBack([this.#started]);
@@ -191,7 +196,7 @@ export class Rewrite {
     this.#indexEnd = this.#started[1];
   }
 
-  /** It ends at the greatest key that it finds at first, so that it does not chase ascending writes. */
+  /** Stops at the key that is greatest when it starts, so that it does not chase ascending writes. */
   *#copyLatest(): Generator<void> {
     const { latest, copyLatest } = this.#sql;
     const last = this.#source.prepare("SELECT max(key) FROM latest").pluck().get();

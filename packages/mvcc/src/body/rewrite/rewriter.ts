@@ -7,8 +7,8 @@ import type { Connection } from "../format/schema.js";
 import { reserveFor } from "../../owner/space.js";
 
 /**
- * Runs one `Rewrite` at a time, within the free space of the disk. Whatever goes wrong before
- * `replace` removes the new file and leaves the database as it was, so it is a result and not an error.
+ * Runs one `Rewrite` at a time, within the disk's free space. Any failure before `replace` removes the new file and
+ * leaves the database unchanged, so it is returned as a result instead of being thrown.
  */
 export class Rewriter {
   readonly #path: string;
@@ -28,7 +28,7 @@ export class Rewriter {
     const reserveBytes = reserveFor(omitted === undefined ? "rewrite" : "compaction-rewrite", bytes);
     try {
       const target = realPathOf(this.#path);
-      // The rename would tell too late: SQLite's log is gone by then.
+      // Check now, because the rename would fail only after SQLite's log has been removed.
       if (isMountPoint(target)) return { kind: "mount-point" };
       if (this.#freeBytes(target) < bytes + reserveBytes) return this.#giveUp(size);
       const rewrite = new Rewrite(db, { from: target, to: rewritePath(target) }, omitted);
@@ -57,8 +57,8 @@ export class Rewriter {
   /** Gives the new file the database's name. The old one must be checkpointed, and its writer closed. */
   replace({ pageBytes }: BodySize): SurveyedRows {
     const { rewrite, target } = this.#running as { rewrite: Rewrite; target: string };
-    // Whoever closes a removed file last waits until its space is freed. That must not be the main thread.
-    // The store's `DatabaseFile` holds the database itself.
+    // The last close of a removed file blocks until its space is freed, and must not happen on the main thread.
+    // The store's `DatabaseFile` holds the database itself open for the same reason.
     this.#closeOldFiles = holdFiles(`${target}-wal`);
     replaceFile({ path: target, by: rewrite.path });
     this.#running = undefined;

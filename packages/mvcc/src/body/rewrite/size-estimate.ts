@@ -1,14 +1,14 @@
 import type { BodySize } from "../jobs.js";
 import type { SurveyedRows } from "./size-survey.js";
 
-/** To survey a smaller file costs little. */
+/** A smaller file is cheap enough to measure again. */
 const usedBytesMin = 16 * 1024 * 1024;
 /** A net change is converted to pages with an error of up to a half, so it may be this share of the file at most. */
 const changeShareMax = 0.05;
-/** What a row of the history takes beside its record, about. */
+/** The approximate size of a history row in addition to its record. */
 const rowOverheadBytes = 24;
 
-/** What a file holds. `recordBytes` counts from an arbitrary start. */
+/** Counters that describe a file's content. Only differences of `recordBytes` are meaningful. */
 export type Content = Readonly<{
   recordBytes: number;
   historyRows: number;
@@ -18,19 +18,21 @@ export type Content = Readonly<{
 }>;
 
 /**
- * Carries the result of a survey forward, because a survey reads the whole file. While updates and compactions replace rows
- * by similar ones, a rewrite would need the same number of pages, however many the file uses.
- * Similar rows also fill their pages equally well: with a few more bytes, only one may fit a page instead of two.
+ * Extrapolates the last `SizeSurvey`, because a new one would read the whole file. As long as updates and compactions
+ * replace rows by similar ones, a rewrite needs the same number of pages, however many the file uses. Similar rows must
+ * also fill their pages equally well, because a few more bytes can leave space for one row per page instead of two.
  */
 export class SizeEstimate {
   readonly #neededPages: number;
   readonly #content: Content;
   readonly #pagesPerByte: number;
-  /** What the rows up to `#surveyedSeq` need beyond the pages of as many bytes of the earlier ones. */
+  /**
+   * The pages that the newer rows up to `#surveyedSeq` need beyond what the same bytes needed in the first measurement.
+   */
   #surplusPages = 0;
   #surveyedSeq: number;
 
-  /** @param size has the slack that was measured for `content`. */
+  /** @param size includes the unused space that was measured for `content`. */
   constructor({ pages, freePages, slackPages = 0 }: BodySize, content: Content, rows: SurveyedRows) {
     this.#pagesPerByte = rows.pages / Math.max(rows.bytes, 1);
     this.#surveyedSeq = rows.lastSeq;
@@ -48,7 +50,10 @@ export class SizeEstimate {
     this.#surveyedSeq = lastSeq;
   }
 
-  /** @returns undefined when a survey is due: the content has grown or shrunk, or every row may have been replaced. */
+  /**
+   * @returns undefined if a new measurement is due, because the content has grown or shrunk, or every row may have been
+   * replaced.
+   */
   slackPages({ pages, freePages, pageBytes }: BodySize, now: Content): number | undefined {
     const [usedPages, then] = [pages - freePages, this.#content];
     const rows = now.historyRows - then.historyRows;

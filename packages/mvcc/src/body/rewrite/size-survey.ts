@@ -20,12 +20,12 @@ function rowBytes(blob: string, integers: readonly string[]): string {
 }
 
 /**
- * SQL for the bytes of the two columns that follow a record. Behind a long record they lie in its last overflow page,
- * so their usual length stands in for a further disk read.
+ * SQL for the size of the two columns after a record. After a long record they lie in its last overflow page, so
+ * their usual size is assumed instead of reading that page.
  */
 const trailingBytes = `iif(octet_length(record) > 4000, 7, ${integerBytes("size")} + ${integerBytes("checksum")})`;
 
-/** The rows of the history up to `lastSeq` that a survey has seen: their bytes, and the pages that they need. */
+/** The measured history rows up to `lastSeq`: their bytes, and the pages that they need. */
 export type SurveyedRows = Readonly<{ bytes: number; pages: number; lastSeq: number }>;
 
 /**
@@ -52,7 +52,7 @@ export class SizeSurvey {
     this.#slices = this.#survey(size.lastSeq);
   }
 
-  /** Does one slice. @returns the slack, once it is known. */
+  /** Does one slice. @returns the number of pages that a rewrite would save beyond the free ones, once it is known. */
   advance(size: BodySize): number | undefined {
     // It also ends when a corrupt page leads a scan in a circle.
     if (this.#slices.next().done !== true && this.#pages < 2 * this.#usedPages) return undefined;

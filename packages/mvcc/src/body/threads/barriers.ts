@@ -19,8 +19,9 @@ export function behind(barrier: Barrier | undefined, body: Body): Body {
 }
 
 /**
- * A read that began before the last commit leaves a checkpoint incomplete. One that began before the checkpoint ended
- * keeps the next write from reusing SQLite's log. Overlapping reads would so let the log grow without bound.
+ * Makes a checkpoint, and the job after it, wait for the reader threads' current reads. A read that began before the
+ * last commit leaves a checkpoint incomplete, and one that began before the checkpoint ended keeps the next write from
+ * reusing SQLite's log. Without this barrier, overlapping reads would let the log grow without bound.
  */
 export function aroundCheckpoints(whenReadsEnded: () => Promise<unknown> | undefined): Barrier {
   let isCheckpoint = false;

@@ -10,7 +10,10 @@ function runnableMs(): number | undefined {
   }
 }
 
-/** @returns a function that gives the time in which this thread has been blocked since, or else all elapsed time. */
+/**
+ * @returns a function that gives the time for which this thread has been blocked since this call, or all elapsed time
+ * if the system does not report that.
+ */
 export function measureBlocked(): () => number {
   const [before, startMs] = [runnableMs(), performance.now()];
   return () => {

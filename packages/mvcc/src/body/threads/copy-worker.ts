@@ -2,7 +2,8 @@ import { parentPort, workerData } from "node:worker_threads";
 import { fileJobs, type JobName } from "./file-jobs.js";
 import { ThreadPace } from "./thread-pace.js";
 
-// A thread for one backup or scrub: the store thread goes on writing. What it throws reaches its starter as an error.
+// The entry point of a thread for one backup or scrub, during which the store thread keeps writing. An exception
+// reaches the parent thread as the worker's "error" event.
 run(workerData).catch(throwUncaught);
 
 async function run(job: { name: JobName; request: never; pacing: SharedArrayBuffer | undefined }): Promise<void> {

@@ -14,7 +14,10 @@ const readingJobs: ReadonlySet<BodyJob["kind"]> = new Set([
   "end-rewrite",
 ]);
 
-/** The body without a thread: jobs run where they are asked for. For simulation, small tools, and machines with one core. */
+/**
+ * A backend without a store thread, which runs jobs in the calling thread. For simulation, small tools, and machines
+ * with one core.
+ */
 export class LocalBody implements Body {
   readonly opened: BodyOpened;
   readonly #executor: BodyExecutor;

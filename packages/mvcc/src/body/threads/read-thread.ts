@@ -12,9 +12,9 @@ export type ToReader = Readonly<{ request: PieceRequest; acceptsUnchecked: boole
 /** Undefined: the read has failed. */
 export type FromReader = Readonly<{ piece: Piece; blockedMs: number }> | undefined;
 
-/** Reads pieces in the background, in order. */
+/** Reads chunks of records in the background, in the order of the requests. */
 export interface ReadThread {
-  /** Requests without an answer. */
+  /** The number of requests without a response. */
   readonly pending: number;
   readonly hasExited?: boolean;
   /** `done` is called exactly once, and never synchronously. */
@@ -66,7 +66,9 @@ export function startReadThread(start: ReaderStart, reader: BodyReader, failed: 
   };
 }
 
-/** For a store without threads: the same reads on its own connection, at a later turn. */
+/**
+ * For a store without threads: performs the same reads on the store's own connection, in a later event loop iteration.
+ */
 export function localReadThread(reader: BodyReader, clock: Clock): ReadThread {
   const attempt = (request: PieceRequest): FromReader => {
     try {

@@ -11,7 +11,7 @@ import { LocalBody } from "./local-body.js";
 import { localReadThread, type ReadThread, startReadThread } from "./read-thread.js";
 import { openThreadBody, replaceInThread } from "./thread-body.js";
 
-/** A job rejects with the signal's reason once it has stopped. */
+/** Controls a job. After `signal` aborts, the job rejects with its reason once it has stopped. */
 type Control<Message> = Readonly<{ signal: AbortSignal; receive?: ((message: Message) => void) | undefined }>;
 
 /** The port through which the store starts its workers and its file operations. */
@@ -19,11 +19,11 @@ export interface Runtime {
   /** "inline" finishes each job within its call. "simulated" also uses the caller's thread, but `scheduleSlice` interleaves the jobs. */
   readonly kind: "threaded" | "inline" | "simulated";
   readonly cores: number;
-  /** From disks, by the whole process. */
+  /** The number of blocks that the whole process has read from disks. */
   blocksRead(): number;
   readonly files: FileCalls;
   openBody(): Body;
-  /** Puts another file in the database's place without blocking the caller. */
+  /** Replaces the database with another file without blocking the caller. */
   readonly replaceBody?: (by: string) => Promise<Body>;
   startReader(reader: BodyReader, guard: SharedArrayBuffer): ReadThread;
   run<Name extends JobName>(name: Name, request: RequestOf<Name>, control: Control<number>): Promise<ResultOf<Name>>;

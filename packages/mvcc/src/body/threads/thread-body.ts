@@ -6,7 +6,10 @@ import type { Body, BodyJob, BodyOpened, BodyResult } from "../jobs.js";
 import { LocalBody } from "./local-body.js";
 import type { WriterSettings } from "../format/schema.js";
 
-/** What the store thread starts with: the files that its owner has opened, or a file to put in their place. */
+/**
+ * The store thread either takes over the files that the calling thread has opened, or first replaces the database with
+ * `by`.
+ */
 export type ThreadStart = Readonly<
   { settings: WriterSettings } & ({ kind: "take-over"; files: FileIdentities } | { kind: "replace"; by: string })
 >;
@@ -14,7 +17,7 @@ export type ThreadStart = Readonly<
 /** From the core to the store thread. */
 export type ToThread = { kind: "job"; job: BodyJob } | { kind: "close" };
 
-/** An error as it crosses threads: its class does not survive the way. */
+/** An error as plain data, because its class is lost when it crosses threads. */
 export type SentError = {
   message: string;
   code: string | undefined;
@@ -35,25 +38,26 @@ export type FromThread =
 
 type ThreadPorts = Readonly<{ fatal: (error: Error) => void }>;
 
-// Run from the sources (as tests do) the thread still needs the built file: a worker is started by Node alone.
+// Node starts a worker without a TypeScript loader, so it needs the built file even when tests run from the sources.
 const workerUrl = new URL(
   import.meta.url.endsWith(".ts") ? "../../../dist/body/threads/worker.js" : "./worker.js",
   import.meta.url,
 );
 
-/** What the thread may use for young objects stays resident. */
+/** The thread's young generation stays resident, so it is kept small. */
 const youngBytesDefault = 24 * 1024 * 1024;
 
 /**
- * Opens the database in this thread, so that whatever is wrong with it is thrown to the caller. All
- * jobs run in the store thread, which starts with the first one.
+ * Opens the database in the calling thread, so that errors are thrown synchronously. All jobs run in the store
+ * thread, which starts with the first one.
  */
 export function openThreadBody(settings: WriterSettings, ports: ThreadPorts): Body {
   const here = new LocalBody(settings);
   let thread: StoreThread | undefined;
-  // Only one connection writes. The store's reader is open by now, so SQLite does not clean up in between.
+  // Only one connection may write. The store's reader is open by now, so closing this one does not make SQLite
+  // checkpoint and remove its log.
   const takeOver = (): StoreThread => {
-    void here.close(); // done when the call returns
+    void here.close(); // It closes synchronously.
     return new StoreThread({ kind: "take-over", settings, files: here.files }, ports);
   };
   return {
@@ -66,7 +70,7 @@ export function openThreadBody(settings: WriterSettings, ports: ThreadPorts): Bo
   };
 }
 
-/** Starts a store thread that puts the file `by` in the place of the database and opens it. */
+/** Starts a store thread that replaces the database with the file `by`, and opens it. */
 export function replaceInThread(
   settings: WriterSettings,
   by: string,
@@ -85,12 +89,12 @@ export function replaceInThread(
 
 type ThreadListener = ThreadPorts & Readonly<{ noSpace?(error: Error): void; replaced?(opened: BodyOpened): void }>;
 
-/** The store thread, as its owner sees it. Jobs run there one after the other. */
+/** The handle of the store thread. Jobs run there one after the other. */
 class StoreThread implements Omit<Body, "opened"> {
   readonly #listener: ThreadListener;
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
-  /** Whoever waits for the job that runs. */
+  /** The callbacks of the running job. */
   #waiter: { done: (result: BodyResult) => void; failed: (error: Error) => void } | undefined;
   #isExitExpected = false;
 

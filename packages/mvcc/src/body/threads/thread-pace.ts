@@ -1,21 +1,21 @@
 import { restAfter } from "@quorate/common";
 
-/** Shorter rests are added up: a timer is no finer. */
+/** Shorter pauses are accumulated, because timers have no finer resolution. */
 const restMsMin = 1;
 
-/** Follows a `Pacing` in a worker thread, which can block. */
+/** Throttles background work in a worker thread according to a `Pacing`, by blocking between slices. */
 export class ThreadPace {
   readonly #pacing: SharedArrayBuffer | undefined;
   readonly #neverNotified = new Int32Array(new SharedArrayBuffer(4));
   #sliceFromMs = performance.now();
   #owedMs = 0;
 
-  /** @param pacing the `memory` of a `Pacing`. Without one there is no rest. */
+  /** @param pacing the `memory` of a `Pacing`. Without one there are no pauses. */
   constructor(pacing: SharedArrayBuffer | undefined) {
     this.#pacing = pacing;
   }
 
-  /** A slice of work has ended. It began with the end of the last call. */
+  /** Pauses as long as the work since the previous call requires. */
   rest(): void {
     if (this.#pacing === undefined) return;
     this.#owedMs += restAfter(this.#pacing, performance.now() - this.#sliceFromMs);
@@ -26,7 +26,7 @@ export class ThreadPace {
     this.#sliceFromMs = performance.now();
   }
 
-  /** Waits for something that is not work. */
+  /** Runs a blocking wait whose time does not count as work. */
   idle(wait: () => void): void {
     const fromMs = performance.now();
     wait();

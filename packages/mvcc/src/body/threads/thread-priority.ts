@@ -1,7 +1,7 @@
 import { readlinkSync } from "node:fs";
 import { setPriority } from "node:os";
 
-/** Weight of the thread against others that want the processor: about a quarter of theirs. */
+/** Gives the thread about a quarter of the scheduling weight of a normal one. */
 const niceness = 6;
 
 /**
@@ -13,6 +13,6 @@ export function lowerThreadPriority(): void {
     const thread = Number(readlinkSync("/proc/thread-self").split("/").at(-1));
     if (Number.isInteger(thread)) setPriority(thread, niceness);
   } catch {
-    // Not Linux, or not allowed: it is a courtesy.
+    // This is not Linux, or it is not permitted. The priority is optional.
   }
 }

@@ -9,7 +9,7 @@ import { boundGarbage } from "./garbage.js";
 import type { WriterSettings } from "../format/schema.js";
 import type { FromThread, SentError, ThreadStart, ToThread } from "./thread-body.js";
 
-/** An idle thread checks this often that the database still has its name. */
+/** The interval at which the thread checks that the database has not been removed or replaced. */
 const idleCheckMs = 1000;
 const noSpaceRetryMs = 1000;
 /** Less garbage is not worth a full collection, which takes several periods of a small CPU quota. */
@@ -58,7 +58,10 @@ function open(start: ThreadStart): BodyExecutor {
   return replaced;
 }
 
-/** A received database may have taken the last space, and SQLite needs some for its companion files. */
+/**
+ * Retries until there is free space. A received snapshot may have filled the disk, and SQLite needs space for its -wal
+ * and -shm files.
+ */
 function openWhenSpace(settings: WriterSettings): BodyExecutor {
   for (let attempt = 0; ; attempt++) {
     try {

@@ -4,7 +4,7 @@ import { latin1FromBytes } from "../../record/key-range.js";
 
 export type CorruptionFault = Extract<MvccFault, { code: "mvcc/corrupt" }>;
 
-/** A key is named up to this length. */
+/** An error message quotes at most this many bytes of a key. */
 const namedBytesMax = 512;
 
 export const unsoundRow = "a row of the history does not match its checksum";
@@ -19,13 +19,13 @@ export function inconsistency(path: string, what: string, key?: Uint8Array): Mvc
   return new MvccError({ ...faultOf(path, what, key), kind: "inconsistent" });
 }
 
-/** The error for a record that is on disk as it was written, and still does not give its original. */
+/** The error for a record that matches its checksum but does not decompress to the original. */
 export function undecodable(path: string, key: Uint8Array): MvccError {
   const what = "a record matches its checksum but cannot be decoded, which is probably a bug";
   return new MvccError({ ...faultOf(path, what, key), kind: "undecodable" });
 }
 
-/** The fault of an error that a failed verification has thrown, in this thread or another. */
+/** The details of a corruption error from this thread or another, or undefined for any other error. */
 export function corruptionOf(error: unknown): CorruptionFault | undefined {
   const fault = (error as { fault?: MvccFault } | undefined)?.fault;
   return fault?.code === "mvcc/corrupt" ? fault : undefined;

@@ -1,4 +1,5 @@
-// Checks of the tables against each other. After a lost write a page has its earlier content, with valid checksums.
+// Checks the tables against each other. Checksums cannot detect a lost write, because the page then has its earlier
+// content with valid checksums.
 import { type Connection, isBlankSql, rowKind } from "../format/schema.js";
 import { readFences, readState } from "../format/body-state.js";
 import { bytesFromLatin1 } from "../../record/key-range.js";

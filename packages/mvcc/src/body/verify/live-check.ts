@@ -23,8 +23,9 @@ export function holdState(path: string): Connection {
 }
 
 /**
- * Verifies the database file as it is now. It reports once, when the store may be written again.
- * @returns the checksum of each piece. @throws as `verifyRows`.
+ * Verifies the database file for a live backup. It calls `report` once, when it holds its snapshot and writes may
+ * resume.
+ * @returns the checksum of each chunk. @throws as `verifyRows`.
  */
 export function* checkLiveFile(request: LiveCheckRequest, host: JobHost): Slices<readonly number[]> {
   const db = holdState(request.checked);
@@ -36,7 +37,7 @@ export function* checkLiveFile(request: LiveCheckRequest, host: JobHost): Slices
     const checked = isConverted(db) ? checkInOnePass(db, request, rest) : undefined;
     const checksums = checked ?? (yield* checksumsOf(request.descriptor, request.sizeBytes));
     yield* verifyRows(db, { decodes: false, skipsRecords: checked !== undefined });
-    // Only SQLite declares pages corrupt, and it names the cause.
+    // If the page walk fails, SQLite's own check decides whether the file is corrupt, and names the cause.
     if (checked !== undefined || arePagesSound(db, request, rest)) crossCheck(db);
     else verifyStructure(db);
     return checksums;

@@ -2,17 +2,17 @@ import { withCode } from "@quorate/common";
 import { readPiece } from "../file/database-file.js";
 import type { Connection } from "../format/schema.js";
 
-/** What the pointer map says that a page is. */
+/** The page types in SQLite's pointer map. */
 const role = { root: 1, free: 2, firstOverflow: 3, laterOverflow: 4, child: 5 } as const;
 const pageType = { indexInterior: 2, tableInterior: 5, indexLeaf: 10, tableLeaf: 13 } as const;
 /** Positions in the file's header. */
 const header = { firstTrunk: 32, freePages: 36, largestRoot: 52, end: 100 } as const;
 /** SQLite leaves the page with this byte unused. */
 const lockByte = 2 ** 30;
-/** By the code of a value. 0 is null, and 7 is a float. */
+/** The size of a value by its SQLite serial type. Type 0 is null, and 7 is a float. */
 const numberBytes = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
 const depthMax = 20;
-/** SQLite stores no longer row. */
+/** SQLite's limit on the size of a row. */
 const rowBytesMax = 2 ** 31;
 const pagesPerSlice = 256;
 
@@ -32,7 +32,7 @@ type Tree = {
 /** Texts and blobs are views, which the next row overwrites. */
 export type RowValue = number | null | Uint8Array;
 
-/** Checks the content of a file while its pages are walked. Whatever it throws counts as unsound. */
+/** Checks the content of a file while its pages are walked. An exception counts as a failed check. */
 export type ContentCheck = Readonly<{
   /** Is called once for each page of the file, in any order. */
   page(position: number, bytes: Uint8Array): void;
@@ -42,8 +42,8 @@ export type ContentCheck = Readonly<{
 }>;
 
 /**
- * Checks what `integrity_check` checks of pages and types, but in slices: that statement reads the whole file, and nothing can
- * interrupt it. SQLite's log must be empty for `db`.
+ * Checks SQLite's B-tree pages and column types like `integrity_check`, but in slices. That statement reads the whole
+ * file and cannot be interrupted or paced. SQLite's log must be empty for `db`.
  * @param rest is called after each slice.
  * @returns false also when a page is unreadable, or the file has a layout that the store does not write.
  * @see https://sqlite.org/fileformat2.html

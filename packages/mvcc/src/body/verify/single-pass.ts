@@ -8,9 +8,9 @@ import type { Connection } from "../format/schema.js";
 import { arePagesSound, type RowValue } from "./page-walk.js";
 
 /**
- * Reads each page of a converted file once: to check its structure, to verify the rows of the history, and for the
- * checksums that `checksumsOf` gives. SQLite's log must be empty for `db`.
- * @returns those checksums; undefined if anything is wrong or unusual. The checks through SQL then decide.
+ * The fast path for verifying a converted file. It reads each page once, to check its structure, verify the history
+ * rows, and compute the same checksums as `checksumsOf`. SQLite's log must be empty for `db`.
+ * @returns those checksums, or undefined if anything is wrong or unusual. The slower checks through SQL then decide.
  */
 export function checkInOnePass(
   db: Connection,
@@ -20,7 +20,7 @@ export function checkInOnePass(
   const decoder = decoderOf(db);
   const checksums = new Uint32Array(Math.ceil(file.sizeBytes / checkedPieceBytes));
   const isSound = arePagesSound(db, file, rest, {
-    // A CRC is linear, so the pages of a piece can be added in any order.
+    // A CRC is linear, so the pages of a chunk can be added in any order.
     page(position, bytes) {
       const piece = Math.floor(position / checkedPieceBytes);
       const bytesAfter = Math.min((piece + 1) * checkedPieceBytes, file.sizeBytes) - position - bytes.length;

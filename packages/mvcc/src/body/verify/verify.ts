@@ -122,7 +122,7 @@ function* verifyLatest(db: Connection): Slices<void> {
 
 type SignpostRow = [key: Uint8Array, main: number, seq: number, rowMain: number | null, record: Uint8Array | null];
 
-/** A signpost must name a row of its key and revision, unless a compaction may have removed that row. */
+/** A sparse index entry must refer to a row of its key and revision, unless a compaction may have removed that row. */
 function* verifySignposts(db: Connection): Slices<void> {
   const rows = db.prepare(
     `SELECT v.key, v.main, v.seq, h.main, h.record FROM versions v LEFT JOIN history h ON h.seq = v.seq

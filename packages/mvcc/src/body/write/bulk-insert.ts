@@ -2,34 +2,34 @@ import type { Statement } from "better-sqlite3";
 import type { Connection } from "../format/schema.js";
 
 /**
- * What a column is given:
- * - `bytes`: those of the row. One column has them.
- * - `count`: a number from 0 to 2^53. `optional`: the same, and 0 stands for NULL.
- * - `identity`: any whole number of 64 bits, or nothing, which is NULL.
+ * The type of a column:
+ * - `bytes`: the row's blob. Exactly one column has this type.
+ * - `count`: an integer from 0 to 2^53. `optional`: the same, where 0 is stored as NULL.
+ * - `identity`: any 64-bit integer, such as a lease ID, or NULL.
  */
 export type BulkColumn = "bytes" | "count" | "optional" | "identity";
 
 /** Rows that one statement writes at most. */
 const rowsMax = 256;
-/** Bytes that are handed over at once, unless a single row has more. */
+/** The maximum blob bytes in one statement, unless a single row has more. */
 const bytesMax = 65_536;
 
 /**
- * Digits go in words of four. 2^53 has sixteen digits, 2^63 nineteen and perhaps a sign. For the bytes there are their
- * place and their length.
+ * The width of each column type, in words of four digits. 2^53 has sixteen digits, and 2^63 nineteen and perhaps a
+ * sign. A blob takes eight digits each for its offset and length.
  */
 const wordsOf: Readonly<Record<BulkColumn, number>> = { bytes: 4, count: 4, optional: 4, identity: 5 };
 const wordBytes = 4;
 const spaces = 0x20202020;
 const zeros = 0x30303030;
 
-/** The digits of each number below 10,000 that was written, as they lie in memory. */
+/** A lazily filled table with the four ASCII digits of each number below 10,000. */
 const fourDigits = new Uint32Array(10_000);
 
 /**
- * Writes many rows with one run of a statement. To bind the values of row after row takes longer than to store them. So
- * the bytes of many rows are handed over side by side as one value, and all numbers as a second one, in decimal digits:
- * SQL can cut numbers out of nothing else.
+ * Inserts many rows with one execution of a statement, because binding each row's values takes longer than storing
+ * them. The blobs of all rows are bound as one value. All numbers are bound as a second one, in fixed-width decimal
+ * digits, which is the only form from which SQL can extract numbers.
  */
 export class BulkInsert {
   readonly #statement: Statement;
@@ -39,14 +39,14 @@ export class BulkInsert {
   #rows = 0;
   #column = 0;
   /**
-   * A bit for each column whose numbers are cut out row by row. The others change by a constant step,
-   * as sequence numbers and the revision of a transaction do, and SQL computes them.
+   * A bit for each column whose numbers SQL must extract row by row. The other columns change by a constant step, as
+   * row IDs and the revision of a transaction do, so SQL extrapolates them from the first two rows.
    */
   #used = 0;
   /** By column: the last number, and the step between the first two rows. */
   readonly #last: Float64Array;
   readonly #steps: Float64Array;
-  /** Bytes of the last row. The rows are `#isEven` if all have as many, and start equally far apart. */
+  /** The blob length of the last row. `#isEven` is true if all blobs have that length and are equally spaced. */
   #length = 0;
   #stride = 0;
   #isEven = true;
@@ -56,7 +56,7 @@ export class BulkInsert {
 
   /**
    * Call it outside a transaction.
-   * @param into how the statement begins: `INSERT INTO table`.
+   * @param into the start of the statement, such as `INSERT INTO table`.
    * @param columns of the table, in order.
    */
   constructor(db: Connection, into: string, columns: readonly BulkColumn[]) {
@@ -79,8 +79,8 @@ export class BulkInsert {
   }
 
   /**
-   * Begins a row with its bytes: those from `start` to `end`. Its numbers follow, column by column.
-   * @param source must not change before `finish`. Rows out of the same one come in the order of their bytes.
+   * Begins a row whose blob lies in `source` from `start` to `end`. Add its numbers next, in column order.
+   * @param source must not change before `finish`. Rows from the same buffer must have ascending offsets.
    */
   row(source: Uint8Array, start: number, end: number): void {
     if (source !== this.#source || this.#rows === rowsMax || end - this.#start > bytesMax) {
@@ -95,7 +95,7 @@ export class BulkInsert {
     this.#rows++;
     this.#column = 0;
     this.#write8(start - this.#start + 1);
-    this.#write8(Math.min(end - start, bytesMax)); // not looked at where the row is alone
+    this.#write8(Math.min(end - start, bytesMax)); // The length is ignored if the statement has only this row.
   }
 
   /** The next number of the row. */
@@ -122,7 +122,7 @@ export class BulkInsert {
     this.#used |= 1 << column;
   }
 
-  /** The next number of the row, where it may have 64 bits. */
+  /** Adds the row's next number, for a 64-bit column. */
   identity(value: bigint | undefined): void {
     const end = this.#word + wordsOf.identity;
     for (let word = this.#word; word < end; word++) this.#words[word] = spaces;
@@ -135,7 +135,7 @@ export class BulkInsert {
     this.#word = end;
   }
 
-  /** Writes the rows that wait for others to come. */
+  /** Writes the buffered rows. */
   finish(): void {
     if (this.#source === undefined) return;
     this.#statement.run({
@@ -187,14 +187,14 @@ function makeDigits(number: number): number {
   return fourDigits[number] as number;
 }
 
-/** SQL for a number of the n-th row. */
+/** SQL that extracts a number of the n-th row from the digits. */
 function cut(place: { word: number; rowWords: number }, words: number): string {
   const first = place.word * wordBytes + 1;
   const start = place.rowWords === 0 ? first : `n * ${place.rowWords * wordBytes} + ${first}`;
   return `CAST(substr(@digits, ${start}, ${words * wordBytes}) AS INTEGER)`;
 }
 
-/** As `cut`, from the numbers of the first two rows, which SQLite cuts out only once. */
+/** Like `cut`, but extrapolates from the first two rows, whose numbers SQLite extracts only once. */
 function extrapolate({ word, rowWords }: { word: number; rowWords: number }, words: number): string {
   const [first, second] = [cut({ word, rowWords: 0 }, words), cut({ word: word + rowWords, rowWords: 0 }, words)];
   return `${first} + n * (${second} - ${first})`;
@@ -211,14 +211,19 @@ function cutNumber(
   return column === "count" ? number : `nullif(${number}, 0)`;
 }
 
-/** A row that is alone has all bytes: a long one is not copied once more. */
+/**
+ * SQL for the blob of the n-th row. A single row uses the bound value directly, so that a long one is not copied again.
+ */
 function cutBytes(rowWords: number): string {
   const [start, length] = [cut({ word: 0, rowWords }, 2), cut({ word: 2, rowWords }, 2)];
   const even = `substr(@bytes, ${extrapolate({ word: 0, rowWords }, 2)}, ${cut({ word: 2, rowWords: 0 }, 2)})`;
   return `CASE WHEN @rows = 1 THEN @bytes WHEN @even THEN ${even} ELSE substr(@bytes, ${start}, ${length}) END`;
 }
 
-/** The table that a statement walks through to make rows: nothing that SQLite offers for counting is as fast. */
+/**
+ * Creates the table of row numbers that the statement selects from. It is faster than SQLite's other ways to generate a
+ * series.
+ */
 function fillPlaces(db: Connection): void {
   db.exec("CREATE TEMP TABLE IF NOT EXISTS places(n INTEGER PRIMARY KEY)");
   if (db.prepare("SELECT 1 FROM temp.places").get() !== undefined) return;

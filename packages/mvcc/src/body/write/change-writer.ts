@@ -14,11 +14,11 @@ import { KeyList, type SortedKeys } from "./sorted-keys.js";
 const stepBytes = 768 * 1024;
 
 /**
- * Writes changes into the tables of keys and records. When a row is refused, the whole transaction is taken back. So SQLite
- * need not keep copies of pages to take back a single statement, which `OR FAIL` tells it.
+ * Writes the changes of a flush to the tables `history`, `latest` and `versions`. Any failure rolls back the whole
+ * transaction, so the statements use `OR FAIL`, which spares SQLite a statement journal.
  */
 export class ChangeWriter {
-  /** Of all records that it has written, as they are stored. */
+  /** The stored size of all records written so far. */
   storedBytes = 0;
   readonly #fences: FenceKeeper;
   readonly #history: BulkInsert;
@@ -47,7 +47,7 @@ export class ChangeWriter {
 
   /**
    * Call it in a transaction.
-   * @param firstSeq belongs to the first of the changes.
+   * @param firstSeq the row ID of the first change.
    * @param step is called before each `stepBytes` of stored records.
    * @returns what compression has saved.
    */
@@ -84,7 +84,7 @@ export class ChangeWriter {
     return encoder?.finish() ?? noSavings;
   }
 
-  /** Keys in order, each once: the pages of `latest` are visited from left to right. */
+  /** Updates the indexes once for each key, in key order, so that the pages of `latest` are visited sequentially. */
   #writeKeys(changes: PackedChanges, keys: SortedKeys, firstSeq: number): void {
     const { bytes, starts, places } = keys;
     const removed: number[] = [];

@@ -1,6 +1,9 @@
 import { fileBytes, realPathOf } from "../file/files.js";
 
-/** Each row of a compaction's slice may put this many pages into SQLite's log: its own, its neighbours' and those of signposts. */
+/**
+ * Each row that a compaction removes may add this many pages to SQLite's log: its own, its neighbours' and those of the
+ * sparse index.
+ */
 const pagesPerRow = 8;
 
 /**

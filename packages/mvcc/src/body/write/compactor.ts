@@ -9,26 +9,32 @@ import { type HistoryEnd, prepareProbe, type RowProbe, seqOfRevision } from "../
 import type { Removal } from "../jobs.js";
 import { SeqSet } from "./seq-set.js";
 
-/** One slice of a compaction to revision `to`: it goes on after `afterSeq` (0: begins), and removes up to so many rows. */
+/**
+ * One slice of a compaction to revision `to`. It resumes after `afterSeq` (0 at the start), and removes up to `rows`
+ * rows.
+ */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterSeq: number; rows: number }>;
 
-/** `found` is told of each row that has to go, before it goes. */
+/** `found` is called with each obsolete row before that is removed. */
 type CompactedFile = Readonly<{ rewriteBytesMin?: number | undefined; found?: (seq: number) => void }>;
 
-/** What a row takes beside its record, about. */
+/** The approximate size of a row in addition to its record. */
 const rowOverheadBytes = 24;
-/** Bytes of records that one slice removes at most, about: their space is given back page by page. */
+/** The approximate limit on the record bytes that one slice removes, because their space is freed page by page. */
 const sliceBytesMax = 16 * 1024 * 1024;
 /** Longer records are read one at a time, when their keys are needed. */
 const shortBytesMax = 2048;
-/** To look at a row takes a fraction of what removing one does. */
+/** Scanning a row costs a fraction of removing one. */
 const lookedPerRemoved = 4;
-/** Rows that one slice looks at, whatever the batch limit. */
+/** The maximum number of rows that one slice scans, regardless of the batch limit. */
 const lookedMax = 262_144;
-/** Memory for the rows that are found before any is removed: enough for a history of 33 million changes. */
+/** Memory for the set of obsolete rows that is collected before any is removed. It suffices for 33 million changes. */
 const foundBytesDefault = 4 * 1024 * 1024;
 
-/** Rows that were looked at: how many, the last one, their bytes, what they supersede, whether all are sound, and those with signposts. Lists are separated by commas. */
+/**
+ * Aggregates over the scanned rows: their number, last row ID and bytes, the rows that they supersede, whether all
+ * match their checksums, and the rows with sparse index entries. Lists are comma-separated.
+ */
 type Stretch = [
   count: number,
   last: number | null,
@@ -39,20 +45,20 @@ type Stretch = [
   supersedingBytes: number,
   supersedingLeafBytes: number,
 ];
-/** A row with a signpost. */
+/** A row with an entry in the sparse version index. */
 type Post = [seq: number, main: number, kind: number, record: Uint8Array | null];
 
-/** Where a compaction stands. */
+/** The progress of a compaction. */
 type Walk = {
   readonly to: number;
-  /** The last row that was looked at. */
+  /** The last row that was scanned. */
   afterSeq: number;
   isOver: boolean;
-  /** Rows that have to go, as they are found. */
+  /** The obsolete rows found so far. */
   found: SeqSet;
-  /** The same in order, while they are removed. `next` is the first that is still there. */
+  /** An iterator over `found` while those rows are being removed. `next` is the first that remains. */
   doomed: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
-  /** The size of a row, about. */
+  /** The approximate size of a row. */
   averageBytes: number;
   /** As in `Removal`, for `found`. */
   bytes: number;
@@ -62,12 +68,14 @@ type Walk = {
 const nothingFound = () => ({ found: new SeqSet(), doomed: undefined, averageBytes: 0, bytes: 0, leafBytes: 0 });
 
 /**
- * Removes what nobody can read any more. Walks the changes between the last finished compaction and this one, in order, and removes
- * what each supersedes; what is older and still there was live then, so nothing else can be superseded. A deletion goes too, but one
- * made exactly at the compaction revision stays for watchers that begin there, and goes next time.
+ * Removes the history rows that a compaction has made unreadable. It scans only the changes since the last finished
+ * compaction, and removes the row that each supersedes. Every older row was live at that compaction, so only these
+ * changes can have superseded it. Deletions are removed too, except that one at exactly the compaction revision stays
+ * until the next compaction, for watchers that start there.
  *
- * What is superseded lies all over the table, and every page that a slice touches is written. So many rows are found first and then
- * removed in their order, page by page. By that a row goes before the one that names it: an interrupted compaction can begin again.
+ * Superseded rows are scattered over the table, and every page that a slice touches must be written. Many rows are
+ * therefore collected first, and then removed in row ID order, page by page. In that order a row is removed before the
+ * row that refers to it, so an interrupted compaction can start again.
  */
 export class Compactor {
   readonly #path: string;
@@ -87,7 +95,7 @@ export class Compactor {
     this.#path = db.name;
     const pageBytes = db.pragma("page_size", { simple: true }) as number;
     const superseding = `iif(previous IS NOT NULL, bytes + ${rowOverheadBytes})`;
-    // Rows beyond the revision are verified too: one of them may only seem to be.
+    // Rows beyond the revision are verified too, because corruption may make a row appear to be beyond it.
     this.#stretch = db
       .prepare(
         `SELECT count(seq), max(seq), sum(bytes), group_concat(previous), min(sound), group_concat(iif(kind <> ${rowKind.put}, seq)),
@@ -112,15 +120,15 @@ export class Compactor {
     this.#removeSignpost = db.prepare("DELETE FROM versions WHERE key = ? AND main = ? AND seq = ?");
   }
 
-  /** What is left to remove, between the slice that has found the last row and the next one. */
+  /** The obsolete rows. They are available only after the slice that finishes the scan, and before the next one. */
   rowsToRemove(to: number): SeqSet | undefined {
     const walk = this.#walk;
     return walk?.to === to && walk.isOver && walk.doomed === undefined ? walk.found : undefined;
   }
 
   /**
-   * Does one slice; call it in a transaction. When that fails, another compactor has to go on, which begins again.
-   * @returns where the next one goes on, undefined when it is over.
+   * Does one slice. Call it in a transaction. If that fails, continue with a new compactor, which starts over.
+   * @returns `afterSeq` for the next slice, which is undefined once the compaction has finished.
    */
   advance(
     slice: CompactionSlice,
@@ -162,7 +170,7 @@ export class Compactor {
     return this.#walk;
   }
 
-  /** Finds what has to go, and removes signposts. @returns how many rows it has looked at. */
+  /** Scans for obsolete rows, and removes sparse index entries. @returns the number of rows scanned. */
   #look(walk: Walk, limit: number, file: CompactedFile): number {
     const [count, last, bytes, previous, isSound, posts, foundBytes, leafBytes] = this.#stretch.get(
       walk.afterSeq,
@@ -190,7 +198,10 @@ export class Compactor {
     return count;
   }
 
-  /** Removes the next rows of those that were found. @returns how many were still there, the bytes of their records, and how the savings of compression have changed. */
+  /**
+   * Removes the next obsolete rows. @returns how many still existed, their record bytes, and the change in compression
+   * savings.
+   */
   #remove(walk: Walk, doomed: NonNullable<Walk["doomed"]>, limit: number) {
     let left = Math.max(1, Math.min(limit, Math.floor(sliceBytesMax / Math.max(walk.averageBytes, 1))));
     let [removed, bytes, savedBytes, extremeBytes] = [0, 0, 0, 0];

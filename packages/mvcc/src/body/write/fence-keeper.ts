@@ -6,20 +6,20 @@ import { fenceChecksum } from "../format/row-checksums.js";
 import { type Connection, formatOf } from "../format/schema.js";
 import { isLess } from "./sorted-keys.js";
 
-/** A key that sorts before all others; a blob of no bytes would be bound as one too, this is plainer. */
+/** Converts a latin1 key to a blob for SQLite. */
 const before = (key: string): Uint8Array => bytesFromLatin1(key);
 
-/** Keeps the fences in step with `latest`, in the transaction of each flush. */
+/** Maintains the key partitions and their counts, in the same transaction in which a flush updates `latest`. */
 export class FenceKeeper {
   readonly fences: Fences;
   readonly #write: (key: Uint8Array, count: number) => void;
   readonly #remove: Statement;
   readonly #nth: Statement;
-  /** Changes of this flush by place. Keys come in ascending order, so places do too. */
+  /** This flush's net change in keys, by partition index. Keys arrive in ascending order, so the indexes do too. */
   #changes = new Map<number, number>();
   #touched: number[] = [];
   #place = 0;
-  /** Where the next fence begins, once a key has been noted. */
+  /** The start key of the partition after the current one. */
   #next: Uint8Array | undefined;
 
   constructor(db: Connection) {
@@ -31,7 +31,10 @@ export class FenceKeeper {
     this.#nth = db.prepare("SELECT key FROM latest WHERE key >= ? ORDER BY key LIMIT 1 OFFSET ?").pluck();
   }
 
-  /** The key from `start` to `end` was written; it came (1), went (-1), or stays (0). Called in ascending order of the keys. */
+  /**
+   * Records that the key from `start` to `end` was created (1), deleted (-1) or updated (0). Keys must be in ascending
+   * order.
+   */
   note(bytes: Uint8Array, start: number, end: number, change: -1 | 0 | 1): void {
     const next = this.#next;
     if (this.#touched.length === 0 || (next !== undefined && !isLess(bytes, start, end, next, 0, next.length))) {
@@ -43,7 +46,10 @@ export class FenceKeeper {
     if (change !== 0) this.#changes.set(this.#place, (this.#changes.get(this.#place) ?? 0) + change);
   }
 
-  /** Writes what changed, cuts and joins fences. Call it when `latest` is written and before the commit. */
+  /**
+   * Writes the changed counts, and splits and merges partitions. Call it after `latest` is written and before the
+   * commit.
+   */
   settle(): FenceEdits {
     const places = [...this.#changes.keys()];
     const counts = new Float64Array(places.length * 2);

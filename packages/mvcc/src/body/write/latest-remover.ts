@@ -3,11 +3,14 @@ import { type Connection, givenValue } from "../format/schema.js";
 import { corruption } from "../verify/corruption.js";
 import type { SortedKeys } from "./sorted-keys.js";
 
-/** Keys that are tried as one range, at most and at least. */
+/** The maximum and minimum number of keys for one range deletion. */
 const rangeKeysMax = 256;
 const rangeKeysMin = 8;
 
-/** Removes rows of `latest`. Neighbouring ones go in one statement, which costs a fraction of one for each. */
+/**
+ * Removes rows of `latest`. Adjacent rows are removed with one range deletion, which is much cheaper than a statement
+ * for each.
+ */
 export class LatestRemover {
   readonly #one: Statement;
   readonly #range: Statement;
@@ -21,7 +24,7 @@ export class LatestRemover {
       .pluck();
   }
 
-  /** @param positions ascending, of different keys that all have a row. */
+  /** @param positions the ascending indexes of distinct keys, each of which has a row. */
   remove({ bytes, starts }: SortedKeys, positions: readonly number[]): void {
     const keyAt = (i: number): Uint8Array => {
       const position = positions[i] as number;

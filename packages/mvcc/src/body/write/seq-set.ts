@@ -1,6 +1,6 @@
 const bitsPerChunk = 1 << 15;
 
-/** A set of places in the history: one bit each, in chunks, so that a million of them take little. */
+/** A set of row IDs, as a sparse bitmap whose chunks are allocated on demand. */
 export class SeqSet {
   readonly #chunks = new Map<number, Uint8Array>();
 

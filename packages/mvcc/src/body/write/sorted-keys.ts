@@ -1,22 +1,24 @@
+// Sorts the keys of a flush, so that it writes the key index in order. A flush has tens of thousands of keys, so they
+// stay in one buffer and are sorted as numbers, four bytes at a time.
 import { assert } from "@quorate/common";
 
-/** Bytes of a key that are looked at together. */
+/** The number of key bytes that one sorting pass compares. */
 const window = 4;
-/** So few keys are put in order by comparing them. */
+/** Groups of up to this many keys are sorted by insertion. */
 const fewKeys = 16;
 /**
- * While keys are sorted there is a number of 64 bits for each. The upper half has bytes of the key. The lower half has its
- * place, and above that how many bytes there are.
+ * Each pass sorts one 64-bit number for each key. Its upper half holds up to four bytes of the key. Its lower half
+ * holds the number of those bytes, and below that the key's original index, which must be less than this limit.
  */
 const placesMax = 2 ** 29;
 /** Which half comes first in memory depends on the machine. */
 const upper = new Uint32Array(BigUint64Array.of(1n).buffer)[0] === 1 ? 1 : 0;
 const lower = 1 - upper;
 
-/** Bytes of keys for which a list keeps its memory. */
+/** `clear` keeps at most this much memory for reuse. */
 const keptBytesMax = 1024 * 1024;
 
-/** Keys side by side, in the order in which they were added. */
+/** Keys concatenated in one buffer, in insertion order. */
 export class KeyList {
   #bytes = new Uint8Array(4096);
   /** Where each key begins, and where the last one ends. */
@@ -47,12 +49,12 @@ export class KeyList {
   }
 }
 
-/** Keys side by side, in byte order. */
+/** Keys concatenated in one buffer, in byte order. */
 export class SortedKeys {
   readonly bytes: Uint8Array;
   /** Where each key begins, and where the last one ends. */
   readonly starts: Float64Array;
-  /** Which one each key was among those that were added, from 0 on. */
+  /** For each sorted key, its index in insertion order. */
   readonly places: Uint32Array;
 
   constructor(bytes: Uint8Array, starts: readonly number[]) {
@@ -75,14 +77,16 @@ export class SortedKeys {
     }
   }
 
-  /** The place in the order of the next other key. */
+  /** The index of the next key that differs from the one at `from`. */
   nextKey(from: number): number {
     let next = from + 1;
     while (next < this.places.length && this.#isSame(next)) next++;
     return next;
   }
 
-  /** True when a key equals the one before it. Keys that follow each other differ at their ends, mostly. */
+  /**
+   * True if a key equals the one before it. It compares backwards, because adjacent keys usually differ at their ends.
+   */
   #isSame(place: number): boolean {
     const { bytes, starts } = this;
     const start = starts[place] as number;
@@ -93,24 +97,24 @@ export class SortedKeys {
   }
 }
 
-/** The keys of a deleted range or lease come in order. */
+/** Checks for sorted input, such as the keys of a deleted range or lease. */
 function isInOrder(bytes: Uint8Array, starts: readonly number[]): boolean {
   for (let place = 1; place + 1 < starts.length; place++)
     if (isBefore(bytes, starts, 0, place, place - 1)) return false;
   return true;
 }
 
-/** Copies a key. Most are short: what a call of `set` costs is saved. */
+/** Copies a key. For short ones, a loop is cheaper than a call of `set`. */
 function copyBytes(source: Uint8Array, span: { start: number; end: number }, target: Uint8Array, at: number): void {
   const { start, end } = span;
   if (end - start > 64) target.set(source.subarray(start, end), at);
   else for (let i = start, to = at; i < end; i++, to++) target[to] = source[i] as number;
 }
 
-/** Keys that are equal up to `depth`, as a stretch of the order that is being made. */
+/** A range of the order whose keys share their first `depth` bytes and still need sorting. */
 type Part = Readonly<{ from: number; to: number; depth: number }>;
 
-/** Sorts by four bytes at a time, the first ones first: numbers are sorted several times as fast as texts. */
+/** Sorts by four bytes at a time, most significant first, because numbers sort several times faster than strings. */
 function sortPlaces(bytes: Uint8Array, starts: readonly number[], order: Uint32Array): void {
   assert(order.length < placesMax, "a flush has fewer changes than there are places");
   const numbers = new BigUint64Array(order.length);
@@ -172,7 +176,7 @@ function sharedBytes(bytes: Uint8Array, starts: readonly number[], order: Uint32
   return shared;
 }
 
-/** Sorts a part by moving each key down to its place. */
+/** Insertion sort, for a small part. */
 function sortFew(bytes: Uint8Array, starts: readonly number[], order: Uint32Array, part: Part): void {
   const { from, to, depth } = part;
   for (let i = from + 1; i < to; i++) {
@@ -191,7 +195,7 @@ function isBefore(bytes: Uint8Array, starts: readonly number[], depth: number, o
   return isLess(bytes, start, starts[one + 1] as number, bytes, otherStart, starts[other + 1] as number);
 }
 
-/** True when bytes come before others, each from a start to an end. Without a call into Node, as keys are short. */
+/** Compares two byte ranges. Keys are short, so a loop is faster than a call into Node. */
 export function isLess(
   one: Uint8Array,
   start: number,

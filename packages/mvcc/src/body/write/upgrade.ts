@@ -3,8 +3,8 @@ import { bucketChecksum, fenceChecksum } from "../format/row-checksums.js";
 import { type Connection, schemaOf } from "../format/schema.js";
 
 /**
- * Makes a file of format 1 one of format 2, in one transaction that reads no key or record. `Converter`
- * gives those their checksums afterwards. Statements that were prepared before do not see the new columns.
+ * Upgrades a file from format 1 to format 2, in one transaction that reads no key or record. `Converter` adds
+ * their checksums afterwards. Statements that were prepared earlier do not see the new columns.
  */
 export function upgradeFormat(db: Connection): void {
   db.function("fence_checksum", (key, count) => BigInt(fenceChecksum(key as Uint8Array, count as number)));

@@ -23,7 +23,10 @@ type FlushedChanges = Readonly<{
   isPart?: boolean;
 }>;
 
-/** The writing side of the body: turns runs into rows. Belongs to one connection and one thread. */
+/**
+ * Writes flush batches, side tables and counters to the backend, in one transaction per flush. It belongs to one
+ * connection and thread.
+ */
 export class BodyWriter {
   readonly #db: Connection;
   readonly #fences: FenceKeeper;
@@ -62,12 +65,12 @@ export class BodyWriter {
     return stateOf(this.#meta);
   }
 
-  /** Of the records that this writer has added to the history, as they are stored. */
+  /** The stored size of the records that this writer has added to the history. */
   get addedBytes(): number {
     return this.#changes?.storedBytes ?? 0;
   }
 
-  /** Reads all that is kept in memory: a few thousand rows, never the keys. */
+  /** Reads the state that the store keeps in memory. That is a few thousand rows, and never the keys. */
   readOpened(): BodyOpened {
     const { fences } = this.#fences;
     return {
@@ -83,7 +86,7 @@ export class BodyWriter {
     return { ...this.#end, keyCount: this.#fences.fences.total };
   }
 
-  /** Writes runs of changes that follow each other, and what goes with them, in one transaction. */
+  /** Writes consecutive flush batches, with their side table changes and the new state, in one transaction. */
   flush(job: FlushedChanges, step?: () => void): FenceEdits {
     const { bucketChanges, state } = job;
     const changes = new PackedChanges(job.runs);
@@ -106,7 +109,10 @@ export class BodyWriter {
     return edits;
   }
 
-  /** Takes note of rows that came or went, and of what compression saves on them; in the transaction that wrote them. */
+  /**
+   * Updates the counters for added or removed rows and their compression savings. Call it in the transaction that wrote
+   * them.
+   */
   count(rows: number, { savedBytes, extremeBytes }: Savings): void {
     const { state } = this;
     if (rows !== 0) this.writeState({ historyRows: state.historyRows + rows });
@@ -159,7 +165,7 @@ export class BodyWriter {
     }
   }
 
-  /** Commits one page, without which the file is still complete. */
+  /** Commits a dummy write of one page, which the file does not need to be complete. */
   touch(): void {
     const write = (): void => this.writeSlack(this.#slackPages);
     if (!hasSlack(this.#db)) this.inTransaction(write);
@@ -174,13 +180,13 @@ export class BodyWriter {
     this.#db.exec("COMMIT");
   }
 
-  /** Frames of the log file that are not in the database file yet. NOOP only looks. */
+  /** The frames of SQLite's log that are not in the database file yet. A NOOP checkpoint only reports them. */
   #uncheckpointedFrames(): number {
     const [row] = this.#db.pragma("wal_checkpoint(NOOP)") as { log: number; checkpointed: number }[];
     return row === undefined ? 0 : row.log - row.checkpointed;
   }
 
-  /** Made when there is something to write: a start does not wait for it. */
+  /** Created on the first write, so that startup does not wait for it. */
   #changeWriter(): ChangeWriter {
     this.#changes ??= new ChangeWriter(this.#db, this.#fences, this.#format);
     return this.#changes;

@@ -5,13 +5,8 @@ import { connect as connectTcp } from "node:net";
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
 import { RealClock } from "@quorate/common";
 import { codecOf, type MethodDescriptor, services } from "@quorate/proto";
-import {
-  type CallChannel,
-  type CallOutcome,
-  type CallStream,
-  createCallChannel,
-  type Status,
-} from "@quorate/transport";
+import { type CallChannel, createCallChannel, type Status } from "@quorate/transport";
+import type { CallOutcome, CallStream } from "@quorate/transport/internal";
 
 export type Origin = Readonly<{ address?: string; program?: string }>;
 export type CallOptions = Readonly<{ headers?: Record<string, string>; timeoutMs?: number; signal?: AbortSignal }>;

@@ -1,7 +1,8 @@
 // Writes the pods and their history straight into a stopped member's database, for sizes that a client would load too slowly.
 import { execFileSync } from "node:child_process";
 import { randomBytes, randomInt } from "node:crypto";
-import { type BucketEntry, buildOwnDatabase, type EtcdDatabase, memberPaths, OwnDatabase } from "@quorate/datadir";
+import { type BucketEntry, buildOwnDatabase, type EtcdDatabase } from "@quorate/datadir";
+import { memberPaths, OwnDatabase } from "@quorate/datadir/internal";
 import { inspectDatabase, replaceDatabase } from "@quorate/mvcc";
 import { KeyValue } from "@quorate/proto";
 

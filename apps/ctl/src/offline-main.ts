@@ -1,5 +1,5 @@
 import { createRequire } from "node:module";
-import { explainAddonFailure } from "@quorate/common";
+import { explainAddonFailure } from "@quorate/common/internal";
 import { ExitCode } from "./exit-codes.js";
 import { offlineProgram } from "./offline/program.js";
 import { runProcess } from "./process/run-process.js";

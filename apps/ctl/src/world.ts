@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import type { Clock, Endpoint, Transport } from "@quorate/client";
+import type { Clock } from "@quorate/client";
+import type { Endpoint, Transport } from "@quorate/client/internal";
 import type { TlsSettings, TransportOptions } from "./connection/transport-options.js";
 
 /** An output stream. Writes are synchronous, so standard output and standard error keep their relative order. */

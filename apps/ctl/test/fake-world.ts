@@ -1,13 +1,13 @@
 import type { X509Certificate } from "node:crypto";
+import type { Clock } from "@quorate/client";
 import type {
   CallFailure,
   CallSettings,
-  Clock,
   Endpoint,
   StreamHandlers,
   Transport,
   UnaryOutcome,
-} from "@quorate/client";
+} from "@quorate/client/internal";
 import type { TransportOptions } from "../src/connection/transport-options.js";
 import { rootCommand } from "../src/commands.js";
 import { runCommandLine } from "../src/frame/run.js";

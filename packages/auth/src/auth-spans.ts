@@ -1,5 +1,6 @@
 import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
-import type { Span, SpanContext, Tracer } from "@quorate/common";
+import type { SpanContext, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import { AuthError } from "./auth-error.js";
 import type { Decision } from "./decision.js";
 import type { Identity } from "./records.js";

@@ -1,5 +1,5 @@
-import { checkInteger, checkNumber, checkType, compareBytes, type LogIndex, withCode } from "@quorate/common";
-import { copyBytes } from "@quorate/common/internal";
+import { checkInteger, checkType, compareBytes, type LogIndex } from "@quorate/common";
+import { checkNumber, copyBytes, withCode } from "@quorate/common/internal";
 import { AuthError, type AuthFault } from "./auth-error.js";
 import { allowed, type Decision, refusals } from "./decision.js";
 import { checkRange, equalRanges, isGrantable, type KeyRange, mapKeys, startOf } from "./key-range.js";

@@ -1,21 +1,15 @@
+import { checkType, type Clock, type LogIndex, type Random, RealClock, RealRandom, type Tracer } from "@quorate/common";
 import {
-  type Clock,
   checkArray,
   checkNumber,
   checkOneOf,
-  checkType,
+  checkOptionNames,
   invalidArgument,
   isBytes,
-  type LogIndex,
   parseJsonText,
-  type Random,
-  RealClock,
-  RealRandom,
-  type Tracer,
   toBytes,
   withCode,
-} from "@quorate/common";
-import { checkOptionNames } from "@quorate/common/internal";
+} from "@quorate/common/internal";
 import { OperationSpans } from "@quorate/common/internal/tracing";
 import type { Auth, AuthKeys, AuthOptions } from "./auth.js";
 import { AuthError, type AuthFault } from "./auth-error.js";

@@ -4,11 +4,11 @@ export { AuthSpans } from "./auth-spans.js";
 export { AuthStore } from "./auth-store.js";
 export { createAuth } from "./create-auth.js";
 export type { Decision } from "./decision.js";
-export { type JwtKeyFiles, type JwtMethod, jwtMethods } from "./jwt-keys.js";
+export type { JwtKeyFiles } from "./jwt-keys.js";
 export { JwtTokens, type JwtTokensOptions } from "./jwt-tokens.js";
-export { isGrantable, type KeyRange, prefixRange } from "./key-range.js";
+export { type KeyRange, prefixRange } from "./key-range.js";
 export { noTokens } from "./no-tokens.js";
-export { findPasswordFault, hashAtOnce, Passwords, type PasswordsOptions } from "./passwords.js";
+export { Passwords, type PasswordsOptions } from "./passwords.js";
 export {
   Access,
   type AuthRecord,
@@ -16,7 +16,6 @@ export {
   type Grant,
   type Identity,
   type Role,
-  rootName,
   type User,
 } from "./records.js";
 export { makeNonce, SimpleTokens, type SimpleTokensOptions } from "./simple-tokens.js";

@@ -1,4 +1,5 @@
-import { checkNumber, checkOneOf, checkType, type Clock } from "@quorate/common";
+import { checkType, type Clock } from "@quorate/common";
+import { checkNumber, checkOneOf } from "@quorate/common/internal";
 import { createSigner, createVerifier } from "fast-jwt";
 import { AuthError } from "./auth-error.js";
 import { type JwtKeyFiles, type JwtMethod, jwtMethods, readJwtKeys } from "./jwt-keys.js";

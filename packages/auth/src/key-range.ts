@@ -1,4 +1,5 @@
-import { checkBytes, compareBytes, equalBytes, invalidArgument, prefixEnd, toBytes } from "@quorate/common";
+import { checkBytes, compareBytes } from "@quorate/common";
+import { equalBytes, invalidArgument, prefixEnd, toBytes } from "@quorate/common/internal";
 
 /** One key, or the keys in [start, end) in byte order. An undefined `end` means no upper bound. */
 export type KeyRange =

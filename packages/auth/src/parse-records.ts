@@ -1,13 +1,5 @@
-import {
-  checkArray,
-  checkInteger,
-  checkNumber,
-  checkOneOf,
-  checkType,
-  invalidArgument,
-  isBytes,
-} from "@quorate/common";
-import { copyBytes } from "@quorate/common/internal";
+import { checkInteger, checkType } from "@quorate/common";
+import { checkArray, checkNumber, checkOneOf, copyBytes, invalidArgument, isBytes } from "@quorate/common/internal";
 import { mapKeys } from "./key-range.js";
 import type { AuthRecord, Grant, Role, User } from "./records.js";
 

@@ -1,5 +1,6 @@
 import { hash, hashSync, verify } from "@node-rs/bcrypt";
-import { checkInteger, checkNumber, checkType } from "@quorate/common";
+import { checkInteger, checkType } from "@quorate/common";
+import { checkNumber } from "@quorate/common/internal";
 import { AuthError, type AuthFault } from "./auth-error.js";
 
 export type PasswordsOptions = Readonly<{

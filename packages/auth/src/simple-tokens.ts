@@ -1,4 +1,5 @@
-import { checkInteger, checkNumber, checkType, type Clock, type LogIndex, type Random } from "@quorate/common";
+import { checkInteger, checkType, type Clock, type LogIndex, type Random } from "@quorate/common";
+import { checkNumber } from "@quorate/common/internal";
 import type { AuthRevision, Identity } from "./records.js";
 import type { Login, TokenProvider } from "./token-provider.js";
 

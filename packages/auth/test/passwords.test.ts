@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { AuthError, hashAtOnce, Passwords } from "../src/index.js";
+import { AuthError, Passwords } from "../src/index.js";
+import { hashAtOnce } from "../src/passwords.js";
 
 /** What etcd 3.4.23 keeps of the password "pw". */
 const fromEtcd = "$2a$04$MvjubuLJKsE/YzAxUYw2ruozexVHk3lrS5Li/zCXR8HLN6qTdpCl.";

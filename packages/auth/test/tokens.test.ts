@@ -1,7 +1,8 @@
 import { createHmac, generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import { createSigner } from "fast-jwt";
 import { describe, expect, it } from "vitest";
-import { type AuthRevision, type JwtMethod, JwtTokens, makeNonce, noTokens, SimpleTokens } from "../src/index.js";
+import { type AuthRevision, JwtTokens, makeNonce, noTokens, SimpleTokens } from "../src/index.js";
+import type { JwtMethod } from "../src/jwt-keys.js";
 import { codeOf, HandClock, login } from "./build.js";
 
 const revision = 5 as AuthRevision;

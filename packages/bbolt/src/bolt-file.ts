@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, fsyncSync, openSync, readSync, writevSync } from "node:fs";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 /**
  * A file as `BoltDatabase` reads and `BoltWriter` writes it. Any other object with these functions

@@ -1,5 +1,6 @@
 // Run-time checks for callers that no compiler has checked. They fail before anything is sent.
-import { checkType, invalidArgument } from "@quorate/common";
+import { checkType } from "@quorate/common";
+import { invalidArgument } from "@quorate/common/internal";
 import { ClientError } from "./client-error.js";
 
 /** Runs checks of `@quorate/common`, and reports their failure as a `ClientError`. */

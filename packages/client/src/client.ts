@@ -1,5 +1,6 @@
 import { type Tracer, trace } from "@opentelemetry/api";
-import { checkArray, checkOneOf, checkOptions, checkType } from "@quorate/common";
+import { checkType } from "@quorate/common";
+import { checkArray, checkOneOf, checkOptions } from "@quorate/common/internal";
 import { Auth } from "./admin/auth.js";
 import { Cluster } from "./admin/cluster.js";
 import { Maintenance } from "./admin/maintenance.js";

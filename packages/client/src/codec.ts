@@ -1,4 +1,5 @@
-import { checkBytes, checkType, invalidArgument, isBytes, withCode, parseJsonText } from "@quorate/common";
+import { checkBytes, checkType } from "@quorate/common";
+import { invalidArgument, isBytes, parseJsonText, withCode } from "@quorate/common/internal";
 import { checked } from "./checks.js";
 
 /** Bytes as a caller may give them: text stands for its UTF-8 form. */

@@ -1,4 +1,5 @@
-import { joinHostPort, parseServerAddress, type SocketPlace } from "@quorate/common";
+import { parseServerAddress, type SocketPlace } from "@quorate/common";
+import { joinHostPort } from "@quorate/common/internal";
 import { ClientError } from "./client-error.js";
 
 /** Where a member listens for clients. */

@@ -1,4 +1,4 @@
-import { prefixEnd } from "@quorate/common";
+import { prefixEnd } from "@quorate/common/internal";
 import { type Codec, encodeCopy, toBytes } from "./codec.js";
 
 type Shape<K> =

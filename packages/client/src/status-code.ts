@@ -1,4 +1,4 @@
-import { grpcCodes } from "@quorate/common";
+import { grpcCodes } from "@quorate/common/internal";
 
 /** Status codes of gRPC. */
 export const StatusCode = grpcCodes;

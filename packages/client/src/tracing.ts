@@ -11,7 +11,7 @@ import {
   type Tracer,
   trace,
 } from "@opentelemetry/api";
-import { RpcConventions } from "@quorate/common";
+import { RpcConventions } from "@quorate/common/internal";
 import { ClientError } from "./client-error.js";
 import type { Endpoint } from "./endpoint.js";
 

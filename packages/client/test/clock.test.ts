@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { createClient, systemClock } from "../src/index.js";
+import { createClient } from "../src/index.js";
+import { systemClock } from "../src/clock.js";
 import { buildClient, errorOf } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
 

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { originalMessage } from "../src/deadline.js";
-import { type Client, type ClientError, createClient, rpcs, streamRpcs, type Transport } from "../src/index.js";
+import { type Client, type ClientError, createClient, rpcs, streamRpcs } from "../src/index.js";
+import type { Transport } from "../src/transport.js";
 import { buildClient, errorOf } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
 

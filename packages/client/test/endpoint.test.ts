@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { ClientError, createClient, parseEndpoint, splitEndpoints } from "../src/index.js";
+import { ClientError, createClient } from "../src/index.js";
+import { parseEndpoint, splitEndpoints } from "../src/endpoint.js";
 import { buildClient, errorOf } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
 import { FakeStore, Refusal } from "./fake/fake-store.js";

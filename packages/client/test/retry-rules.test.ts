@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type CallFailure, type ClientOptions, createClient, rpcs, streamRpcs, type Transport } from "../src/index.js";
+import { type ClientOptions, createClient, rpcs, streamRpcs } from "../src/index.js";
+import type { CallFailure, Transport } from "../src/transport.js";
 
 const failure = (status: number, message: string, wasSent = true): CallFailure => ({ status, message, wasSent });
 const oldRevision = failure(3, "etcdserver: revision of auth store is old");

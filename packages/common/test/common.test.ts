@@ -1,13 +1,7 @@
 import { describe, expect, it } from "vitest";
-import {
-  AssertionError,
-  assert,
-  CodedError,
-  compareBytes,
-  describeFault,
-  equalBytes,
-  prefixEnd,
-} from "../src/index.js";
+import { assert, AssertionError, CodedError, compareBytes } from "../src/index.js";
+import { describeFault } from "../src/coded-error.js";
+import { equalBytes, prefixEnd } from "../src/bytes.js";
 
 describe("compareBytes", () => {
   const cases: [string, string, number][] = [

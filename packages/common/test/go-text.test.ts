@@ -10,7 +10,7 @@ import {
   parseGoInteger,
   quoteGoBytes,
   quoteGoText,
-} from "../src/index.js";
+} from "../src/go-text.js";
 
 const hour = 3_600_000;
 const outcome = <Value>(parsed: GoParsed<Value>) => (parsed.kind === "value" ? parsed.value : parsed.reason);

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ByteSlab, varintLength, writeVarint } from "../src/index.js";
+import { ByteSlab } from "../src/byte-slab.js";
+import { varintLength, writeVarint } from "../src/varint.js";
 
 describe("varints of counters", () => {
   it("have the length that is told, and say the number again", () => {

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { type LogFields, RefusalLog, silentLogger } from "../src/index.js";
+import { type LogFields, silentLogger } from "../src/index.js";
+import { RefusalLog } from "../src/refusal-log.js";
 
 it("a RefusalLog tells the first refusal at once, and those of the next ten seconds together", () => {
   const lines: unknown[] = [];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { RpcConventions } from "../src/index.js";
+import { RpcConventions } from "../src/rpc-conventions.js";
 
 describe("RpcConventions", () => {
   it("spells status codes as gRPC does", () => {

@@ -3,7 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
 import { describe, expect, it } from "vitest";
-import { readTlsFiles, type TlsFile, TlsFileError, trustedBySystem } from "../src/index.js";
+import { readTlsFiles } from "../src/index.js";
+import { type TlsFile, TlsFileError, trustedBySystem } from "../src/tls-files.js";
 
 const read = (name: string): string => readFileSync(join(import.meta.dirname, "fixtures", name), "utf8");
 const file = (name: string, content: string | Uint8Array): TlsFile => ({ name, bytes: Buffer.from(content) });

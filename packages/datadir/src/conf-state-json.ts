@@ -1,5 +1,7 @@
-import { type MemberId, parseJsonText } from "@quorate/common";
-import { ascending, type ConfState } from "@quorate/raft";
+import type { MemberId } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
+import type { ConfState } from "@quorate/raft";
+import { ascending } from "@quorate/raft/internal";
 import type { MemberRecord } from "./member-json.js";
 
 /** JSON with the ids in hexadecimal, since JSON numbers cannot hold them. */

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { closeSync, openSync, readSync, statSync } from "node:fs";
-import { checkPath } from "@quorate/common";
+import { checkPath } from "@quorate/common/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import type { EtcdDatabase } from "./etcd-database.js";

@@ -1,4 +1,5 @@
-import { DatabaseReader, type UsageQuery, type UsageReport, UsageTally } from "@quorate/mvcc";
+import { DatabaseReader, type UsageQuery, type UsageReport } from "@quorate/mvcc";
+import { UsageTally } from "@quorate/mvcc/internal";
 import { type DiskUsageReport, KeyValue, type PrefixUsage } from "@quorate/proto";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { isOwnDatabase } from "./database-file.js";

@@ -1,4 +1,5 @@
-import { CodedError, systemCodeOf } from "@quorate/common";
+import { CodedError } from "@quorate/common";
+import { systemCodeOf } from "@quorate/common/internal";
 
 /** Why a file or a directory cannot be read, made or translated. */
 export type DatadirFault =

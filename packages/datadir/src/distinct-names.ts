@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { quoteGoBytes } from "@quorate/common";
+import { quoteGoBytes } from "@quorate/common/internal";
 import { DatadirError } from "./datadir-error.js";
 import type { EtcdDatabase } from "./etcd-database.js";
 

@@ -1,5 +1,5 @@
 import { workerData } from "node:worker_threads";
-import type { CopyRequest } from "@quorate/mvcc";
+import type { CopyRequest } from "@quorate/mvcc/internal";
 import { copyAsEtcd } from "./etcd-copy.js";
 
 // A thread for one copy.

@@ -1,5 +1,6 @@
 import { BoltWriter } from "@quorate/bbolt";
-import { CopyOutput, type CopyProgram, type CopyRequest, isDamage } from "@quorate/mvcc";
+import type { CopyProgram } from "@quorate/mvcc";
+import { CopyOutput, type CopyRequest, isDamage } from "@quorate/mvcc/internal";
 import { viewForEtcd } from "./etcd-view.js";
 import { OwnDatabase } from "./own-database.js";
 import { writeBuckets, writeEtcdFile } from "./write-etcd-file.js";

@@ -1,4 +1,5 @@
-import { type LogIndex, type Term, parseJsonText } from "@quorate/common";
+import type { LogIndex, Term } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
 import type { EntryId } from "@quorate/mvcc";
 import type { ConfState } from "@quorate/raft";
 import type { WalSnapshot } from "@quorate/wal";

@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { Clock, Logger } from "@quorate/common";
-import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
+import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { lockFile } from "./member-locks.js";
 import type { MemberPaths } from "./member-directory.js";

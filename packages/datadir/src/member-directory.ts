@@ -1,7 +1,8 @@
 import { type Clock, type ClusterId, type Logger, type MemberId, silentMeter } from "@quorate/common";
 import { Metadata } from "@quorate/proto";
 import { encodeEntry, encodeHardState, type Entry, type HardState } from "@quorate/raft";
-import { openWal, RealDisk } from "@quorate/wal";
+import { openWal } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import { encodeMark, type LogMark } from "./log-mark.js";
 import { directoriesOf } from "./member-files/layout.js";
 

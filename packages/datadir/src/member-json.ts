@@ -1,4 +1,5 @@
-import { type MemberId, parseJsonText } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
 
 /**
  * A member as the cluster knows it. `name` and `clientURLs` are empty until it has started and

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { ifAvailable, type Unlock } from "@quorate/common/internal";
-import { lockFileWithSqlite } from "@quorate/mvcc";
+import { lockFileWithSqlite } from "@quorate/mvcc/internal";
 import type { LockFile } from "@quorate/wal";
 import { fileLocks } from "@quorate/wal/internal";
 import { endsWithDigest, isOwnDatabase } from "./database-file.js";

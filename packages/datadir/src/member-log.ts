@@ -1,5 +1,6 @@
 import { closeSync, openSync, readdirSync, readSync } from "node:fs";
-import { type ClusterId, type Logger, type MemberId, silentLogger, parseJsonText } from "@quorate/common";
+import { type ClusterId, type Logger, type MemberId, silentLogger } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
 import type { EntryId } from "@quorate/mvcc";
 import { Metadata, RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import {
@@ -11,7 +12,7 @@ import {
   type HardState,
   type MemberChange,
 } from "@quorate/raft";
-import { type LogReading, readLog, RealDisk } from "@quorate/wal";
+import { type LogReading, readLog, RealDisk } from "@quorate/wal/internal";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { readEtcdLog } from "./etcd-log/read-etcd-log.js";
 import { splitContext } from "./etcd-log/translate-entry.js";

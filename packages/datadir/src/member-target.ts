@@ -1,7 +1,6 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
-import { withCode } from "@quorate/common";
-import { findDirectoryProblem } from "@quorate/common/internal";
+import { findDirectoryProblem, withCode } from "@quorate/common/internal";
 import { DatadirError } from "./datadir-error.js";
 
 /** Where a member is to be made. `walDir` undefined: the log goes beside the database. */

@@ -1,7 +1,6 @@
 import { accessSync, constants, copyFileSync, existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { findDamage } from "@quorate/mvcc";
-import { hasForeignLog } from "@quorate/mvcc/internal";
+import { findDamage, hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { checkDigest, endsWithDigest, isOwnDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";

@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findDamage } from "@quorate/mvcc";
-import { hasForeignLog } from "@quorate/mvcc/internal";
+import { findDamage, hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { openDatabaseFile } from "./database-file.js";
 import { readMeta } from "./etcd-database.js";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { whyDifferent } from "../src/index.js";
+import { whyDifferent } from "../src/founding/compare-urls.js";
 
 const hosts: Readonly<Record<string, readonly string[]>> = { both: ["::1", "127.0.0.1"], other: ["10.0.0.1"] };
 

@@ -1,8 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { quotaForConverted } from "@quorate/common";
+import { quotaForConverted } from "@quorate/common/internal";
 import { decodeEntry } from "@quorate/raft";
-import { lockDirectory, RealDisk, readLog } from "@quorate/wal";
+import { lockDirectory } from "@quorate/wal";
+import { readLog, RealDisk } from "@quorate/wal/internal";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { convertInPlace } from "../src/conversion/convert-in-place.js";
 import {
@@ -11,11 +12,11 @@ import {
   findEtcdFiles,
   hashKvOf,
   importEtcd,
-  memberPaths,
   openDatabaseFile,
-  readMemberLog,
   readMigration,
 } from "../src/index.js";
+import { memberPaths } from "../src/member-directory.js";
+import { readMemberLog } from "../src/member-log.js";
 import { crashStates, targetIn } from "./crash-states.js";
 import {
   add,

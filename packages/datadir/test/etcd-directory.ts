@@ -3,7 +3,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
 import type { EntryId } from "@quorate/mvcc";
 import { InternalRaftRequest, RaftpbConfChange, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
-import { type EtcdDatabase, type ImportOptions, writeEtcdFile, writeEtcdLog } from "../src/index.js";
+import { type EtcdDatabase, type ImportOptions, writeEtcdFile } from "../src/index.js";
+import { writeEtcdLog } from "../src/etcd-log/write-etcd-log.js";
 import { golden } from "./golden.js";
 import { scratchDirectory } from "./scratch.js";
 

@@ -2,7 +2,10 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
 import { type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import { afterEach, describe, expect, it } from "vitest";
-import { type MemberLog, readEtcdLog, readFormerRequest, readMemberLog, writeEtcdLog } from "../src/index.js";
+import { type MemberLog, readMemberLog } from "../src/member-log.js";
+import { readEtcdLog } from "../src/etcd-log/read-etcd-log.js";
+import { readFormerRequest } from "../src/etcd-log/former-request.js";
+import { writeEtcdLog } from "../src/etcd-log/write-etcd-log.js";
 import { removeScratch, scratchDirectory } from "./scratch.js";
 
 afterEach(removeScratch);

@@ -1,25 +1,18 @@
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { KeyValue, StoredLease } from "@quorate/proto";
-import { changeBuckets } from "@quorate/mvcc";
+import { changeBuckets } from "@quorate/mvcc/internal";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { type EtcdSnapshot, snapshotFromEtcd } from "../src/conversion/snapshot-from-etcd.js";
 import { snapshotToEtcd } from "../src/conversion/snapshot-to-etcd.js";
 import { v2StoreJson } from "../src/conversion/v2-store-json.js";
 import { copyAsEtcd } from "../src/etcd-copy.js";
-import { bucketNames, recordKey } from "../src/etcd-database.js";
+import { bucketNames, readMeta, recordKey } from "../src/etcd-database.js";
 import { clusterVersionOf } from "../src/etcd-version.js";
 import { membersOfV2Tree } from "../src/etcd-log/former-members.js";
 import { parseV2Tree } from "../src/etcd-log/v2-store.js";
-import {
-  type BucketEntry,
-  buildOwnDatabase,
-  DatadirError,
-  hashKvOf,
-  openDatabaseFile,
-  readMeta,
-} from "../src/index.js";
+import { type BucketEntry, buildOwnDatabase, DatadirError, hashKvOf, openDatabaseFile } from "../src/index.js";
 import { golden, goldenPath } from "./golden.js";
 import { removeScratch, scratchDirectory } from "./scratch.js";
 

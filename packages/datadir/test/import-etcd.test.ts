@@ -3,9 +3,10 @@ import type { LogIndex, Term } from "@quorate/common";
 import { RaftpbSnapshot, SnappbSnapshot } from "@quorate/proto";
 import { crc32c } from "@node-rs/crc32";
 import { decodeConfChange, decodeEntry } from "@quorate/raft";
-import { readLog, RealDisk } from "@quorate/wal";
+import { readLog, RealDisk } from "@quorate/wal/internal";
 import { afterEach, describe, expect, it } from "vitest";
-import { hashKvOf, importEtcd, type ImportOptions, openDatabaseFile, readMeta } from "../src/index.js";
+import { hashKvOf, importEtcd, type ImportOptions, openDatabaseFile } from "../src/index.js";
+import { readMeta } from "../src/etcd-database.js";
 import {
   add,
   addLearner,

@@ -1,17 +1,14 @@
 import type { MemberId } from "@quorate/common";
+import { identityOf, type InitialCluster, memberIdOf } from "../src/index.js";
 import {
   clusterIdOf,
   clusterOfOne,
   describeMismatch,
-  identityOf,
-  type InitialCluster,
-  memberIdOf,
-  type MemberUrl,
   missingLocal,
   parseInitialCluster,
-  parseUrls,
   sharedUrl,
-} from "../src/index.js";
+} from "../src/founding/initial-cluster.js";
+import { type MemberUrl, parseUrls } from "../src/founding/member-url.js";
 import { describe, expect, it } from "vitest";
 
 function mustParse(text: string): InitialCluster {

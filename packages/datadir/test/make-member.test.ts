@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { checkTarget, unfinishedRestoreIn } from "../src/index.js";
+import { checkTarget, unfinishedRestoreIn } from "../src/member-target.js";
 import { makeMember } from "../src/make-member.js";
 import type { MemberPaths } from "../src/member-directory.js";
 import { ports, removeScratch, scratchDirectory } from "./scratch.js";

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FileLocks } from "@quorate/common/internal";
-import { lockFileWithSqlite } from "@quorate/mvcc";
+import { lockFileWithSqlite } from "@quorate/mvcc/internal";
 import { fileLocks } from "@quorate/wal/internal";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { lockEtcd, lockFile, tryLockDatabase } from "../src/member-locks.js";

@@ -1,6 +1,7 @@
 import { type ClusterId, type LogIndex, type MemberId, RealClock, silentLogger, type Term } from "@quorate/common";
 import { RaftpbConfChange } from "@quorate/proto";
-import { encodeConfChange, type Entry } from "@quorate/raft";
+import type { Entry } from "@quorate/raft";
+import { encodeConfChange } from "@quorate/raft/internal";
 import { afterEach, expect, it } from "vitest";
 import { writeLog } from "../src/member-directory.js";
 import { memberToJson } from "../src/member-json.js";

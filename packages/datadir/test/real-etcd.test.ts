@@ -3,7 +3,10 @@ import { once } from "node:events";
 import { readdirSync, rmSync, truncateSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 import { convertInPlace } from "../src/conversion/convert-in-place.js";
-import { findEtcdFiles, memberPaths, readEtcdLog, readMemberLog } from "../src/index.js";
+import { findEtcdFiles } from "../src/index.js";
+import { memberPaths } from "../src/member-directory.js";
+import { readEtcdLog } from "../src/etcd-log/read-etcd-log.js";
+import { readMemberLog } from "../src/member-log.js";
 import { crashStates, targetIn } from "./crash-states.js";
 import { ports, removeScratch, scratchDirectory } from "./scratch.js";
 

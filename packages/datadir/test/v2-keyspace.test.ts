@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { V2Keyspace } from "../src/index.js";
+import { V2Keyspace } from "../src/etcd-log/v2-keyspace.js";
 import { v2 } from "./etcd-directory.js";
 
 const varint = (value: bigint): number[] =>

@@ -1,23 +1,26 @@
 import {
-  type Clock,
-  checkArray,
-  checkNumber,
   checkType,
-  invalidArgument,
+  type Clock,
   type LeaseId,
   type Logger,
   type LogIndex,
-  parseJsonText,
   type Random,
   RealClock,
   RealRandom,
   type SpanContext,
   type Timer,
   type Tracer,
+} from "@quorate/common";
+import {
+  checkArray,
+  checkNumber,
+  checkOptionNames,
+  consoleErrorLogger,
+  invalidArgument,
+  parseJsonText,
   toBytes,
   withCode,
-} from "@quorate/common";
-import { checkOptionNames, consoleErrorLogger } from "@quorate/common/internal";
+} from "@quorate/common/internal";
 import { OperationSpans } from "@quorate/common/internal/tracing";
 import { LeaseError } from "./lease-error.js";
 import type { EndedLease, LeaseHandle, Leases, LeasesOptions } from "./leases.js";

@@ -7,4 +7,4 @@ export type { LeaseCheckpoint, LeaseRecord } from "./lease-record.js";
 export { type LeaseRequestSpan, LeaseSpans } from "./lease-spans.js";
 export type { EndedLease, LeaseHandle, Leases, LeasesOptions } from "./leases.js";
 export { type LeaseEntry, type LeaseWork, Lessor, type Renewal, type TimeToLive } from "./lessor.js";
-export { defaultLessorOptions, type LessorOptions } from "./lessor-options.js";
+export type { LessorOptions } from "./lessor-options.js";

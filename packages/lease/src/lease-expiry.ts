@@ -1,13 +1,13 @@
 import {
-  type Clock,
   checkInteger,
-  checkNumber,
   checkType,
+  type Clock,
   type LeaseId,
   type LogIndex,
   type Term,
   type Timer,
 } from "@quorate/common";
+import { checkNumber } from "@quorate/common/internal";
 import type { LeaseLog } from "./lease-log.js";
 import type { LeaseWork, Lessor } from "./lessor.js";
 import { ProposalsInFlight } from "./proposals-in-flight.js";

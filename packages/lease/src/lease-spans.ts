@@ -1,5 +1,6 @@
 import { type Attributes, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
-import type { LeaseId, MemberId, Span, SpanContext, Tracer } from "@quorate/common";
+import type { LeaseId, MemberId, SpanContext, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import { LeaseError } from "./lease-error.js";
 import type { LeaseEvent } from "./lease-event.js";
 import type { LeaseRecord } from "./lease-record.js";

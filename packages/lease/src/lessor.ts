@@ -1,9 +1,7 @@
 import {
   assert,
-  checkArray,
   checkBytes,
   checkInteger,
-  checkNumber,
   checkType,
   type LeaseId,
   type LogIndex,
@@ -11,6 +9,7 @@ import {
   type Steps,
   type Term,
 } from "@quorate/common";
+import { checkArray, checkNumber } from "@quorate/common/internal";
 import { countOfKeys, sortedKeys, withKey, withoutKey } from "./attached-keys.js";
 import { checkpointIntervalMs } from "./checkpoint-interval.js";
 import { byId, deadlineOf, durableSeconds, Lease, recordOf, secondsLeft } from "./lease.js";

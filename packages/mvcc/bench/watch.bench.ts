@@ -1,4 +1,5 @@
-import { ByteSlab, type LeaseId, type Revision } from "@quorate/common";
+import type { LeaseId, Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { test } from "vitest";
 import { bytesFromLatin1, type KeyRange } from "../src/record/key-range.js";
 import type { Change, Committed } from "../src/mvcc.js";

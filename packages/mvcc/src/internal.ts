@@ -1,11 +1,21 @@
 // Exports for the other packages of this repository. They can change in any release.
-export { hasForeignLog, setForeignLogAside } from "./body/file/foreign-log.js";
+export { CopyOutput } from "./body/copy/copy-stream.js";
+export { isDamage } from "./body/failures.js";
 export { backgroundCalls, blockingCalls, type FileCalls, openScratch, SharedFile } from "./body/file/file-calls.js";
+export { isMountPoint } from "./body/file/files.js";
+export { hasForeignLog, setForeignLogAside } from "./body/file/foreign-log.js";
 export { HashSummary } from "./body/query/hash-summary.js";
+export { isPassing } from "./mvcc-error.js";
+export type { CopyRequest, RangeTotals } from "./mvcc.js";
+export { changeBuckets, findDamage } from "./offline/edit-database.js";
+export { type Copies, internalsOf } from "./open/replaceable-store.js";
+export { lockFileWithSqlite } from "./open/sqlite-lock.js";
 export type { Claim, FileOwner, Grace } from "./owner/file-owner.js";
 export { findShortage, spaceForCopy } from "./owner/space.js";
+export { recordsNeeded } from "./read/arrange.js";
 export { ReadPool } from "./read/read-pool.js";
 export { countBefore } from "./record/count-before.js";
-export { type Copies, internalsOf } from "./open/replaceable-store.js";
+export { keyRangeFromWire } from "./record/key-range.js";
+export { UsageTally } from "./record/usage-tally.js";
 export { splitBatch } from "./watch/event-list.js";
-export type { HistoryRetention } from "./watch/watch-types.js";
+export type { HistoryRetention, LargeBatch } from "./watch/watch-types.js";

@@ -10,10 +10,9 @@
 import type {
   Clock,
   LeaseId,
-  LogIndex,
   Logger,
+  LogIndex,
   Meter,
-  Pacing,
   Revision,
   SpanContext,
   Steps,
@@ -22,6 +21,7 @@ import type {
   Wait,
   WaitingSteps,
 } from "@quorate/common";
+import type { Pacing } from "@quorate/common/internal";
 import type { KeyRange } from "./record/key-range.js";
 import type { UsageQuery, UsageReport } from "./record/usage-tally.js";
 

@@ -1,4 +1,5 @@
-import { ByteSlab, type Revision } from "@quorate/common";
+import type { Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { Block } from "../src/record/block.js";

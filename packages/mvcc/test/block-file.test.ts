@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ByteSlab, type Revision, silentMeter } from "@quorate/common";
+import { type Revision, silentMeter } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { afterEach, describe, expect, it } from "vitest";
 import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";

@@ -1,4 +1,4 @@
-import { ByteSlab } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { describe, expect, it, vi } from "vitest";
 import { Fences } from "../src/body/format/fences.js";
 import { BodyView } from "../src/read/body-view.js";

@@ -1,4 +1,5 @@
-import { ByteSlab, type LeaseId, runSteps } from "@quorate/common";
+import { type LeaseId, runSteps } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { blockingCalls } from "../src/body/file/file-calls.js";
 import { BlockFile } from "../src/cache/block-file.js";

@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
-import { formatGoBytes, silentLogger } from "@quorate/common";
+import { silentLogger } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { type Mvcc, openMvcc } from "../src/index.js";

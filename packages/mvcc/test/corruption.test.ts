@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
-import { checkDatabase, isDamage, type Mvcc, MvccError, openMvcc } from "../src/index.js";
+import { checkDatabase, type Mvcc, MvccError, openMvcc } from "../src/index.js";
+import { isDamage } from "../src/body/failures.js";
 import { buildPorts, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { everything, oneKey, put, remove, revision } from "./support/write.js";
 

@@ -13,7 +13,8 @@ import {
 } from "node:fs";
 import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { type Clock, Pacing, silentLogger } from "@quorate/common";
+import { type Clock, silentLogger } from "@quorate/common";
+import { Pacing } from "@quorate/common/internal";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { DatabaseFile } from "../src/body/file/database-file.js";
 import { freedStepBytes, freeInSteps, reopenRemoved, safeFileSystems } from "../src/body/file/free-in-steps.js";

@@ -4,7 +4,8 @@ import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { BodyReader } from "../src/body/query/reader.js";
-import { isDamage, type KeyRange, type Mvcc, type WriteTransaction } from "../src/index.js";
+import type { KeyRange, Mvcc, WriteTransaction } from "../src/index.js";
+import { isDamage } from "../src/body/failures.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch, scratchDirectory, text } from "./support/open.js";
 import { everything, oneKey, put, remove, revision } from "./support/write.js";
 

@@ -1,4 +1,5 @@
-import { type LogIndex, Pacing, silentLogger, silentMeter, type Term, RealClock } from "@quorate/common";
+import { type LogIndex, RealClock, silentLogger, silentMeter, type Term } from "@quorate/common";
+import { Pacing } from "@quorate/common/internal";
 import { type MvccPorts, openMvcc } from "@quorate/mvcc";
 
 // Started by kill.test.ts: applies entry after entry until it is killed, and prints the entry that each flush has reached. What an

@@ -2,7 +2,8 @@ import { copyFileSync } from "node:fs";
 import { awaitSteps, type LeaseId, type WaitingSteps } from "@quorate/common";
 import fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { findDamage, Mirror, type Mvcc, type MvccOptions, openMvcc, type Write } from "../src/index.js";
+import { Mirror, type Mvcc, type MvccOptions, openMvcc, type Write } from "../src/index.js";
+import { findDamage } from "../src/offline/edit-database.js";
 import { breakWrites } from "./support/break-writes.js";
 import {
   buildPorts,

@@ -1,4 +1,5 @@
-import { ByteSlab, type LeaseId, type Revision } from "@quorate/common";
+import type { LeaseId, Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { afterEach, describe, expect, it } from "vitest";
 import { mayStay } from "../src/record/long-record.js";
 import { encodeLongRecord, encodeRecord, valueBytesOf } from "../src/record/record.js";

@@ -4,7 +4,8 @@ import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
 import { readMeta } from "../src/body/format/body-state.js";
 import { metaChecksum } from "../src/body/format/row-checksums.js";
-import { checkDatabase, DatabaseReader, isDamage, isInconsistent, type Mvcc, openMvcc } from "../src/index.js";
+import { checkDatabase, DatabaseReader, isInconsistent, type Mvcc, openMvcc } from "../src/index.js";
+import { isDamage } from "../src/body/failures.js";
 import { buildPorts, mustOpen, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, oneKey, put, remove } from "./support/write.js";
 

@@ -1,4 +1,5 @@
-import { ByteSlab, type Revision } from "@quorate/common";
+import type { Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { describe, expect, it } from "vitest";
 import { encodeRecord } from "../src/record/record.js";
 import { encodeRun, PackedChanges, type RunChange, RunMemory } from "../src/record/run.js";

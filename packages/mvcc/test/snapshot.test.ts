@@ -1,7 +1,8 @@
 import { type Revision, runSteps } from "@quorate/common";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
-import { arrangeRecords, type Mvcc, type RangeQuery, type ReadMemory, recordsNeeded } from "../src/index.js";
+import type { Mvcc, RangeQuery, ReadMemory } from "../src/index.js";
+import { arrangeRecords, recordsNeeded } from "../src/read/arrange.js";
 import { bytes, mustOpen, removeScratch, text } from "./support/open.js";
 import { compact, everything, put, remove } from "./support/write.js";
 

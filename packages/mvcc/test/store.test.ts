@@ -2,14 +2,8 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { LeaseId, Revision } from "@quorate/common";
 import { afterEach, describe, expect, it } from "vitest";
-import {
-  type Change,
-  type KeyRange,
-  keyRangeFromWire,
-  type Mvcc,
-  type MvccError,
-  type RangeQuery,
-} from "../src/index.js";
+import type { Change, KeyRange, Mvcc, MvccError, RangeQuery } from "../src/index.js";
+import { keyRangeFromWire } from "../src/record/key-range.js";
 import { parseRecord } from "../src/record/record.js";
 import { buildPorts, bytes, ManualClock, mustOpen, nextEntry, realClock, removeScratch, text } from "./support/open.js";
 

@@ -1,4 +1,5 @@
-import { awaitSteps, type Pacing } from "@quorate/common";
+import { awaitSteps } from "@quorate/common";
+import type { Pacing } from "@quorate/common/internal";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { MvccOptions, MvccPorts } from "../src/index.js";
 import { type Entry, entriesOf, putAll, removeAll } from "./support/fragment.js";

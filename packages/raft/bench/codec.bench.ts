@@ -1,14 +1,6 @@
 import type { LogIndex, Term } from "@quorate/common";
-import {
-  decodeEntry,
-  decodeMessage,
-  type Entry,
-  EntryEncoder,
-  encodeEntry,
-  encodeMessage,
-  MessageEncoder,
-  type RaftMessage,
-} from "@quorate/raft";
+import { decodeEntry, decodeMessage, encodeEntry, encodeMessage, type Entry, type RaftMessage } from "@quorate/raft";
+import { EntryEncoder, MessageEncoder } from "@quorate/raft/internal";
 import { describe, test } from "vitest";
 
 const term = 7 as Term;

@@ -1,4 +1,5 @@
-import { assert, assertNever, type MemberId } from "@quorate/common";
+import { assert, type MemberId } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import {
   ascending,
   type ConfChange,

@@ -1,6 +1,7 @@
 // Run-time checks of what a driver passes in. A member ID that is a number instead of a bigint
 // equals no other ID, so such a cluster would wait forever without an error.
-import { checkArray, checkBytes, checkOneOf, checkType, type MemberId } from "@quorate/common";
+import { checkBytes, checkType, type MemberId } from "@quorate/common";
+import { checkArray, checkOneOf } from "@quorate/common/internal";
 import type { ConfChange } from "./conf-change.js";
 import type { RaftOptions, RaftPorts } from "./raft-options.js";
 

@@ -1,6 +1,5 @@
 // The node keeps the bytes of an input after `step` has returned, when the caller may reuse its buffer.
-import { isBytes } from "@quorate/common";
-import { copyBytes } from "@quorate/common/internal";
+import { copyBytes, isBytes } from "@quorate/common/internal";
 import type { RaftMessage } from "./message.js";
 import type { RaftInput } from "./raft-input.js";
 

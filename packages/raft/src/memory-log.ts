@@ -1,4 +1,5 @@
-import { assert, checkArray, type LogIndex, type Term } from "@quorate/common";
+import { assert, type LogIndex, type Term } from "@quorate/common";
+import { checkArray } from "@quorate/common/internal";
 import type { Snapshot } from "./conf-change.js";
 import { type Entry, type EntryId, entryBytes } from "./entry.js";
 import { EntryWindow } from "./entry-window.js";

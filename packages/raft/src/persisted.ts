@@ -1,4 +1,5 @@
-import { assertNever, type LogIndex } from "@quorate/common";
+import type { LogIndex } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import { encodeConfChange } from "./codec/conf-change-codec.js";
 import { countVote } from "./elect.js";
 import { receiveAppendResponse } from "./lead.js";

@@ -1,13 +1,5 @@
-import {
-  assert,
-  assertNever,
-  checkBytes,
-  checkInteger,
-  checkType,
-  type LogIndex,
-  type MemberId,
-  type Term,
-} from "@quorate/common";
+import { assert, checkBytes, checkInteger, checkType, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import { actAlone, isOwnVoteStored } from "./act-alone.js";
 import { becomeFollower, drawElectionTimeout, forgetLeader } from "./become.js";
 import { bootstrap, recover } from "./bootstrap.js";

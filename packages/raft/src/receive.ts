@@ -1,4 +1,5 @@
-import { assertNever, type LogIndex, type MemberId } from "@quorate/common";
+import type { LogIndex, MemberId } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import { acceptLeader, becomeFollower } from "./become.js";
 import { isMember } from "./conf-change.js";
 import { answerVoteRequest, countVote, startElection } from "./elect.js";

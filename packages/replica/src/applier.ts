@@ -1,6 +1,7 @@
 import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
 import { assert, type LogIndex, type Term } from "@quorate/common";
-import { decodeConfChange, type Entry, type EntryId, entryBytes, type MemberChange } from "@quorate/raft";
+import { decodeConfChange, type Entry, type EntryId, type MemberChange } from "@quorate/raft";
+import { entryBytes } from "@quorate/raft/internal";
 import { Adoption, type AdoptionSource } from "./adoption.js";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";

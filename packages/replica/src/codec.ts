@@ -1,5 +1,5 @@
 import { isUint8Array } from "node:util/types";
-import { withCode, parseJsonText } from "@quorate/common";
+import { parseJsonText, withCode } from "@quorate/common/internal";
 
 /** Converts values to bytes and back. Both functions are synchronous, and the same on all members. */
 export type Codec<Value> = Readonly<{

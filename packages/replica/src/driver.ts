@@ -1,11 +1,9 @@
 import type { MemberId, SpanContext, Term } from "@quorate/common";
 import {
+  emptyConfState,
   type EntryId,
   type Envelope,
-  emptyConfState,
-  isVoter,
   MemoryLog,
-  membersOf,
   type ProposedEntry,
   RaftError,
   RaftEventLog,
@@ -17,6 +15,7 @@ import {
   type RoleKind,
   type Snapshot,
 } from "@quorate/raft";
+import { isVoter, membersOf } from "@quorate/raft/internal";
 import { Applier } from "./applier.js";
 import type { Context } from "./context.js";
 import { electionTicks, mebibyte } from "./options.js";

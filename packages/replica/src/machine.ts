@@ -1,6 +1,6 @@
 import { isAsyncFunction, isPromise } from "node:util/types";
 import { crc32 } from "node:zlib";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import type { Codec } from "./codec.js";
 import { check } from "./replica-error.js";
 import { StateSummarizer, type StateSummary } from "./state-summary.js";

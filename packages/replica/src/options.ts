@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { inspect } from "node:util";
-import { type HostPort, splitHostPort, withCode } from "@quorate/common";
+import { type HostPort, splitHostPort, withCode } from "@quorate/common/internal";
 import { type Codec, guardCodec } from "./codec.js";
 import { adaptMachine, type Machine, type RecordMachine } from "./machine.js";
 import { check, ReplicaError } from "./replica-error.js";

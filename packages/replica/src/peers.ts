@@ -1,5 +1,7 @@
-import { type MemberId, type PeerAddress, PeerError, type SnapshotSink, type Term, withCode } from "@quorate/common";
-import { decodeMessage, type EntryId, type Envelope, MessageEncoder, type RaftMessage } from "@quorate/raft";
+import { type MemberId, type PeerAddress, PeerError, type Term } from "@quorate/common";
+import { type SnapshotSink, withCode } from "@quorate/common/internal";
+import { decodeMessage, type EntryId, type Envelope, type RaftMessage } from "@quorate/raft";
+import { MessageEncoder } from "@quorate/raft/internal";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import { electionTicks } from "./options.js";

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { assert, type MemberId, type Random } from "@quorate/common";
-import { ascending, type ConfState, emptyConfState, type MemberChange } from "@quorate/raft";
+import { type ConfState, emptyConfState, type MemberChange } from "@quorate/raft";
+import { ascending } from "@quorate/raft/internal";
 
 export type MemberRecord = {
   /** The Raft ID in decimal: `peerIdOf(name)`, then 32 random bits that belong to the data directory. */

@@ -8,7 +8,8 @@ import {
   GrpcServices,
   peerListenerLimits,
 } from "@quorate/transport";
-import { type DirectoryLock, lockDirectory, RealDisk, RealDiskFile, WalError } from "@quorate/wal";
+import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
+import { RealDisk, RealDiskFile } from "@quorate/wal/internal";
 import type { Settings } from "./options.js";
 import type { ReplicaPorts } from "./ports.js";
 import { ReplicaError } from "./replica-error.js";

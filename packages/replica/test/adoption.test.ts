@@ -1,4 +1,4 @@
-import { calmNetwork } from "@quorate/testkit";
+import { calmNetwork } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { fill, fillPastSnapshots, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
 import { addressOf } from "./support/world.js";

@@ -1,7 +1,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { checkHistory, type Operation, SimulatedRandom } from "@quorate/testkit";
+import { checkHistory, SimulatedRandom } from "@quorate/testkit";
+import type { Operation } from "@quorate/testkit/internal";
 import { until } from "@quorate/tests-harness";
 import { expect, it, onTestFinished } from "vitest";
 import type { Answer, Call } from "./support/kill-member.js";

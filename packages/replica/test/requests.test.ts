@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
-import { calmNetwork } from "@quorate/testkit";
+import { calmNetwork } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { createLists, fill, fillPastSnapshots, listMachine, readList, startLists } from "./support/list-world.js";
 

@@ -1,5 +1,5 @@
 import type { AuthFault } from "@quorate/auth";
-import { grpcCodes as Code } from "@quorate/common";
+import { grpcCodes as Code } from "@quorate/common/internal";
 import type { LeaseFault } from "@quorate/lease";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";

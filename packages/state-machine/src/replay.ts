@@ -1,7 +1,7 @@
 // The entry point of `quorateutl`: the state machine alone, without Raft, network or threads.
 import { createHash } from "node:crypto";
 import { AuthStore, SimpleTokens } from "@quorate/auth";
-import type { OpenReplica } from "@quorate/backup";
+import type { OpenReplica } from "@quorate/backup/internal";
 import { awaitSteps, type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
 import { sideTablesWhere } from "@quorate/datadir/internal";
 import { Lessor } from "@quorate/lease";

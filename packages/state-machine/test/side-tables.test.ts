@@ -2,16 +2,8 @@
 import { writeFile } from "node:fs/promises";
 import { DatabaseSync } from "node:sqlite";
 import { type ClusterId, type LogIndex, type MemberId, silentLogger } from "@quorate/common";
-import {
-  convertInThread,
-  etcdCopy,
-  fingerprintOf,
-  memberPaths,
-  openDatabaseFile,
-  restoreBuiltDatabase,
-  restoreSnapshot,
-} from "@quorate/datadir";
-import { type SideTable, sideTablesWhere } from "@quorate/datadir/internal";
+import { convertInThread, etcdCopy, fingerprintOf, openDatabaseFile, restoreSnapshot } from "@quorate/datadir";
+import { memberPaths, restoreBuiltDatabase, type SideTable, sideTablesWhere } from "@quorate/datadir/internal";
 import type { MvccOptions, StoreCopy } from "@quorate/mvcc";
 import { AlarmRequest_AlarmAction as Action, AlarmType } from "@quorate/proto";
 import { assert, expect, it } from "vitest";

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
-import { authorityOf, joinHostPort, parseServerAddress, proxyFor } from "@quorate/common";
+import { parseServerAddress, proxyFor } from "@quorate/common";
+import { authorityOf, joinHostPort } from "@quorate/common/internal";
 
 const defaultPort = 4317;
 

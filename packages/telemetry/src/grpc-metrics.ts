@@ -1,4 +1,4 @@
-import { grpcCodes } from "@quorate/common";
+import { grpcCodes } from "@quorate/common/internal";
 import type { CounterCell, HistogramCell } from "./cells.js";
 import { Family } from "./family.js";
 

@@ -1,4 +1,5 @@
-import { checkOneOf, checkType, invalidArgument, type LogFields, type Logger, parseJsonText } from "@quorate/common";
+import { checkType, type LogFields, type Logger } from "@quorate/common";
+import { checkOneOf, invalidArgument, parseJsonText } from "@quorate/common/internal";
 import { hideUrlPasswords } from "./url-passwords.js";
 import { pino } from "pino";
 import { callerOf } from "./log-caller.js";

@@ -1,4 +1,5 @@
-import type { Counter, Gauge, Histogram, Meter, MetricDefinition, MetricLabels } from "@quorate/common";
+import type { Counter, Gauge, Histogram, Meter, MetricDefinition } from "@quorate/common";
+import type { MetricLabels } from "@quorate/common/internal";
 import type { CounterCell, GaugeCell, HistogramCell } from "./cells.js";
 import { etcdFamilies } from "./etcd-families.js";
 import type { Family, FamilyType } from "./family.js";

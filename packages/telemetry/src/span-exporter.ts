@@ -1,7 +1,8 @@
 import process from "node:process";
 import { type ExportResult, ExportResultCode, getStringFromEnv } from "@opentelemetry/core";
 import type { SpanExporter } from "@opentelemetry/sdk-trace";
-import { type Logger, RealClock, RefusalLog } from "@quorate/common";
+import { type Logger, RealClock } from "@quorate/common";
+import { RefusalLog } from "@quorate/common/internal";
 import { prepareCollectorUrl } from "./collector-url.js";
 
 const defaultTimeoutMs = 5000;

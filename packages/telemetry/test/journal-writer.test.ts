@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type JournalSocket, JournalWriter } from "../src/journal-writer.js";
-import { createLogger, LogOutputError } from "../src/index.js";
+import { createLogger } from "../src/index.js";
+import { LogOutputError } from "../src/log-output.js";
 
 /** A journal that has room for so many entries until it is read, and what went to stderr instead. */
 function build(room = Number.POSITIVE_INFINITY) {

@@ -2,7 +2,8 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { createLogger, LogOutputError, type LogFormat, type LogLevel } from "../src/index.js";
+import { createLogger, type LogFormat, type LogLevel } from "../src/index.js";
+import { LogOutputError } from "../src/log-output.js";
 
 const wallMs = Date.UTC(2026, 10, 22, 17, 4, 5, 123) + 0.456;
 const directories: string[] = [];

@@ -1,6 +1,8 @@
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { createMetrics, type HistogramCell, startMetricsExport } from "../src/index.js";
+import { createMetrics } from "../src/index.js";
+import type { HistogramCell } from "../src/cells.js";
+import { startMetricsExport } from "../src/start-metrics-export.js";
 
 /** A collector in this process: keeps the encoded `ExportMetricsServiceRequest`s it is sent. */
 async function startCollector(): Promise<{ address: string; received: Buffer[]; server: Server }> {

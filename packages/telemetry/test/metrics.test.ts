@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import perfHooks from "node:perf_hooks";
 import { describe, expect, it, vi } from "vitest";
-import { createMetrics, type GrpcMethod, type Metrics } from "../src/index.js";
+import { createMetrics, type Metrics } from "../src/index.js";
+import type { GrpcMethod } from "../src/grpc-metrics.js";
 import { readExposition } from "./exposition-reader.js";
 
 type Step = { metrics?: Record<string, unknown>; values?: Record<string, number | null | string> };

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterEach, describe, expect, it } from "vitest";
-import { createLogger, type LogRotation } from "../src/index.js";
-import { RotatingFile } from "../src/rotating-file.js";
+import { createLogger } from "../src/index.js";
+import { type LogRotation, RotatingFile } from "../src/rotating-file.js";
 
 const directories: string[] = [];
 afterEach(() => {

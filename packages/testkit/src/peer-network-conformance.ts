@@ -1,11 +1,5 @@
-import {
-  type MemberId,
-  type PeerNetwork,
-  type PeerReceiver,
-  type SnapshotSink,
-  type SnapshotSource,
-  withCode,
-} from "@quorate/common";
+import type { MemberId, PeerNetwork, PeerReceiver, SnapshotSource } from "@quorate/common";
+import { type SnapshotSink, withCode } from "@quorate/common/internal";
 import { describe, expect, it } from "vitest";
 
 /** The implementation under test: a network without faults. */

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 const run = promisify(execFile);
 

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { expect, it } from "vitest";
 
 /** Executes the commands of one data-driven test script. */

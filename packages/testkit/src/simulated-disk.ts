@@ -1,4 +1,5 @@
-import { assert, type Clock, type Disk, type DiskFile, withCode } from "@quorate/common";
+import { assert, type Clock, type Disk, type DiskFile } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { type DirectoryNode, FileNode, type Node, NameTree } from "./simulated-files.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 

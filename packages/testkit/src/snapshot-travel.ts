@@ -1,4 +1,5 @@
-import type { SnapshotSink, SnapshotSource } from "@quorate/common";
+import type { SnapshotSource } from "@quorate/common";
+import type { SnapshotSink } from "@quorate/common/internal";
 
 /** The network path of one snapshot transfer. */
 export interface SnapshotRoute {

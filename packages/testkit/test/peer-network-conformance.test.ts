@@ -1,11 +1,6 @@
 import type { MemberId } from "@quorate/common";
-import {
-  calmNetwork,
-  peerNetworkConformance,
-  SimulatedClock,
-  SimulatedNetwork,
-  SimulatedRandom,
-} from "../src/index.js";
+import { peerNetworkConformance, SimulatedClock, SimulatedNetwork, SimulatedRandom } from "../src/index.js";
+import { calmNetwork } from "../src/simulated-network.js";
 
 peerNetworkConformance("simulated", async () => {
   const clock = new SimulatedClock();

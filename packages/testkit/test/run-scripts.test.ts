@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { answer, runScripts, type ScriptRunner } from "../src/index.js";
+import { runScripts, type ScriptRunner } from "../src/index.js";
+import { answer } from "../src/run-scripts.js";
 
 function counter(): ScriptRunner {
   let sum = 0;

@@ -1,6 +1,7 @@
 import { type MemberId, PeerError, type PeerNetwork, type SnapshotSource } from "@quorate/common";
 import { describe, expect, it } from "vitest";
-import { calmNetwork, type NetworkFaults, SimulatedClock, SimulatedNetwork, SimulatedRandom } from "../src/index.js";
+import { type NetworkFaults, SimulatedClock, SimulatedNetwork, SimulatedRandom } from "../src/index.js";
+import { calmNetwork } from "../src/simulated-network.js";
 
 const [a, b] = [1n, 2n] as [MemberId, MemberId];
 

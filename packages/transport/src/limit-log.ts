@@ -1,12 +1,5 @@
-import {
-  type Clock,
-  type Counter,
-  joinHostPort,
-  type Logger,
-  type Meter,
-  RefusalLog,
-  unmappedAddress,
-} from "@quorate/common";
+import type { Clock, Counter, Logger, Meter } from "@quorate/common";
+import { joinHostPort, RefusalLog, unmappedAddress } from "@quorate/common/internal";
 import type { Limits } from "./limits.js";
 
 /** A limit by its name in `Limits`, the largest message of a WebSocket, or a decision of the `ConnectionGate`. */

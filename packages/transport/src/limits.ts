@@ -1,4 +1,5 @@
-import { checkNumber, checkType } from "@quorate/common";
+import { checkType } from "@quorate/common";
+import { checkNumber } from "@quorate/common/internal";
 
 /** The limits of a listener. A name ending in `Bytes` or `Ms` gives the unit. The others are counts. */
 export interface Limits {

@@ -1,7 +1,8 @@
 import { closeSync, fdatasyncSync, fsyncSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { silentLogger, silentMeter } from "@quorate/common";
-import { openWal, RealDisk, type Wal, type WalEntry } from "@quorate/wal";
+import { openWal, type Wal, type WalEntry } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 
 // `pnpm --filter @quorate/wal bench [directory]`: on a disk, not in memory. Each round does a loop of plain fdatasync beside it, because a
 // disk's mood changes from minute to minute.

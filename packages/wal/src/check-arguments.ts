@@ -1,5 +1,6 @@
 // Run-time checks of what callers pass to a log. Each runs before the call has any effect.
-import { checkArray, checkBytes, checkInteger, checkOptions, checkPath, checkType } from "@quorate/common";
+import { checkBytes, checkInteger, checkType } from "@quorate/common";
+import { checkArray, checkOptions, checkPath } from "@quorate/common/internal";
 import type { WalBatch, WalOptions, WalSnapshot } from "./wal.js";
 
 export function checkWalOptions(options: WalOptions): void {

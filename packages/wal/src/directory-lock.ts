@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { type Clock, checkNodeVersion, checkOptions, checkPath, type Logger, withDefaultPorts } from "@quorate/common";
+import { checkNodeVersion, type Clock, type Logger, withDefaultPorts } from "@quorate/common";
+import { checkOptions, checkPath } from "@quorate/common/internal";
 import { type LockFile, lockFileNatively } from "./file-lock.js";
 import { WalError } from "./wal-error.js";
 

@@ -1,12 +1,8 @@
 export { checkSegments } from "./check-segments.js";
 export { type DirectoryLock, type LockOptions, lockDirectory } from "./directory-lock.js";
-export { type ScannedBatch, scanEntries, type ScanPlace } from "./entry-scanner.js";
 export type { LockFile } from "./file-lock.js";
 export type { Log, LogOptions, LogRecord } from "./log.js";
 export { openLog } from "./open-log.js";
-export { defaultSegmentBytesMax, openWal } from "./open-wal.js";
-export { type LogReading, readLog, readMetadata } from "./read-log.js";
-export { RealDisk, RealDiskFile } from "./real-disk.js";
-export type { LogTail, Segment } from "./segment-log.js";
+export { openWal } from "./open-wal.js";
 export type { Recovered, Wal, WalBatch, WalEntry, WalOptions, WalPorts, WalSnapshot, WalStats } from "./wal.js";
 export { WalError, type WalFault } from "./wal-error.js";

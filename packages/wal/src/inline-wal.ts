@@ -1,4 +1,5 @@
-import { checkNumber, type LogIndex } from "@quorate/common";
+import type { LogIndex } from "@quorate/common";
+import { checkNumber } from "@quorate/common/internal";
 import { BatchBuffer } from "./batch-buffer.js";
 import { checkAppend, checkSnapshot } from "./check-arguments.js";
 import type { Instruments } from "./instruments.js";

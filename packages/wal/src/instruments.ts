@@ -1,4 +1,5 @@
-import { type Clock, formatGoDuration, type Logger, type SpanContext, type Tracer } from "@quorate/common";
+import type { Clock, Logger, SpanContext, Tracer } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { batchAttributes, TracedAppend } from "./traced-append.js";
 import type { WalBatch, WalPorts } from "./wal.js";
 

@@ -1,4 +1,5 @@
-import { equalBytes, type LogIndex } from "@quorate/common";
+import type { LogIndex } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import { RecordType, segmentHeaderBytes } from "./format.js";
 import type { FoundRecords } from "./found-records.js";
 import type { LogTail } from "./segment-log.js";

@@ -1,14 +1,6 @@
 import { resolve as resolvePath } from "node:path";
-import {
-  checkInteger,
-  checkPath,
-  checkType,
-  equalBytes,
-  type LogIndex,
-  type Span,
-  toBytes,
-  withCode,
-} from "@quorate/common";
+import { checkInteger, checkType, type LogIndex } from "@quorate/common";
+import { checkPath, equalBytes, type Span, toBytes, withCode } from "@quorate/common/internal";
 import { OperationSpans } from "@quorate/common/internal/tracing";
 import { scanEntries } from "./entry-scanner.js";
 import type { Log, LogOptions, LogRecord } from "./log.js";

@@ -7,8 +7,8 @@ import {
   type LogIndex,
   RealRandom,
   withDefaultPorts,
-  withCode,
 } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { checkWalOptions } from "./check-arguments.js";
 import { lockNow } from "./directory-lock.js";
 import { logSpaceChange, noSpaceRetryMs } from "./disk-space.js";

@@ -16,8 +16,8 @@ import {
   writevSync,
 } from "node:fs";
 import { constants } from "node:os";
-import { type Disk, type DiskFile, withCode } from "@quorate/common";
-import { inheritOwner } from "@quorate/common/internal";
+import type { Disk, DiskFile } from "@quorate/common";
+import { inheritOwner, withCode } from "@quorate/common/internal";
 
 const flags = { create: "wx+", read: "r", write: "r+" } as const;
 

@@ -1,4 +1,5 @@
-import { type Disk, type DiskFile, isNoSpace, type LogIndex } from "@quorate/common";
+import type { Disk, DiskFile, LogIndex } from "@quorate/common";
+import { isNoSpace } from "@quorate/common/internal";
 import { BatchBuffer } from "./batch-buffer.js";
 import { batchRecordBytes, encodeSegmentHeader, segmentHeaderBytes, segmentName } from "./format.js";
 import { SpaceAhead } from "./space-ahead.js";

@@ -1,4 +1,5 @@
-import { collectGarbage, withCode } from "@quorate/common";
+import { collectGarbage } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { BatchBuffer } from "./batch-buffer.js";
 import type { WalBatch, WalSnapshot } from "./wal.js";
 

@@ -1,4 +1,5 @@
-import { type Disk, type DiskFile, isNoSpace } from "@quorate/common";
+import type { Disk, DiskFile } from "@quorate/common";
+import { isNoSpace } from "@quorate/common/internal";
 
 /**
  * Bytes that one step fills with zeros. With its sync, that took about a third of a millisecond on the measured disks.

@@ -1,4 +1,5 @@
-import { checkNumber, type Logger, type LogIndex, withCode } from "@quorate/common";
+import type { Logger, LogIndex } from "@quorate/common";
+import { checkNumber, withCode } from "@quorate/common/internal";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { logSpaceChange } from "./disk-space.js";
 import { checkAppend, checkSnapshot } from "./check-arguments.js";

@@ -1,5 +1,6 @@
 import { type Attributes, ROOT_CONTEXT, TraceFlags, trace } from "@opentelemetry/api";
-import type { Clock, Span, Tracer } from "@quorate/common";
+import type { Clock, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type { WalBatch } from "./wal.js";
 
 type Report = Readonly<{ bytes: number; syncMs: number | undefined }>;

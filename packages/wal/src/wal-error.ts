@@ -1,4 +1,5 @@
-import { CodedError, isNoSpace, type LogIndex } from "@quorate/common";
+import { CodedError, type LogIndex } from "@quorate/common";
+import { isNoSpace } from "@quorate/common/internal";
 
 /** The details of every error of this package. `file` is a path, and `offset` a byte offset in that file. */
 export type WalFault =

@@ -1,4 +1,5 @@
-import type { Clock, Disk, Logger, LogIndex, Meter, Pacing, Random, SpanContext, Tracer } from "@quorate/common";
+import type { Clock, Disk, Logger, LogIndex, Meter, Random, SpanContext, Tracer } from "@quorate/common";
+import type { Pacing } from "@quorate/common/internal";
 import type { LockFile } from "./file-lock.js";
 
 /**

@@ -3,7 +3,8 @@ import type { LogIndex } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
 import { segmentHeaderBytes } from "../src/format.js";
 import { FoundRecords } from "../src/found-records.js";
-import { checkSegments, RealDisk } from "../src/index.js";
+import { checkSegments } from "../src/index.js";
+import { RealDisk } from "../src/real-disk.js";
 import { SegmentReader } from "../src/segment-reader.js";
 import {
   append,

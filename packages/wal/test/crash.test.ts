@@ -1,5 +1,6 @@
 import type { LogIndex } from "@quorate/common";
-import { PowerLoss, SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
+import { SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
+import { PowerLoss } from "@quorate/testkit/internal";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Recovered, type Wal, type WalEntry, WalError } from "../src/index.js";

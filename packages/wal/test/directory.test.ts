@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect, it, vi } from "vitest";
 import { parseSegmentName } from "../src/format.js";
-import { RealDisk } from "../src/index.js";
+import { RealDisk } from "../src/real-disk.js";
 import { SpaceAhead } from "../src/space-ahead.js";
 import { append, buildEntry, mustOpen, saveSnapshot, temporaryDirectory } from "./fixtures.js";
 

@@ -2,15 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { type LogIndex, silentLogger, silentMeter, RealClock } from "@quorate/common";
 import { onTestFinished } from "vitest";
-import {
-  openWal,
-  RealDisk,
-  type Recovered,
-  type Wal,
-  type WalEntry,
-  type WalOptions,
-  type WalPorts,
-} from "../src/index.js";
+import { openWal, type Recovered, type Wal, type WalEntry, type WalOptions, type WalPorts } from "../src/index.js";
+import { RealDisk } from "../src/real-disk.js";
 import { crc32c } from "../src/crc32c.js";
 import { putUint32, segmentHeaderBytes } from "../src/format.js";
 

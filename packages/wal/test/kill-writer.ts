@@ -1,5 +1,6 @@
 import { RealClock } from "@quorate/common";
-import { openWal, RealDisk, type WalPorts } from "@quorate/wal";
+import { openWal, type WalPorts } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 
 // Started by kill.test.ts: appends until it is killed, and prints each index when it is acknowledged.
 const [directory = ""] = process.argv.slice(2);

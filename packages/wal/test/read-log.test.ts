@@ -1,8 +1,10 @@
 import { silentLogger } from "@quorate/common";
-import { systemError } from "@quorate/testkit";
+import { systemError } from "@quorate/testkit/internal";
 import { describe, expect, it, vi } from "vitest";
 import { putUint32 } from "../src/format.js";
-import { checkSegments, readLog, readMetadata, scanEntries } from "../src/index.js";
+import { checkSegments } from "../src/index.js";
+import { readLog, readMetadata } from "../src/read-log.js";
+import { scanEntries } from "../src/entry-scanner.js";
 import { sealRecords } from "../src/write-place.js";
 import { bytes, shown, text, writtenWith } from "./fixtures.js";
 import { directory, entry, type HandRecord, metadata, reset, snapshot, WatchedDisk } from "./watched-disk.js";

@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { runReadmeExamples } from "@quorate/testkit";
+import { runReadmeExamples } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 
 describe("README", () => {

@@ -2,8 +2,7 @@ import { syncBuiltinESMExports } from "node:module";
 import fs, { mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { diskConformance } from "@quorate/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { RealDisk } from "../src/index.js";
-import { identifyFile } from "../src/real-disk.js";
+import { identifyFile, RealDisk } from "../src/real-disk.js";
 import { temporaryDirectory } from "./fixtures.js";
 
 diskConformance("real", () => ({ disk: new RealDisk(), directory: temporaryDirectory() }));

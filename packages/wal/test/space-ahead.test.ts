@@ -1,8 +1,8 @@
 import { globSync, statSync } from "node:fs";
 import type { Disk, DiskFile } from "@quorate/common";
-import { systemError } from "@quorate/testkit";
+import { systemError } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
-import { RealDisk } from "../src/index.js";
+import { RealDisk } from "../src/real-disk.js";
 import { nextSegmentFile, SpaceAhead } from "../src/space-ahead.js";
 import { mustOpen, temporaryDirectory } from "./fixtures.js";
 

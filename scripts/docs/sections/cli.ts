@@ -4,7 +4,7 @@ import type { Command } from "../../../apps/ctl/dist/frame/command.js";
 import { defaultOf, type FlagTable } from "../../../apps/ctl/dist/frame/flag-table.js";
 import { globalsOf } from "../../../apps/ctl/dist/frame/global-flags.js";
 import { offlineProgram } from "../../../apps/ctl/dist/offline/program.js";
-import { formatGoDuration } from "../../../packages/common/dist/index.js";
+import { formatGoDuration } from "../../../packages/common/dist/internal.js";
 import { code, codeList, paragraphs, plain, type Sections, sortedEntries, table } from "../markdown.ts";
 
 const exitMeanings: Readonly<Record<keyof typeof ExitCode, string>> = {

@@ -3,7 +3,7 @@ import { divideMemory } from "../../../apps/server/dist/config/memory-budget.js"
 import { settings } from "../../../apps/server/dist/config/settings.js";
 import { messageBytesMax, responseBoundsMax } from "../../../apps/server/dist/core/contract/core-options.js";
 import { type Fault, publicErrors, txnMessagesMax } from "../../../packages/state-machine/dist/index.js";
-import { defaultLimits } from "../../../packages/transport/dist/index.js";
+import { defaultLimits } from "../../../packages/transport/dist/internal.js";
 import { code, table } from "../markdown.ts";
 import type { Repository } from "../repository.ts";
 

@@ -32,8 +32,11 @@ export async function openRoles(checkout: string, directory: string) {
   const load = (path: string) => import(pathToFileURL(join(checkout, path)).href);
   const server = (path: string) => load(`apps/server/dist/${path}.js`);
   const { silentLogger: logger } = await load("packages/common/dist/index.js");
-  const { createListener, openSocket, peerTarget, systemPorts } = await load("packages/transport/dist/index.js");
-  const { createClient, parseEndpoint } = await load("packages/client/dist/index.js");
+  const { createListener, systemPorts } = await load("packages/transport/dist/index.js");
+  const { openSocket } = await load("packages/transport/dist/calls/open-socket.js");
+  const { peerTarget } = await load("packages/transport/dist/peers/peer-client.js");
+  const { createClient } = await load("packages/client/dist/index.js");
+  const { parseEndpoint } = await load("packages/client/dist/endpoint.js");
   const { memberTarget } = await load("apps/ctl/dist/connection/member-target.js");
   const { tlsOptionsOf } = await server("api/listen/open-listeners");
   const { peerTlsOf } = await server("api/listen/peer-tls");

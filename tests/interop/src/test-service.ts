@@ -1,12 +1,5 @@
-import {
-  type CallEnd,
-  Code,
-  GrpcServices,
-  Metadata,
-  type MetadataValue,
-  type Status,
-  type StreamCall,
-} from "@quorate/transport";
+import { Code, GrpcServices, Metadata, type MetadataValue, type Status, type StreamCall } from "@quorate/transport";
+import type { CallEnd } from "@quorate/transport/internal";
 import { bytesOf, numberOf, readFields, type WireFields, writeField } from "./wire-fields.js";
 
 const initialKey = "x-grpc-test-echo-initial";

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 // Node loads the built packages much faster than Vitest transforms them.
 const require = createRequire(import.meta.url);
-const { systemCodeOf } = require("@quorate/common");
+const { systemCodeOf } = require("@quorate/common/internal");
 const { openKeyValueStore } = require("@quorate/mvcc");
 const { codecOf, PutRequest } = require("@quorate/proto");
 const { openLog } = require("@quorate/wal");

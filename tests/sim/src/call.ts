@@ -1,5 +1,7 @@
-import { assert, type Span } from "@quorate/common";
-import { type CallKind, Code, emptyMetadata, Metadata, type PeerInfo, type Status } from "@quorate/transport";
+import { assert } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
+import { type CallKind, Code, Metadata, type PeerInfo, type Status } from "@quorate/transport";
+import { emptyMetadata } from "@quorate/transport/internal";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 import type { SlowReader } from "./slow-reader.js";
 

@@ -16,7 +16,7 @@ import {
   type ResponseHeader,
   TxnResponse,
 } from "@quorate/proto";
-import type { Guard, KeyRequest, KeyResult, KeyState } from "@quorate/testkit";
+import type { Guard, KeyRequest, KeyResult, KeyState } from "@quorate/testkit/internal";
 import type { LeaseBook } from "./lease-book.js";
 import { LeaseWork } from "./lease-work.js";
 import { MemberWork } from "./member-work.js";

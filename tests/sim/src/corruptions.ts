@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { type MemberId, silentLogger } from "@quorate/common";
 import { MemberRemoveRequest } from "@quorate/proto";
 import { SimulatedRandom } from "@quorate/testkit";
-import { readLog, WalError } from "@quorate/wal";
+import { WalError } from "@quorate/wal";
+import { readLog } from "@quorate/wal/internal";
 import type { WorldAction } from "./plan.js";
 import type { SimWorld } from "./sim-world.js";
 

@@ -11,7 +11,7 @@ import {
   type ResponseOp,
   type TxnRequest,
 } from "@quorate/proto";
-import type { KeySpace, KeyState } from "@quorate/testkit";
+import type { KeySpace, KeyState } from "@quorate/testkit/internal";
 import type { PastStates } from "./past-states.js";
 import { latin1 } from "./truth.js";
 import { bytesOf } from "./wire.js";

@@ -1,4 +1,5 @@
-import { equalBytes, type MemberId } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import {
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -15,7 +16,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from "@quorate/proto";
-import type { KeyRequest, KeyResult } from "@quorate/testkit";
+import type { KeyRequest, KeyResult } from "@quorate/testkit/internal";
 import { Code, type Status } from "@quorate/transport";
 import { isRefused, leaseId } from "./client-work.js";
 import { expectedResponse } from "./expected-response.js";

@@ -1,4 +1,4 @@
-import type { KeyRequest, Operation, Sighting } from "@quorate/testkit";
+import type { KeyRequest, Operation, Sighting } from "@quorate/testkit/internal";
 
 /** Everything that clients did to keys and saw of them, for the checker. */
 export class OperationLog {

@@ -1,4 +1,4 @@
-import { type HistoryRevision, KeySpace } from "@quorate/testkit";
+import { type HistoryRevision, KeySpace } from "@quorate/testkit/internal";
 import { SimFailure } from "./sim-failure.js";
 
 /** The keys at each revision of a finished run. */

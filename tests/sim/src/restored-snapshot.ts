@@ -6,14 +6,14 @@ import { buildOwnDatabase, openDatabaseFile } from "@quorate/datadir";
 import {
   decodeChange,
   decodeRecord,
-  findDamage,
   type KeyValue,
   type Mvcc,
   openKeyValueStore,
   openMvcc,
   readRange,
 } from "@quorate/mvcc";
-import type { HistoryRevision, KeyEvent, KeyState } from "@quorate/testkit";
+import { findDamage } from "@quorate/mvcc/internal";
+import type { HistoryRevision, KeyEvent, KeyState } from "@quorate/testkit/internal";
 import type { PastStates } from "./past-states.js";
 import { SimFailure } from "./sim-failure.js";
 import { latin1 } from "./truth.js";

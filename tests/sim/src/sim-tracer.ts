@@ -1,4 +1,5 @@
-import type { Span, Tracer } from "@quorate/common";
+import type { Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 
 /** Samples every span of one process, and keeps only which ones have not ended. */
 export class SimTracer implements Tracer {

@@ -1,7 +1,9 @@
 import { SimpleTokens } from "@quorate/auth";
 import type { MemberId } from "@quorate/common";
-import { type MvccPorts, isDamage } from "@quorate/mvcc";
-import { calmNetwork, type NetworkFaults, type MemberWorld, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
+import type { MvccPorts } from "@quorate/mvcc";
+import { isDamage } from "@quorate/mvcc/internal";
+import { type MemberWorld, type NetworkFaults, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
+import { calmNetwork } from "@quorate/testkit/internal";
 import type { MemberOptions, MemberRecord, OpenPorts } from "@quorate/server";
 import type { Status } from "@quorate/transport";
 import { LargeCounters } from "./aging/large-counters.js";

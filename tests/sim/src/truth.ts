@@ -1,8 +1,9 @@
-import { equalBytes, type MemberId, type Term } from "@quorate/common";
+import type { MemberId, Term } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import type { Change, Committed } from "@quorate/mvcc";
 import { KeyValue } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
-import { type HistoryRevision, type KeyEvent, KeySpace } from "@quorate/testkit";
+import { type HistoryRevision, type KeyEvent, KeySpace } from "@quorate/testkit/internal";
 import { SimFailure } from "./sim-failure.js";
 
 /** Text of one character a byte. */

@@ -1,6 +1,7 @@
-import { equalBytes, type MemberId } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import { Event, KeyValue, WatchRequest, WatchResponse } from "@quorate/proto";
-import type { HistoryRevision, KeyEvent } from "@quorate/testkit";
+import type { HistoryRevision, KeyEvent } from "@quorate/testkit/internal";
 import { keyValueOf } from "./expected-response.js";
 import { drawPace } from "./make-mixed-steps.js";
 import type { OperationLog } from "./operation-log.js";

@@ -10,7 +10,7 @@ import {
   type ResponseOp,
   TxnRequest,
 } from "@quorate/proto";
-import type { Guard, KeyRequest, KeyResult, KeySpan, KeyState } from "@quorate/testkit";
+import type { Guard, KeyRequest, KeyResult, KeySpan, KeyState } from "@quorate/testkit/internal";
 import { latin1 } from "./truth.js";
 
 export const bytesOf = (text: string): Uint8Array => Buffer.from(text, "latin1");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { checkHistory } from "@quorate/testkit";
-import type { KeyState, Operation } from "@quorate/testkit";
+import type { KeyState, Operation } from "@quorate/testkit/internal";
 
 type State = Omit<KeyState, "lease">;
 type Request = Readonly<{

@@ -2,7 +2,7 @@
 // the Raft log to an archive. A timeline is one continuous history of the cluster in that archive.
 import { setTimeout as delay } from "node:timers/promises";
 import { rpcs } from "@quorate/client";
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { type BackupCondition, BackupResponse, type MemberCondition } from "@quorate/proto";
 import { defineCommand } from "../frame/command.js";
 import { CommandFailure } from "../command-failure.js";

@@ -1,5 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { errorText, isLoginFailure } from "../connection/go-error.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";

@@ -1,4 +1,4 @@
-import { formatGoBytes } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
 import { DiskUsageReport, type DiskUsageRequest, PrefixUsage } from "@quorate/proto";
 import { argumentBytes } from "../frame/argument-bytes.js";
 import type { FlagTable, FlagValues } from "../frame/flag-table.js";

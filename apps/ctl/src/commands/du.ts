@@ -1,4 +1,5 @@
-import { ClientError, StatusCode, streamRpcs } from "@quorate/client";
+import { ClientError, streamRpcs } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import type { DiskUsageReport } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";

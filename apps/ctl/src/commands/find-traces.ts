@@ -1,6 +1,7 @@
 // A member collects request traces from its peers, but cannot reach a partitioned one, which is likely to have the
 // failed requests. The client therefore also queries each endpoint directly and merges the results.
-import { ClientError, rpcs, StatusCode } from "@quorate/client";
+import { ClientError, rpcs } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import {
   type TraceRequest,
   type TraceResponse,

@@ -1,5 +1,6 @@
-import { between, ClientError, prefix, StatusCode, type Watch, type WatchBatch } from "@quorate/client";
-import { quoteGoBytes } from "@quorate/common";
+import { between, ClientError, prefix, type Watch, type WatchBatch } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
+import { quoteGoBytes } from "@quorate/common/internal";
 import type { Event, WatchResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { errorText, failureOf, isLoginFailure, statusText } from "../connection/go-error.js";

@@ -1,4 +1,4 @@
-import { prefixEnd } from "@quorate/common";
+import { prefixEnd } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { argumentBytes } from "../frame/argument-bytes.js";

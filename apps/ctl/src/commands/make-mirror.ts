@@ -1,5 +1,6 @@
-import { ClientError, prefix, type Rpc, rpcs, splitEndpoints, type WatchEvent } from "@quorate/client";
-import { prefixEnd } from "@quorate/common";
+import { ClientError, prefix, type Rpc, rpcs, type WatchEvent } from "@quorate/client";
+import { splitEndpoints } from "@quorate/client/internal";
+import { prefixEnd } from "@quorate/common/internal";
 import type { RequestOp } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { noTimeout, type Session } from "../connection/session.js";

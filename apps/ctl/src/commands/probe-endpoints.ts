@@ -1,4 +1,5 @@
-import { ClientError, rpcs, StatusCode } from "@quorate/client";
+import { ClientError, rpcs } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import { Finding, Finding_Severity as Severity } from "@quorate/proto";
 import type { Session } from "../connection/session.js";
 

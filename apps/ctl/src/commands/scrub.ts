@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ClientError, rpcs } from "@quorate/client";
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { type IntegrityCondition, IntegrityResponse, type MemberCondition } from "@quorate/proto";
 import { errorText, isLoginFailure } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";

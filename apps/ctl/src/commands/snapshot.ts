@@ -1,5 +1,6 @@
 import { ClientError } from "@quorate/client";
-import { collectGarbage, formatGoBytes, formatGoDuration } from "@quorate/common";
+import { collectGarbage } from "@quorate/common";
+import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { deadlineText, errorText, isLoginFailure, statusText } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";

@@ -1,4 +1,4 @@
-import { formatGoBytes } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
 import { type ClientLoad, Load, type MemberLoad, TopResponse } from "@quorate/proto";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";

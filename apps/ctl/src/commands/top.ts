@@ -1,4 +1,5 @@
-import { ClientError, rpcs, StatusCode } from "@quorate/client";
+import { ClientError, rpcs } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import type { TopResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";

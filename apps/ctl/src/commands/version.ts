@@ -1,4 +1,4 @@
-import { productVersion } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
 import { defineCommand } from "../frame/command.js";
 
 /** The version of etcdctl and etcdutl with which these tools are compatible. */

@@ -1,7 +1,8 @@
 // A witness is an S3 bucket or a shared directory that lets one of two voters continue when the other fails. It holds a
 // small record that names the members which have all acknowledged writes. A member may serve alone after it has
 // replaced that record with one that names only itself.
-import { ClientError, type Rpc, rpcs, StatusCode } from "@quorate/client";
+import { ClientError, type Rpc, rpcs } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import { type MemberCondition, WitnessAddResponse, WitnessRemoveResponse, WitnessStatusResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";

@@ -1,4 +1,4 @@
-import { whyClientCertificateFails } from "@quorate/common";
+import { whyClientCertificateFails } from "@quorate/common/internal";
 import type { TlsSettings } from "./transport-options.js";
 
 /** The TLS configuration of one connection. */

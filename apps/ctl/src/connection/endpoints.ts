@@ -1,4 +1,5 @@
-import { ClientError, parseEndpoint, withoutLogin } from "@quorate/client";
+import { ClientError } from "@quorate/client";
+import { parseEndpoint, withoutLogin } from "@quorate/client/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../frame/global-flags.js";

@@ -1,4 +1,5 @@
-import { type ClientError, rpcs, StatusCode, statusName } from "@quorate/client";
+import { type ClientError, rpcs } from "@quorate/client";
+import { StatusCode, statusName } from "@quorate/client/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 

@@ -9,9 +9,10 @@ import {
   type StreamHandlers,
   type Transport,
   type UnaryOutcome,
-} from "@quorate/client";
-import { authorityOf, formatGoDuration, productVersion } from "@quorate/common";
-import { type CallChannel, createCallChannel, openSocket } from "@quorate/transport";
+} from "@quorate/client/internal";
+import { authorityOf, formatGoDuration, productVersion } from "@quorate/common/internal";
+import { type CallChannel, createCallChannel } from "@quorate/transport";
+import { openSocket } from "@quorate/transport/internal";
 import { responseRefusal } from "../frame/shared-container.js";
 import { closedTooSoon, explainFailure, type SocketOptions } from "./connection-words.js";
 import { connectionClock } from "./machine-clock.js";

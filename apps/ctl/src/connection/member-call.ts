@@ -4,8 +4,9 @@ import {
   type DuplexStream,
   StatusCode,
   type StreamHandlers,
-} from "@quorate/client";
-import type { CallChannel, CallStream } from "@quorate/transport";
+} from "@quorate/client/internal";
+import type { CallChannel } from "@quorate/transport";
+import type { CallStream } from "@quorate/transport/internal";
 import { responseRefusal } from "../frame/shared-container.js";
 import { machineClock } from "./machine-clock.js";
 

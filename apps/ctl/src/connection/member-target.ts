@@ -1,7 +1,8 @@
 import process from "node:process";
-import { type Endpoint, placeOf } from "@quorate/client";
-import { clientContext, proxyFor, serverNameOf } from "@quorate/common";
-import type { ClientTls, DialTarget } from "@quorate/transport";
+import { type Endpoint, placeOf } from "@quorate/client/internal";
+import { clientContext, proxyFor } from "@quorate/common";
+import { serverNameOf } from "@quorate/common/internal";
+import type { ClientTls, DialTarget } from "@quorate/transport/internal";
 import type { TlsSettings } from "./transport-options.js";
 import { tlsOptions } from "./trust.js";
 

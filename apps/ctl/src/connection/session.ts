@@ -1,7 +1,8 @@
 import { checkAuthText } from "./auth-text.js";
 import { randomBytes } from "node:crypto";
-import { type CallOptions, type Client, ClientError, type Credentials, type Rpc, StatusCode } from "@quorate/client";
-import { formatGoDuration } from "@quorate/common";
+import { type CallOptions, type Client, ClientError, type Credentials, type Rpc } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
+import { formatGoDuration } from "@quorate/common/internal";
 import { logLine } from "../output/log-line.js";
 import type { World } from "../world.js";
 import { type OpenStream, patientStream, type StreamPatience } from "./patient-stream.js";

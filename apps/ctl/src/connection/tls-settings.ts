@@ -1,4 +1,5 @@
-import { readTlsFiles, type TlsFile, TlsFileError } from "@quorate/common";
+import { readTlsFiles } from "@quorate/common";
+import { type TlsFile, TlsFileError } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../frame/global-flags.js";

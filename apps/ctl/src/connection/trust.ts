@@ -1,5 +1,5 @@
 import type { SecureContextOptions } from "node:tls";
-import { trustedBySystem } from "@quorate/common";
+import { trustedBySystem } from "@quorate/common/internal";
 import type { TlsSettings } from "./transport-options.js";
 
 /**

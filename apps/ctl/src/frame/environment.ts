@@ -1,5 +1,5 @@
-import { withoutLogin } from "@quorate/client";
-import { formatGoDuration } from "@quorate/common";
+import { withoutLogin } from "@quorate/client/internal";
+import { formatGoDuration } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { logLine } from "../output/log-line.js";

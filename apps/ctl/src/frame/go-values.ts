@@ -1,4 +1,4 @@
-import { type GoParsed, parseGoBool, parseGoDuration, parseGoInteger, quoteGoBytes } from "@quorate/common";
+import { type GoParsed, parseGoBool, parseGoDuration, parseGoInteger, quoteGoBytes } from "@quorate/common/internal";
 import { argumentBytes } from "./argument-bytes.js";
 
 /** A flag or argument that cannot be parsed. The message is the one that Go would give. */

@@ -1,4 +1,4 @@
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import type { Command } from "./command.js";
 import { groups } from "./command.js";
 import type { FlagSpec, FlagTable } from "./flag-table.js";

@@ -1,5 +1,5 @@
-import { splitEndpoints } from "@quorate/client";
-import { type GoFlagItem, scanGoFlags } from "@quorate/common";
+import { splitEndpoints } from "@quorate/client/internal";
+import { type GoFlagItem, scanGoFlags } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { withoutSecretValue } from "./secrets.js";

@@ -1,11 +1,12 @@
 import { realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
-import { formatGoBytes, formatGoDuration, type Logger, silentMeter } from "@quorate/common";
-import { copyOwnerAndMode } from "@quorate/common/internal";
-import { memberPaths, openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
+import { type Logger, silentMeter } from "@quorate/common";
+import { copyOwnerAndMode, formatGoBytes, formatGoDuration } from "@quorate/common/internal";
+import { openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
+import { memberPaths } from "@quorate/datadir/internal";
 import { MvccError, openMvcc } from "@quorate/mvcc";
-import { RealDisk } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";

@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
-import { memberPaths, usageMessageOf, usageOf } from "@quorate/datadir";
+import { usageOf } from "@quorate/datadir";
+import { memberPaths, usageMessageOf } from "@quorate/datadir/internal";
 import { duFlags, duForms, duRequest } from "../commands/du-forms.js";
 import { badArguments } from "../commands/message-forms.js";
 import { defineCommand } from "../frame/command.js";

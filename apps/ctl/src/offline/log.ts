@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type MemberLog, memberPaths, readFormerRequest, readMemberLog, writeEtcdLog } from "@quorate/datadir";
+import { type MemberLog, memberPaths, readFormerRequest, readMemberLog, writeEtcdLog } from "@quorate/datadir/internal";
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntryType } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";

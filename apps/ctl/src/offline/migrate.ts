@@ -1,7 +1,6 @@
 import type { Logger } from "@quorate/common";
-import { memberPaths, readMeta } from "@quorate/datadir";
-import { changeBuckets } from "@quorate/mvcc";
-import { setForeignLogAside } from "@quorate/mvcc/internal";
+import { memberPaths, readMeta } from "@quorate/datadir/internal";
+import { changeBuckets, setForeignLogAside } from "@quorate/mvcc/internal";
 import { readDatabase } from "./readable-file.js";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";

@@ -1,16 +1,15 @@
 // The options that describe a member of a new cluster, for every command that restores one.
-import { type Logger, lookUpAddresses, type MemberId } from "@quorate/common";
+import type { Logger, MemberId } from "@quorate/common";
+import { lookUpAddresses } from "@quorate/common/internal";
+import { type Identity, identityOf, type MemberRecord } from "@quorate/datadir";
 import {
   describeMismatch,
-  type Identity,
-  identityOf,
-  type MemberRecord,
   missingLocal,
   parseInitialCluster,
   parseUrls,
   sharedUrl,
   whyDifferent,
-} from "@quorate/datadir";
+} from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
 import type { restoreSpec } from "../commands/offline-forms.js";

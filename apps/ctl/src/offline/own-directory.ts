@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { memberPaths } from "@quorate/datadir";
+import { memberPaths } from "@quorate/datadir/internal";
 import { readDatabase } from "./readable-file.js";
 
 /** The format of a data directory, and the paths of its database and WAL. */

@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type DatabaseFile, openDatabaseFile, readablePath } from "@quorate/datadir";
+import { type DatabaseFile, openDatabaseFile } from "@quorate/datadir";
+import { readablePath } from "@quorate/datadir/internal";
 
 /**
  * Reads a database or a snapshot, even from a read-only directory.

@@ -1,4 +1,4 @@
-import { checkIntegrity } from "@quorate/datadir";
+import { checkIntegrity } from "@quorate/datadir/internal";
 import { badArguments } from "../commands/message-forms.js";
 import { defineCommand } from "../frame/command.js";
 import { writeSnapshotFile } from "./backup/snapshot-file.js";

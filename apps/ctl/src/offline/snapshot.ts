@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
-import { formatGoBytes } from "@quorate/common";
-import { checkIntegrity, checkTarget, restoreSnapshot, statusOf } from "@quorate/datadir";
+import { formatGoBytes } from "@quorate/common/internal";
+import { restoreSnapshot, statusOf } from "@quorate/datadir";
+import { checkIntegrity, checkTarget } from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
 import { restoreSpec, statusSpec } from "../commands/offline-forms.js";

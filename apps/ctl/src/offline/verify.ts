@@ -1,4 +1,4 @@
-import { memberPaths, verifyMember } from "@quorate/datadir";
+import { memberPaths, verifyMember } from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../frame/command.js";

@@ -1,4 +1,4 @@
-import { productVersion } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
 import { defineCommand } from "../frame/command.js";
 import { apiVersion, etcdVersion } from "../commands/version.js";
 

@@ -1,4 +1,4 @@
-import { quoteGoBytes } from "@quorate/common";
+import { quoteGoBytes } from "@quorate/common/internal";
 
 /** The buffer is flushed when it reaches this size. */
 const writeBytes = 64 * 1024;

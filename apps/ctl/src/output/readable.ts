@@ -1,4 +1,4 @@
-import { quoteGoBytes } from "@quorate/common";
+import { quoteGoBytes } from "@quorate/common/internal";
 
 /**
  * Converts bytes to printable text on one line. Control characters and invalid UTF-8 are escaped as in Go (\n, \x1b),

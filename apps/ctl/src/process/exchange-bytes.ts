@@ -1,6 +1,6 @@
 import { addAbortSignal } from "node:stream";
-import { parseEndpoint } from "@quorate/client";
-import { openSocket } from "@quorate/transport";
+import { parseEndpoint } from "@quorate/client/internal";
+import { openSocket } from "@quorate/transport/internal";
 import { memberTarget } from "../connection/member-target.js";
 import { timerDelayMs } from "../timer-delay.js";
 import type { World } from "../world.js";

@@ -1,8 +1,8 @@
 import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
-import { parseEndpoint } from "@quorate/client";
+import { parseEndpoint } from "@quorate/client/internal";
 import { presentedCertificates } from "@quorate/common";
-import { openSocket } from "@quorate/transport";
+import { openSocket } from "@quorate/transport/internal";
 import { memberTarget } from "../connection/member-target.js";
 import type { TlsSettings } from "../connection/transport-options.js";
 import { timerDelayMs } from "../timer-delay.js";

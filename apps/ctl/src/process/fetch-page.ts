@@ -1,5 +1,5 @@
-import { parseEndpoint } from "@quorate/client";
-import { httpGet } from "@quorate/transport";
+import { parseEndpoint } from "@quorate/client/internal";
+import { httpGet } from "@quorate/transport/internal";
 import { memberTarget } from "../connection/member-target.js";
 import type { TlsSettings } from "../connection/transport-options.js";
 import { timerDelayMs } from "../timer-delay.js";

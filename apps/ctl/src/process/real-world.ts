@@ -1,7 +1,6 @@
 import { readFileSync, rmSync, statSync } from "node:fs";
-import type { Endpoint, Transport } from "@quorate/client";
-import { lookUpService } from "@quorate/common";
-import { readRereadable } from "@quorate/common/internal";
+import type { Endpoint, Transport } from "@quorate/client/internal";
+import { lookUpService, readRereadable } from "@quorate/common/internal";
 import { openHttp2Transport } from "../connection/http2-transport.js";
 import { machineClock } from "../connection/machine-clock.js";
 import type { TransportOptions } from "../connection/transport-options.js";

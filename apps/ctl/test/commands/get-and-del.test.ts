@@ -1,4 +1,5 @@
-import type { Clock, CallFailure } from "@quorate/client";
+import type { Clock } from "@quorate/client";
+import type { CallFailure } from "@quorate/client/internal";
 import { DeleteRangeRequest, DeleteRangeResponse, RangeRequest, RangeResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { type FakeSettings, runFake } from "../fake-world.js";

@@ -1,4 +1,4 @@
-import type { CallFailure } from "@quorate/client";
+import type { CallFailure } from "@quorate/client/internal";
 import {
   KeyValue,
   LeaseLeasesResponse,

@@ -3,7 +3,7 @@ import { createServer as createHttp1 } from "node:http";
 import { type AddressInfo, connect, createServer as createTcp } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type CallFailure, parseEndpoint, type Transport } from "@quorate/client";
+import { type CallFailure, parseEndpoint, type Transport } from "@quorate/client/internal";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openHttp2Transport } from "../../src/connection/http2-transport.js";
 import type { TransportOptions } from "../../src/connection/transport-options.js";

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { parseEndpoint, rpcs } from "@quorate/client";
+import { rpcs } from "@quorate/client";
+import { parseEndpoint } from "@quorate/client/internal";
 import { DeleteRangeResponse, KeyValue, RangeResponse } from "@quorate/proto";
 import { expect, it, onTestFinished } from "vitest";
 import { openHttp2Transport } from "../../src/connection/http2-transport.js";

@@ -13,7 +13,8 @@ import {
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { silentLogger } from "@quorate/common";
-import { checkDigest, openDatabaseFile, readEtcdLog, writeEtcdLog } from "@quorate/datadir";
+import { openDatabaseFile } from "@quorate/datadir";
+import { checkDigest, readEtcdLog, writeEtcdLog } from "@quorate/datadir/internal";
 import { openKeyValueStore } from "@quorate/mvcc";
 import { InternalRaftRequest } from "@quorate/proto";
 import { lockDirectory } from "@quorate/wal";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { rpcs } from "@quorate/client";
-import { quoteGoBytes } from "@quorate/common";
+import { quoteGoBytes } from "@quorate/common/internal";
 import { KeyValue, RangeResponse, RangeStreamResponse, ResponseHeader } from "@quorate/proto";
 import { expect, it } from "vitest";
 import { getForms } from "../../src/commands/get.js";

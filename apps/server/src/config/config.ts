@@ -6,8 +6,9 @@ import type {
   ReconfigOptions,
   StoreOptions,
 } from "../core/contract/core-options.js";
-import type { MetricsExportOptions, TracingOptions } from "@quorate/telemetry";
-import type { MemberUrl } from "@quorate/datadir";
+import type { TracingOptions } from "@quorate/telemetry";
+import type { MetricsExportOptions } from "@quorate/telemetry/internal";
+import type { MemberUrl } from "@quorate/datadir/internal";
 import type { OwnCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";

@@ -1,4 +1,4 @@
-import { parseGoBool } from "@quorate/common";
+import { parseGoBool } from "@quorate/common/internal";
 import type { Parsed, Setting } from "./setting.js";
 
 type Stage = "ALPHA" | "BETA";

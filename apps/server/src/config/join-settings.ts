@@ -1,4 +1,4 @@
-import { isSecure } from "@quorate/datadir";
+import { isSecure } from "@quorate/datadir/internal";
 import type { Settings } from "./settings.js";
 
 /** How a member without data reaches the cluster that it joins. The files are read only while it joins. */

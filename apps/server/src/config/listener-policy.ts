@@ -1,7 +1,7 @@
 // What each port of a member does, for gRPC and HTTP alike: its protocols, TLS, callers' identity, pings and limits.
 // docs/decisions/0060-listener-policy.md has the rules as a table, and tests/differential compares them with etcd.
 import { join } from "node:path";
-import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir";
+import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir/internal";
 import { txnMessagesMax } from "@quorate/state-machine";
 import { type Limits, type ListenerOptions, peerLimitsFor } from "@quorate/transport";
 import { type OwnCertificate, ownCertificateFiles } from "../certificates/self-signed.js";

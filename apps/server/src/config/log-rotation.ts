@@ -1,4 +1,4 @@
-import type { LogRotation } from "@quorate/telemetry";
+import type { LogRotation } from "@quorate/telemetry/internal";
 
 const megabyte = 1024 * 1024;
 const defaultMegabytes = 100;

@@ -1,4 +1,5 @@
-import { type LogFormat, type LogLevel, logLevels, type LogRotation } from "@quorate/telemetry";
+import type { LogFormat, LogLevel } from "@quorate/telemetry";
+import { logLevels, type LogRotation } from "@quorate/telemetry/internal";
 import { parseLogRotation } from "./log-rotation.js";
 import type { Settings } from "./settings.js";
 

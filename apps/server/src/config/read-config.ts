@@ -1,6 +1,6 @@
 import { findPathFlagProblem } from "@quorate/common/internal";
 import { hideUrlPasswords } from "@quorate/telemetry/internal";
-import { clusterOfOne, type MemberUrl, parseUrls } from "@quorate/datadir";
+import { clusterOfOne, type MemberUrl, parseUrls } from "@quorate/datadir/internal";
 import { buildConfig } from "./build-config.js";
 import type { Config } from "./config.js";
 import { parseConfigFile, type ReadFile } from "./config-file.js";

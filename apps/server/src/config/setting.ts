@@ -1,5 +1,11 @@
-import { type GoIntegerType, parseGoBool, parseGoDuration, parseGoInteger, quoteGoText } from "@quorate/common";
-import { type MemberUrl, parseUrls } from "@quorate/datadir";
+import {
+  type GoIntegerType,
+  parseGoBool,
+  parseGoDuration,
+  parseGoInteger,
+  quoteGoText,
+} from "@quorate/common/internal";
+import { type MemberUrl, parseUrls } from "@quorate/datadir/internal";
 import { withoutUserInfo } from "./secrets.js";
 
 /** A value, or why the text is none. */

@@ -1,6 +1,7 @@
 import { createSecureContext } from "node:tls";
-import { parseGoDuration, readTlsFiles } from "@quorate/common";
-import { isSecure, type MemberUrl } from "@quorate/datadir";
+import { readTlsFiles } from "@quorate/common";
+import { parseGoDuration } from "@quorate/common/internal";
+import { isSecure, type MemberUrl } from "@quorate/datadir/internal";
 import type { ReadFile } from "./config-file.js";
 import type { LogLine } from "./log-line.js";
 import type { Settings } from "./settings.js";

@@ -1,5 +1,6 @@
-import { formatGoDuration, type LogFields } from "@quorate/common";
-import { describeCluster, parseInitialCluster } from "@quorate/datadir";
+import type { LogFields } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
+import { describeCluster, parseInitialCluster } from "@quorate/datadir/internal";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { gateStates } from "./feature-gates.js";
 import { withoutSecret } from "./secrets.js";

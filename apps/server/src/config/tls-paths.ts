@@ -1,4 +1,5 @@
-import type { TlsFile, TlsFiles } from "@quorate/common";
+import type { TlsFiles } from "@quorate/common";
+import type { TlsFile } from "@quorate/common/internal";
 import { readRevokedSerials } from "../certificates/revocation-list.js";
 import { fileError, type ReadFile } from "./config-file.js";
 

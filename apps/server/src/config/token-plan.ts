@@ -1,5 +1,6 @@
-import { AuthError, type JwtMethod, type JwtTokensOptions, jwtMethods, JwtTokens } from "@quorate/auth";
-import { parseGoDuration } from "@quorate/common";
+import { AuthError, JwtTokens, type JwtTokensOptions } from "@quorate/auth";
+import { type JwtMethod, jwtMethods } from "@quorate/auth/internal";
+import { parseGoDuration } from "@quorate/common/internal";
 import { fileError, type ReadFile } from "./config-file.js";
 
 /** How logins are turned into tokens. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { assertNever } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import { variableOf } from "./environment.js";
 import type { GateSettings } from "./feature-gates.js";
 import {

@@ -1,4 +1,4 @@
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { buildVersion } from "../ports/build-version.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { settingGroups, type SettingName, settingOf } from "./settings.js";

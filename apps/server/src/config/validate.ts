@@ -1,5 +1,5 @@
-import { formatGoDuration } from "@quorate/common";
-import { isBindable, joinUrls, type MemberUrl } from "@quorate/datadir";
+import { formatGoDuration } from "@quorate/common/internal";
+import { isBindable, joinUrls, type MemberUrl } from "@quorate/datadir/internal";
 import { findBackupProblem } from "./backup-settings.js";
 import { gateStates } from "./feature-gates.js";
 import { findJoinProblem } from "./join-settings.js";

@@ -1,10 +1,8 @@
 import type { Clock, Logger } from "@quorate/common";
 import { encodeMark } from "@quorate/datadir";
 import {
-  type Entry,
-  EntryEncoder,
-  encodeEntryHead,
   encodeHardState,
+  type Entry,
   type Envelope,
   type MemoryLog,
   type PersistRequest,
@@ -14,6 +12,7 @@ import {
   type RaftInput,
   type RaftNode,
 } from "@quorate/raft";
+import { encodeEntryHead, EntryEncoder } from "@quorate/raft/internal";
 import type { Wal, WalEntry } from "@quorate/wal";
 import type { Applier } from "./apply/applier.js";
 import type { Availability } from "./availability/availability.js";

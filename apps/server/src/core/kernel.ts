@@ -1,5 +1,6 @@
 import type { LeaseExpiry } from "@quorate/lease";
-import type { Disk, LogIndex, Pacing } from "@quorate/common";
+import type { Disk, LogIndex } from "@quorate/common";
+import type { Pacing } from "@quorate/common/internal";
 import { type Copies, internalsOf } from "@quorate/mvcc/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import type { WatchHub } from "@quorate/mvcc";

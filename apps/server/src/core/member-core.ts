@@ -1,4 +1,5 @@
-import { assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import { EntryField, fieldOf } from "@quorate/state-machine";
 import { type CoreLoad, coreLoad } from "./condition/core-load.js";
 import type { LinkState } from "./contract/link-state.js";

@@ -1,6 +1,6 @@
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 /** Members dial each other at the URLs in their data, so a cluster that is started again needs the same peer ports. */
 const fileName = "peer-urls.json";

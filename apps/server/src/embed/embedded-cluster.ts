@@ -1,5 +1,5 @@
 import { performance } from "node:perf_hooks";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { quorumSize } from "../core/contract/quorum.js";
 import type { Cluster, ClusterMember } from "./api.js";
 import type { EmbeddedMember } from "./embedded-member.js";

@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import type { ClusterMember, MemberFailure, MemberOptions } from "./api.js";
 import { MemberError } from "./member-error.js";
 import { type MemberPlace, placeMember } from "./member-place.js";

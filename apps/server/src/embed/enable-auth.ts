@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import {
   AuthRoleAddRequest,
   AuthUserAddRequest,

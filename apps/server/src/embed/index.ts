@@ -1,6 +1,7 @@
 // What `import "quorate"` gives. This side loads nothing of the server: that runs in each member's thread.
 import { join } from "node:path";
-import { checkNodeVersion, withCode } from "@quorate/common";
+import { checkNodeVersion } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import type { Cluster, ClusterOptions, Member, MemberOptions } from "./api.js";
 import { readPeerUrls, writePeerUrls } from "./cluster-directory.js";
 import { EmbeddedCluster } from "./embedded-cluster.js";

@@ -1,6 +1,7 @@
 // The thread of an embedded member: the daemon, with this thread in the place of its process.
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { RealClock, RealRandom, withCode } from "@quorate/common";
+import { RealClock, RealRandom } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { memberStarter } from "../lifecycle/compose.js";
 import type { LogLine } from "../config/log-line.js";
 import { readConfig } from "../config/read-config.js";

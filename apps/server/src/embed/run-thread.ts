@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { explainAddonFailure, withCode } from "@quorate/common";
+import { explainAddonFailure, withCode } from "@quorate/common/internal";
 import { consoleDirectory } from "../ports/console-files.js";
 import { holdInstalledFiles } from "../ports/installation.js";
 import { openBundle } from "../lifecycle/process/bundle-loader.js";

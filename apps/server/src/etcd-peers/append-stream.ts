@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import { RaftpbEntry, RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
-import type { AppendFrame } from "@quorate/transport";
+import type { AppendFrame } from "@quorate/transport/internal";
 
 /**
  * Turns the frames of one `msgapp` stream into encoded messages. Both ends remember the term and

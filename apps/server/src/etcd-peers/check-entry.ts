@@ -1,5 +1,5 @@
 import { AssertionError, type MemberId } from "@quorate/common";
-import { readFormerRequest, whyUnsafeProposal } from "@quorate/datadir";
+import { readFormerRequest, whyUnsafeProposal } from "@quorate/datadir/internal";
 import { DeleteRangeRequest, InternalRaftRequest, PutRequest, TxnRequest } from "@quorate/proto";
 import { decodeConfChange, type ProposedEntry } from "@quorate/raft";
 import {

@@ -1,6 +1,6 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { ProposedEntry, RaftMessage, RaftStatus } from "@quorate/raft";
-import type { MessageWay } from "@quorate/transport";
+import type { MessageWay } from "@quorate/transport/internal";
 import { type ClusterFacts, whyRefused } from "./check-entry.js";
 
 /** What a message is checked against. */

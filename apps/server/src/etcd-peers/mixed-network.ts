@@ -16,10 +16,10 @@ import {
   loadRafthttp,
   type PeerNetworkOptions,
   type PeerNetworkPorts,
-  type PeerNetworkStats,
   type Rafthttp,
   type RafthttpOwner,
 } from "@quorate/transport";
+import type { PeerNetworkStats } from "@quorate/transport/internal";
 import type { Config } from "../config/config.js";
 import type { EtcdPages } from "../api/http/peer-pages.js";
 import type { Member } from "../lifecycle/member/member.js";

@@ -1,10 +1,11 @@
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
-import { formatGoBytes, formatGoDuration, type LogIndex, type MemberId, type Term } from "@quorate/common";
-import { inheritOwnerInBackground } from "@quorate/common/internal";
-import { checkFreeSpaceAsync, convertInThread, DatadirError } from "@quorate/datadir";
+import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { formatGoBytes, formatGoDuration, inheritOwnerInBackground } from "@quorate/common/internal";
+import { convertInThread, DatadirError } from "@quorate/datadir";
+import { checkFreeSpaceAsync } from "@quorate/datadir/internal";
 import type { RaftpbMessage } from "@quorate/proto";
-import { ascending } from "@quorate/raft";
+import { ascending } from "@quorate/raft/internal";
 import { encodeSnapshotHeader, type SnapshotMessage } from "../core/snapshot/snapshot-header.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 import { pieceBytes, removeTemporary, temporaryPath } from "./snapshot-files.js";

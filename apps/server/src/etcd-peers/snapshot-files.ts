@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { databaseFilesOf, memberPaths } from "@quorate/datadir";
+import { databaseFilesOf, memberPaths } from "@quorate/datadir/internal";
 import type { Config } from "../config/config.js";
 
 /** Large enough to keep system calls few, and small enough not to hold up the main thread. */

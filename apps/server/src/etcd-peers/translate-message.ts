@@ -1,4 +1,5 @@
-import { assertNever, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import { entryFromEtcd, entryToEtcd } from "@quorate/datadir";
 import { RaftpbEntry, type RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
 import type { Entry, EntryId, Envelope, ProposedEntry, RaftMessage } from "@quorate/raft";

@@ -1,4 +1,4 @@
-import { joinHostPort } from "@quorate/common";
+import { joinHostPort } from "@quorate/common/internal";
 import type { ListenerPlan } from "../config/config.js";
 import type { LogLine } from "../config/log-line.js";
 import { discoveryFailed, type StartFailure, withAdvice } from "./start-failure.js";

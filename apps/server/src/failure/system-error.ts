@@ -1,4 +1,4 @@
-import { systemCodeOf } from "@quorate/common";
+import { systemCodeOf } from "@quorate/common/internal";
 
 const reasons: Readonly<Record<string, string>> = {
   EACCES: "permission denied",

@@ -1,4 +1,5 @@
-import type { MemberId, OriginJudge } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import type { OriginJudge } from "@quorate/common/internal";
 import type { Features } from "../core/contract/feature.js";
 import type { Kernel } from "../core/kernel.js";
 import type { MemberBackup } from "./backup/backup-port.js";

@@ -1,6 +1,8 @@
 import { services } from "@quorate/proto";
-import type { Exemplar, Metrics } from "@quorate/telemetry";
-import { type CallInfo, Code } from "@quorate/transport";
+import type { Metrics } from "@quorate/telemetry";
+import type { Exemplar } from "@quorate/telemetry/internal";
+import { Code } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import type { ToCore } from "../core/contract/core-link.js";
 
 /** Methods whose latency is shown, and as what. */

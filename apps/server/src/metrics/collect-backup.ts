@@ -1,5 +1,6 @@
 import type { BackupCondition } from "@quorate/proto";
-import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 import type { MemberBackup } from "../features/backup/backup-port.js";
 
 type Read = (condition: BackupCondition, totals: MemberBackup["totals"]) => number | bigint | boolean;

@@ -1,4 +1,5 @@
-import type { GaugeCell, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { GaugeCell } from "@quorate/telemetry/internal";
 import { buildVersion } from "../ports/build-version.js";
 
 /** Publishes the version and the commit as labels, which is Prometheus's convention. */

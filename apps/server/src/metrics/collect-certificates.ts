@@ -1,4 +1,5 @@
-import type { Family, GaugeCell, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { Family, GaugeCell } from "@quorate/telemetry/internal";
 import { type CertificateExpiry, warningTimeMs } from "../certificates/expiry.js";
 
 /** The expiry of each loaded certificate and authority, and of the certificates of recent clients. */

@@ -1,5 +1,6 @@
 import type { IntegrityCondition } from "@quorate/proto";
-import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 
 type Read = (condition: IntegrityCondition) => number | bigint | boolean;
 

@@ -1,5 +1,6 @@
 import { databaseBytesOf } from "@quorate/state-machine";
-import type { FamilySpec, GaugeCell, Family, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { Family, FamilySpec, GaugeCell } from "@quorate/telemetry/internal";
 import type { PeerLoad } from "../core/condition/core-load.js";
 import { linkFaults } from "../core/contract/link-state.js";
 import { serviceCauses } from "../core/contract/service-level.js";

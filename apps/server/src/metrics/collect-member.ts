@@ -1,7 +1,8 @@
 import type { Mvcc } from "@quorate/mvcc";
 import { AlarmType } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
-import type { EtcdMetrics, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { EtcdMetrics } from "@quorate/telemetry/internal";
 import type { Member } from "../lifecycle/member/member.js";
 import { growing } from "./count-calls.js";
 

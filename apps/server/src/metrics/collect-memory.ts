@@ -1,5 +1,5 @@
-import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
-import { readMemoryUsage } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import { type CounterCell, type Family, type GaugeCell, readMemoryUsage } from "@quorate/telemetry/internal";
 import type { MemoryBudget } from "../config/memory-budget.js";
 import type { Member } from "../lifecycle/member/member.js";
 import type { MemoryGuard } from "../ports/memory-guard.js";

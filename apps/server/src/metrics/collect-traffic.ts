@@ -1,4 +1,5 @@
-import type { CounterCell, GaugeCell, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { CounterCell, GaugeCell } from "@quorate/telemetry/internal";
 import type { GrpcServices, Listener } from "@quorate/transport";
 import { countCalls, growing } from "./count-calls.js";
 

@@ -1,4 +1,5 @@
-import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 import type { WitnessReport } from "../core/witness/claim-keeper.js";
 import type { Member } from "../lifecycle/member/member.js";
 

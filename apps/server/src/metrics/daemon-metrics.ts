@@ -1,5 +1,6 @@
 import { services } from "@quorate/proto";
-import { createMetrics, type GrpcMethod, type Metrics } from "@quorate/telemetry";
+import { createMetrics, type Metrics } from "@quorate/telemetry";
+import type { GrpcMethod } from "@quorate/telemetry/internal";
 import type { Config } from "../config/config.js";
 import { serverVersion } from "../config/usage.js";
 import { collectBuild } from "./collect-build.js";

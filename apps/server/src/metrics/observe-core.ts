@@ -1,6 +1,7 @@
 import type { Committed } from "@quorate/mvcc";
 import { EntryField } from "@quorate/state-machine";
-import type { CounterCell, EtcdMetrics, Family, Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import type { CounterCell, EtcdMetrics, Family } from "@quorate/telemetry/internal";
 import type { CoreObserver } from "../core/contract/core-options.js";
 import { serviceCauses } from "../core/contract/service-level.js";
 import type { WatchedPrefixes } from "./watched-prefixes.js";

@@ -1,6 +1,8 @@
-import { prefixEnd } from "@quorate/common";
-import { type Committed, type KeyRange, keyRangeFromWire, type Mvcc } from "@quorate/mvcc";
-import type { CounterCell, Family, GaugeCell, Metrics } from "@quorate/telemetry";
+import { prefixEnd } from "@quorate/common/internal";
+import type { Committed, KeyRange, Mvcc } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
+import type { Metrics } from "@quorate/telemetry";
+import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 
 type Watched = Readonly<{
   start: string;

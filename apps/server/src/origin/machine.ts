@@ -2,7 +2,8 @@
 // carry out the writes that it returns. docs/decisions/0090-one-owner-of-the-origin.md has the states and the limits.
 import { createHash } from "node:crypto";
 import type { LogIndex, MemberId } from "@quorate/common";
-import { type DataOrigin, decodeOrigin, encodeOrigin, type Fingerprint } from "@quorate/datadir";
+import type { DataOrigin, Fingerprint } from "@quorate/datadir";
+import { decodeOrigin, encodeOrigin } from "@quorate/datadir/internal";
 import type { MemoryLog } from "@quorate/raft";
 import type { OriginClaim } from "./claim.js";
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { productVersion } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
 import { installedFiles } from "./installation.js";
 
 /**

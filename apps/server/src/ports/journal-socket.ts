@@ -1,5 +1,5 @@
 import { closeSync, writeSync } from "node:fs";
-import type { JournalSocket } from "@quorate/telemetry";
+import type { JournalSocket } from "@quorate/telemetry/internal";
 import { loadSystemCalls, type SystemCalls } from "./system-calls.js";
 import { hasUnixDatagrams, openDatagramSocket, sendFlags, unixAddressOf } from "./unix-datagram.js";
 

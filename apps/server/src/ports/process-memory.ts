@@ -1,5 +1,5 @@
 import { getHeapStatistics } from "node:v8";
-import { readMemoryUsage } from "@quorate/telemetry";
+import { readMemoryUsage } from "@quorate/telemetry/internal";
 import { pollText } from "./poll-text.js";
 import { loadSystemCalls } from "./system-calls.js";
 

@@ -1,7 +1,6 @@
 import { randomFillSync } from "node:crypto";
 import { rm, stat, statfs, writeFile } from "node:fs/promises";
-import { freeBytesOf, isNoSpace } from "@quorate/common";
-import { inheritOwnerInBackground } from "@quorate/common/internal";
+import { freeBytesOf, inheritOwnerInBackground, isNoSpace } from "@quorate/common/internal";
 
 /** What finding and reserving free space needs of the file system. Nothing blocks the thread, and nothing rejects. */
 export interface SpaceFiles {

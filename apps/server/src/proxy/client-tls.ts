@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Clock, commonNameOf, readTlsFiles, trustedBySystem } from "@quorate/common";
-import { readRereadable, reloading } from "@quorate/common/internal";
+import { type Clock, readTlsFiles } from "@quorate/common";
+import { commonNameOf, readRereadable, reloading, trustedBySystem } from "@quorate/common/internal";
 import type { PeerTls } from "@quorate/transport";
 import type { TlsSettings } from "../config/config.js";
 import { loadRevocations, loadTlsFiles } from "../config/tls-paths.js";

@@ -1,5 +1,6 @@
-import { clientContext, type TlsMaterial, trustedBySystem } from "@quorate/common";
-import { openSocket } from "@quorate/transport";
+import { clientContext, type TlsMaterial } from "@quorate/common";
+import { trustedBySystem } from "@quorate/common/internal";
+import { openSocket } from "@quorate/transport/internal";
 import type { ResolveService, ServiceRecord } from "../lifecycle/start/cluster/srv-discovery.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
 import { CannotStart } from "./cannot-start.js";

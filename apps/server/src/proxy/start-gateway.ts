@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
-import { parseEndpoint } from "@quorate/client";
+import { parseEndpoint } from "@quorate/client/internal";
 import { readTlsFiles } from "@quorate/common";
 import { readRereadable, reloading } from "@quorate/common/internal";
 import { createLogger } from "@quorate/telemetry";
-import { boundAddress } from "@quorate/transport";
+import { boundAddress } from "@quorate/transport/internal";
 import { defaultLogSettings } from "../config/log-settings.js";
 import { loadTlsFiles } from "../config/tls-paths.js";
 import { reasonOf } from "../failure/system-error.js";

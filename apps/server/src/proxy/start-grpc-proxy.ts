@@ -1,4 +1,4 @@
-import { parseEndpoint } from "@quorate/client";
+import { parseEndpoint } from "@quorate/client/internal";
 import type { Metrics } from "@quorate/telemetry";
 import { createLogger, createMeter, createMetrics } from "@quorate/telemetry";
 import { createListener, GrpcServices, type Listener, type ListenerOptions } from "@quorate/transport";

@@ -1,5 +1,6 @@
 import type { LogIndex, MemberId } from "@quorate/common";
-import { type Entry, encodeConfChange, entryKindOf } from "@quorate/raft";
+import type { Entry } from "@quorate/raft";
+import { encodeConfChange, entryKindOf } from "@quorate/raft/internal";
 import { encodeMemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
 import { findExpelled, possibleMembers } from "../../src/lifecycle/member/force-new-cluster.js";

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { LeaseId, MemberId } from "@quorate/common";
-import { entryFromEtcd, entryToEtcd, readMigration, whyUnsafeProposal, writeMigration } from "@quorate/datadir";
+import { entryFromEtcd, entryToEtcd, readMigration, writeMigration } from "@quorate/datadir";
+import { whyUnsafeProposal } from "@quorate/datadir/internal";
 import {
   InternalRaftRequest,
   MigrationMember_Kind as Kind,

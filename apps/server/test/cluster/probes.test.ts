@@ -1,4 +1,4 @@
-import type { HttpCall } from "@quorate/transport";
+import type { HttpCall } from "@quorate/transport/internal";
 import { expect, it } from "vitest";
 import { createMetricsHandler } from "../../src/api/http/http-handler.js";
 import { monitoringCalls } from "../../src/api/http/monitoring-calls.js";

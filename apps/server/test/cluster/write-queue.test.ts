@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { calmNetwork } from "@quorate/testkit";
+import { calmNetwork } from "@quorate/testkit/internal";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";

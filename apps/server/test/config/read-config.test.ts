@@ -1,5 +1,5 @@
-import { productVersion } from "@quorate/common";
-import { parseInitialCluster } from "@quorate/datadir";
+import { productVersion } from "@quorate/common/internal";
+import { parseInitialCluster } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
 import type { Config } from "../../src/config/config.js";
 import { type ConfigInput, readConfig } from "../../src/config/read-config.js";

@@ -1,7 +1,8 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { entryFromEtcd, entryToEtcd, whyFatalToEtcd } from "@quorate/datadir";
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
-import { decodeConfChange, type Entry, encodeConfChange } from "@quorate/raft";
+import { decodeConfChange, type Entry } from "@quorate/raft";
+import { encodeConfChange } from "@quorate/raft/internal";
 import {
   decodeMemberChanges,
   encodeEntry,

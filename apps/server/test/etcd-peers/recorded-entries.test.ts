@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { MemberId } from "@quorate/common";
-import { entryFromEtcd, entryToEtcd, whyFatalToEtcd, whyUnsafeProposal } from "@quorate/datadir";
+import { entryFromEtcd, entryToEtcd, whyFatalToEtcd } from "@quorate/datadir";
+import { whyUnsafeProposal } from "@quorate/datadir/internal";
 import { RaftpbEntry } from "@quorate/proto";
 import { decodeConfChange, type Entry, MemoryLog, RaftNode } from "@quorate/raft";
 import {

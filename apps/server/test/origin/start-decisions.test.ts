@@ -5,17 +5,19 @@ import { join } from "node:path";
 import {
   type LogIndex,
   type MemberId,
-  type OriginJudge,
   type PeerReceiver,
   RealClock,
   silentLogger,
   silentMeter,
   type Term,
 } from "@quorate/common";
-import { buildOwnDatabase, confStateOf, encodeMark, encodeOrigin, type LogMark } from "@quorate/datadir";
+import type { OriginJudge } from "@quorate/common/internal";
+import { buildOwnDatabase, encodeMark, type LogMark } from "@quorate/datadir";
+import { confStateOf, encodeOrigin } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { encodeEntry, encodeHardState } from "@quorate/raft";
-import { openWal, RealDisk } from "@quorate/wal";
+import { openWal } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { loadOrigin } from "../../src/lifecycle/member/load-origin.js";
 import { askPeers } from "../../src/lifecycle/start/ask-peers.js";

@@ -1,5 +1,6 @@
 import type { Span } from "@opentelemetry/api";
-import { type CallKind, Code, emptyMetadata, type Metadata, type PeerInfo, type Status } from "@quorate/transport";
+import { type CallKind, Code, type Metadata, type PeerInfo, type Status } from "@quorate/transport";
+import { emptyMetadata } from "@quorate/transport/internal";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 
 const peer = { remoteAddress: "127.0.0.1", remotePort: 40000 } as unknown as PeerInfo;

@@ -1,6 +1,7 @@
 // What bases and segments hold inside their envelope: metadata as JSON, then a database or entries.
 import { createHash } from "node:crypto";
-import { decodeEntry, type Entry, encodeEntryHead } from "@quorate/raft";
+import { decodeEntry, type Entry } from "@quorate/raft";
+import { encodeEntryHead } from "@quorate/raft/internal";
 import { corrupt } from "../archive-error.js";
 import type { ChunkReader } from "./envelope.js";
 import type { Mark } from "./names.js";

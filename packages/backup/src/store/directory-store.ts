@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
-import { invalidArgument } from "@quorate/common";
-import { inheritOwnerInBackground } from "@quorate/common/internal";
+import { inheritOwnerInBackground, invalidArgument } from "@quorate/common/internal";
 import { CallSlots } from "./call-slots.js";
 import { directorySlots } from "./directory-slots.js";
 import { type FileCall, fileCalls } from "./file-calls.js";

@@ -3,8 +3,8 @@ import { type ClientRequestArgs, Agent as HttpAgent } from "node:http";
 import { Agent as HttpsAgent } from "node:https";
 import type { Duplex } from "node:stream";
 import { connect, createSecureContext, type SecureContext } from "node:tls";
-import { announcedName, dial, proxyFor, trustedBySystem } from "@quorate/common";
-import { normalizedPem } from "@quorate/common/internal";
+import { dial, proxyFor } from "@quorate/common";
+import { announcedName, normalizedPem, trustedBySystem } from "@quorate/common/internal";
 import { StoreError } from "./store-error.js";
 
 type Connected = (error: Error | null, socket: Duplex) => void;

@@ -1,5 +1,5 @@
 // Reads the objects of a listing's page. The SDK's parser would build several objects and a date for each of them.
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import type { ObjectInfo } from "./object-store.js";
 
 const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { finished } from "node:stream/promises";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { CompletedPart, PutObjectRequest, S3 } from "@aws-sdk/client-s3";
-import { invalidArgument, withCode } from "@quorate/common";
+import { invalidArgument, withCode } from "@quorate/common/internal";
 import { holds } from "./holds.js";
 import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
 import { idleTimeoutDefaultMs, listPage, S3Clients, type S3Options, secretsOf } from "./s3-clients.js";

@@ -10,7 +10,6 @@ import {
   ArchiveWriter,
   type Mark,
   type ObjectStore,
-  type OpenReplica,
   planRestore,
   readCatalog,
   restorePoint,
@@ -20,6 +19,7 @@ import {
   verifyTimeline,
   type WriterOptions,
 } from "../../src/index.js";
+import type { OpenReplica } from "../../src/restore/replica.js";
 
 /** The model store, as its own `ObjectStore`. */
 export class MemoryStore extends ModelStore implements ObjectStore {

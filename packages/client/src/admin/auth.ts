@@ -1,4 +1,4 @@
-import { invalidArgument } from "@quorate/common";
+import { invalidArgument } from "@quorate/common/internal";
 import { Permission_Type } from "@quorate/proto";
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";

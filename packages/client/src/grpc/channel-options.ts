@@ -1,14 +1,6 @@
 import type { ChannelOptions } from "@grpc/grpc-js";
-import {
-  authorityOf,
-  clientContext,
-  type ClientTls,
-  readTlsFiles,
-  serverNameOf,
-  type TlsFile,
-  trustedBySystem,
-} from "@quorate/common";
-import { readRereadable } from "@quorate/common/internal";
+import { clientContext, type ClientTls, readTlsFiles } from "@quorate/common";
+import { authorityOf, readRereadable, serverNameOf, type TlsFile, trustedBySystem } from "@quorate/common/internal";
 import { ClientError } from "../client-error.js";
 import { type Endpoint, placeOf } from "../endpoint.js";
 

@@ -6,16 +6,8 @@ import {
   credentials,
   experimental,
 } from "@grpc/grpc-js";
-import {
-  type ClientTls,
-  connectTls,
-  type HostPort,
-  type HttpProxy,
-  joinHostPort,
-  openTunnel,
-  type SocketPlace,
-  tcpKeepAliveMs,
-} from "@quorate/common";
+import { type ClientTls, connectTls, type HttpProxy, type SocketPlace } from "@quorate/common";
+import { type HostPort, joinHostPort, openTunnel, tcpKeepAliveMs } from "@quorate/common/internal";
 import { HostResolver } from "./host-resolver.js";
 import type { SocketSignals } from "./socket-signals.js";
 

@@ -8,8 +8,8 @@ import {
   type ServiceError,
   status as grpcStatus,
 } from "@grpc/grpc-js";
-import { proxyFor, whyClientCertificateFails } from "@quorate/common";
-import { reloading } from "@quorate/common/internal";
+import { proxyFor } from "@quorate/common";
+import { reloading, whyClientCertificateFails } from "@quorate/common/internal";
 import { systemClock } from "../clock.js";
 import { type Endpoint, placeOf } from "../endpoint.js";
 import type {

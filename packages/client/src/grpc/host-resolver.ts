@@ -1,5 +1,5 @@
 import { experimental, status } from "@grpc/grpc-js";
-import { canonicalAddress, lookUpAddresses, splitHostPort } from "@quorate/common";
+import { canonicalAddress, lookUpAddresses, splitHostPort } from "@quorate/common/internal";
 
 /** grpc-js asks again after each failed connection. */
 const lookupGapMs = 1_000;

@@ -1,5 +1,5 @@
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@quorate/proto";
-import { checkOneOf } from "@quorate/common";
+import { checkOneOf } from "@quorate/common/internal";
 import { checked, checkedBigInt } from "../checks.js";
 import { encodeCopy } from "../codec.js";
 import { type Span, wireRange } from "../span.js";

@@ -10,7 +10,7 @@ import {
   type RequestOp,
   type ResponseOp,
 } from "@quorate/proto";
-import { checkOneOf } from "@quorate/common";
+import { checkOneOf } from "@quorate/common/internal";
 import { checkCallOptions, checked, checkedBigInt } from "../checks.js";
 import { encodeCopy } from "../codec.js";
 import { ClientError } from "../client-error.js";

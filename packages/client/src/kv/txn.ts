@@ -1,5 +1,6 @@
 import { type ResponseOp, TxnRequest, type TxnResponse } from "@quorate/proto";
-import { checkArray, checkType, invalidArgument, withCode } from "@quorate/common";
+import { checkType } from "@quorate/common";
+import { checkArray, invalidArgument, withCode } from "@quorate/common/internal";
 import type { InternalCallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checked } from "../checks.js";

@@ -1,4 +1,4 @@
-import { invalidArgument } from "@quorate/common";
+import { invalidArgument } from "@quorate/common/internal";
 import { checkCallOptions, checked } from "../checks.js";
 import type { CallOptions } from "../call-options.js";
 import { ClientError } from "../client-error.js";

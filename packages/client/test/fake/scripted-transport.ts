@@ -1,4 +1,4 @@
-import type { DuplexStream, ReadStream, StreamHandlers, Transport, UnaryOutcome } from "../../src/index.js";
+import type { DuplexStream, ReadStream, StreamHandlers, Transport, UnaryOutcome } from "../../src/transport.js";
 
 /** A stream as the test sees it from the member's side. */
 export type ScriptedStream = {

@@ -1,16 +1,8 @@
 import { createHash } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import * as proto from "@quorate/proto";
-import {
-  type CallFailure,
-  type CallSettings,
-  type Client,
-  type ClientOptions,
-  createClient,
-  type DuplexStream,
-  type StreamHandlers,
-  type Transport,
-} from "../../src/index.js";
+import { type Client, type ClientOptions, createClient } from "../../src/index.js";
+import type { CallFailure, CallSettings, DuplexStream, StreamHandlers, Transport } from "../../src/transport.js";
 import { ManualClock } from "../manual-clock.js";
 import { FakeStore, Refusal } from "./fake-store.js";
 import { FakeWatchStream } from "./fake-watch.js";

@@ -1,6 +1,6 @@
 import type { PeerCertificate } from "node:tls";
 import { describe, expect, it } from "vitest";
-import { announcedName, authorityOf, checkServerName, serverNameOf } from "../../src/index.js";
+import { announcedName, authorityOf, checkServerName, serverNameOf } from "../../src/net/server-address.js";
 
 describe("the names of a server", () => {
   it.each([

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { lookUpService } from "../../src/index.js";
+import { lookUpService } from "../../src/net/service-lookup.js";
 
 function buildResolver(config: string, known?: string) {
   const asked: string[] = [];

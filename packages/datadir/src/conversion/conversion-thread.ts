@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
-import { type MemberId, withCode } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { DatadirError, type DatadirFault } from "../datadir-error.js";
 import type { ConversionProgress, InPlaceTarget } from "./convert-in-place.js";
 import type { EtcdSnapshot } from "./snapshot-from-etcd.js";

@@ -1,8 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type Clock, type Logger, quotaForConverted } from "@quorate/common";
-import { inheritOwner } from "@quorate/common/internal";
-import { type DirectoryLock, lockDirectory, RealDisk, WalError } from "@quorate/wal";
+import type { Clock, Logger } from "@quorate/common";
+import { inheritOwner, quotaForConverted } from "@quorate/common/internal";
+import { type DirectoryLock, lockDirectory, WalError } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
 import { lockEtcd, lockFile } from "../member-locks.js";
 import { StoppedEtcd } from "../stopped-etcd.js";

@@ -1,5 +1,5 @@
 import { type StatsFs, statfsSync } from "node:fs";
-import { freeBytesOf } from "@quorate/common";
+import { freeBytesOf } from "@quorate/common/internal";
 import { DatadirError } from "../datadir-error.js";
 
 /** Left free by a conversion, so that the member can still write its log. */

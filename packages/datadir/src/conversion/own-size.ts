@@ -1,4 +1,4 @@
-import { conversionGrowthMax } from "@quorate/common";
+import { conversionGrowthMax } from "@quorate/common/internal";
 import { KeyValue } from "@quorate/proto";
 import type { BoltFileDatabase } from "../bolt-file-database.js";
 import { checkFreeSpace } from "./free-space.js";

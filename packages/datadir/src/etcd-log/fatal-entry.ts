@@ -1,4 +1,4 @@
-import { varintLength } from "@quorate/common";
+import { varintLength } from "@quorate/common/internal";
 import { InternalRaftRequest, MembershippbAttributes, RequestHeader } from "@quorate/proto";
 import { readFields, readFormerRequest, readV2Request } from "./former-request.js";
 

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 const windowBytes = 1024 * 1024;
 

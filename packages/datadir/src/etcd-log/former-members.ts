@@ -1,4 +1,5 @@
-import { type MemberId, parseJsonText } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
 import {
   InternalRaftRequest,
   RaftpbConfChange,

@@ -1,4 +1,4 @@
-import { parseJsonText } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
 import type { InternalRaftRequest } from "@quorate/proto";
 
 /** Fields of the request that etcd 3.5 and earlier also wrote, which belongs to its second API. */

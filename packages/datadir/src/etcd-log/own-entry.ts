@@ -1,4 +1,5 @@
-import { type LogIndex, type MemberId, type Term, parseJsonText } from "@quorate/common";
+import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
 import {
   InternalRaftRequest,
   RaftpbConfChange,
@@ -6,7 +7,8 @@ import {
   type RaftpbEntry,
   RaftpbEntryType,
 } from "@quorate/proto";
-import { type Entry, encodeConfChange, entryKindOf, type MemberChange } from "@quorate/raft";
+import type { Entry, MemberChange } from "@quorate/raft";
+import { encodeConfChange, entryKindOf } from "@quorate/raft/internal";
 import { memberFromEtcdJson, memberToJson } from "../member-json.js";
 import { readFormerRequest } from "./former-request.js";
 

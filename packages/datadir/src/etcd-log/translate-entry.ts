@@ -1,6 +1,8 @@
-import { type LogIndex, type MemberId, type Term, withCode, parseJsonText } from "@quorate/common";
+import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { parseJsonText, withCode } from "@quorate/common/internal";
 import { RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
-import { decodeConfChange, type Entry, encodeConfChange, type MemberChange } from "@quorate/raft";
+import { decodeConfChange, type Entry, type MemberChange } from "@quorate/raft";
+import { encodeConfChange } from "@quorate/raft/internal";
 import { DatadirError } from "../datadir-error.js";
 import { memberFromEtcdJson, memberFromJson, memberToEtcdJson, memberToJson } from "../member-json.js";
 import { whyFatalToEtcd } from "./fatal-entry.js";

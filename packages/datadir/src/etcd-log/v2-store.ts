@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { parseJsonText, withCode } from "@quorate/common";
+import { parseJsonText, withCode } from "@quorate/common/internal";
 import { crc32c } from "@node-rs/crc32";
 import type { EntryId } from "@quorate/mvcc";
 import { RaftpbSnapshot, SnappbSnapshot } from "@quorate/proto";

@@ -1,4 +1,4 @@
-import { joinHostPort } from "@quorate/common";
+import { joinHostPort } from "@quorate/common/internal";
 import { parseUrls } from "./member-url.js";
 
 /** Finds the address of a host, or all of them. @throws the resolver's error. */

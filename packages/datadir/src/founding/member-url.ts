@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { quoteGoText } from "@quorate/common";
+import { quoteGoText } from "@quorate/common/internal";
 
 /** A URL that a member listens on or is reached at. */
 export type MemberUrl = Readonly<{

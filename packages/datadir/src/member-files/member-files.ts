@@ -1,7 +1,7 @@
 import { basename, dirname, join } from "node:path";
 import { assert, type Disk } from "@quorate/common";
 import { inheritOwner } from "@quorate/common/internal";
-import { RealDisk } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import { readText, runInBackground, runNow, runOnDisk, stepsToWrite } from "./durable-write.js";
 import {
   damagedPath,

@@ -1,4 +1,5 @@
-import { assert, assertNever, withCode } from "@quorate/common";
+import { assert } from "@quorate/common";
+import { assertNever, withCode } from "@quorate/common/internal";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import { fitSlice } from "./write/compaction-space.js";
 import { Compactor } from "./write/compactor.js";

@@ -1,4 +1,4 @@
-import { isNoSpace } from "@quorate/common";
+import { isNoSpace } from "@quorate/common/internal";
 import type { MvccFault } from "../mvcc-error.js";
 import { corruptionOf } from "./verify/corruption.js";
 import { backupPath, probeSpace } from "./file/files.js";

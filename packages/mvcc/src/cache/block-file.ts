@@ -1,5 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
-import { ByteSlab, type Clock, type Timer } from "@quorate/common";
+import type { Clock, Timer } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
 import { keyLatin1Of } from "../record/record.js";

@@ -1,4 +1,5 @@
-import { assert, ByteSlab, type LeaseId, type Revision, type SpanContext } from "@quorate/common";
+import { assert, type LeaseId, type Revision, type SpanContext } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import type { BucketChange, Change, EntryId } from "../mvcc.js";
 import { latin1FromSlice, type TextSpan } from "../record/key-range.js";
 import type { LongRecord } from "../record/long-record.js";

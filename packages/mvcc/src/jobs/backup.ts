@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { SharedFile } from "../body/file/file-calls.js";
 import { backupPath, fileBytes, readChunks } from "../body/file/files.js";
 import { freeInSteps, reopenRemoved } from "../body/file/free-in-steps.js";

@@ -1,4 +1,5 @@
-import { formatGoBytes, formatGoDuration, type Revision, type Span } from "@quorate/common";
+import type { Revision } from "@quorate/common";
+import { formatGoBytes, formatGoDuration, type Span } from "@quorate/common/internal";
 import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf, type Removal } from "../body/jobs.js";
 import type { HashLock } from "./hash-lock.js";
 import type { CompactionRequest } from "../head/head-layer.js";

@@ -1,4 +1,5 @@
-import { formatGoBytes, type Logger, type Span, type SpanContext } from "@quorate/common";
+import type { Logger, SpanContext } from "@quorate/common";
+import { formatGoBytes, type Span } from "@quorate/common/internal";
 import { type BodyJob, type BodyResult, inUseBytesOf, type RewriteState } from "../body/jobs.js";
 import { MvccError } from "../mvcc-error.js";
 import { busyRetries, FileRewrite, lockedFault, type RewriteParts } from "./file-rewrite.js";

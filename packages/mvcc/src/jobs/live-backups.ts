@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
 import type { LiveBackup } from "../mvcc.js";
 import { LiveFile, type LiveFileParts } from "./live-file.js";

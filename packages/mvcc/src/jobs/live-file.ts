@@ -1,5 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
-import { type Clock, giveAway, type Pacing, type Revision, withCode } from "@quorate/common";
+import { type Clock, giveAway, type Revision } from "@quorate/common";
+import { type Pacing, withCode } from "@quorate/common/internal";
 import type { Runtime } from "../body/threads/runtime.js";
 import type { DatabaseFile } from "../body/file/database-file.js";
 import { journalModeAt } from "../body/file/foreign-log.js";

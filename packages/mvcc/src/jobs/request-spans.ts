@@ -1,5 +1,6 @@
 import { type Attributes, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
-import type { Span, SpanContext, Steps, Tracer } from "@quorate/common";
+import type { SpanContext, Steps, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type {
   Committed,
   EntryId,

@@ -1,5 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
-import type { Revision, Span, SpanContext } from "@quorate/common";
+import type { Revision, SpanContext } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import { emptyHash } from "../body/query/hasher.js";
 import type { BodyJob, HashRequest } from "../body/jobs.js";
 import type { Buckets } from "../head/buckets.js";

@@ -1,4 +1,5 @@
-import type { Clock, Pacing } from "@quorate/common";
+import type { Clock } from "@quorate/common";
+import type { Pacing } from "@quorate/common/internal";
 import { type Consequence, consequences, failureKindOf } from "../body/failures.js";
 import type { Body, BodyJob, BodyResult } from "../body/jobs.js";
 import type { MvccError } from "../mvcc-error.js";

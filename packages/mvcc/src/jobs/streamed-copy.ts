@@ -1,4 +1,5 @@
-import { assert, withCode } from "@quorate/common";
+import { assert } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { copyBytes, ring, type StreamMessage } from "../body/copy/copy-stream.js";
 import { backgroundCalls as files, SharedFile } from "../body/file/file-calls.js";
 import { readChunks } from "../body/file/files.js";

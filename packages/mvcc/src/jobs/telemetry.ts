@@ -1,5 +1,6 @@
 import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
-import type { Meter, Span, SpanContext, Tracer } from "@quorate/common";
+import type { Meter, SpanContext, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
 import { RequestSpans } from "./request-spans.js";
 

@@ -1,6 +1,6 @@
 // Translates the reads and writes of a KeyValueStore into those of the underlying store.
-import { checkBytes, checkInteger, checkType, type Revision, toBytes } from "@quorate/common";
-import { checkOptionNames } from "@quorate/common/internal";
+import { checkBytes, checkInteger, checkType, type Revision } from "@quorate/common";
+import { checkOptionNames, toBytes } from "@quorate/common/internal";
 import { readKey, readRange } from "./decoded.js";
 import type { KeyValueReader, KeyValueTransaction } from "./key-value-types.js";
 import type { Mvcc, WriteTransaction } from "../mvcc.js";

@@ -1,14 +1,6 @@
 import { dirname } from "node:path";
-import {
-  checkInteger,
-  checkOneOf,
-  checkPath,
-  checkType,
-  type LogIndex,
-  type Revision,
-  withCode,
-} from "@quorate/common";
-import { checkOptionNames } from "@quorate/common/internal";
+import { checkInteger, checkType, type LogIndex, type Revision } from "@quorate/common";
+import { checkOneOf, checkOptionNames, checkPath, withCode } from "@quorate/common/internal";
 import { OperationSpans } from "@quorate/common/internal/tracing";
 import { bytesCodec, type Codec, rangeOfPrefix, readerOf, textCodec, transactionOf } from "./key-value-access.js";
 import type { KeyValueOptions, KeyValueStore, KeyValueTransaction } from "./key-value-types.js";

@@ -1,4 +1,4 @@
-import { prefixEnd, toBytes } from "@quorate/common";
+import { prefixEnd, toBytes } from "@quorate/common/internal";
 import { type KeyRange, keyRangeFromWire } from "../record/key-range.js";
 
 /** The range of all keys that begin with `prefix`. A string is encoded as UTF-8, and an empty prefix selects every key. */

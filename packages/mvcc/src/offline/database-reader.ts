@@ -1,4 +1,5 @@
-import { ByteSlab, type Revision } from "@quorate/common";
+import type { Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { readState } from "../body/format/body-state.js";
 import { HistoryScan } from "../body/query/history-scan.js";
 import { isCompressedAt, originalAt } from "../body/format/record-decoder.js";

@@ -1,6 +1,7 @@
 // Puts argument checks in front of the methods of a store. They are added to the object, not to its
 // class, so that a store opened with `checks: false` pays nothing for them.
-import { assert, checkArray, checkInteger, checkNumber, checkPath, checkType } from "@quorate/common";
+import { assert, checkInteger, checkType } from "@quorate/common";
+import { checkArray, checkNumber, checkPath } from "@quorate/common/internal";
 import {
   checkBucketChange,
   checkEntry,

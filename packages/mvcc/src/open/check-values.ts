@@ -1,14 +1,6 @@
 // Run-time checks of the values that callers pass to a store.
-import {
-  checkBytes,
-  checkInteger,
-  checkOneOf,
-  checkOptions,
-  checkPath,
-  checkType,
-  invalidArgument,
-  withCode,
-} from "@quorate/common";
+import { checkBytes, checkInteger, checkType } from "@quorate/common";
+import { checkOneOf, checkOptions, checkPath, invalidArgument, withCode } from "@quorate/common/internal";
 import type { BucketChange, EntryId, KeyPut, MvccOptions, RangeQuery, Write } from "../mvcc.js";
 import type { KeyRange } from "../record/key-range.js";
 

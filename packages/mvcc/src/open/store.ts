@@ -1,6 +1,5 @@
 import {
   assert,
-  ByteSlab,
   type LeaseId,
   type LogIndex,
   type Revision,
@@ -9,6 +8,7 @@ import {
   type Term,
   type WaitingSteps,
 } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import type { Backups, CopyOrder } from "../jobs/backup.js";
 import { type FenceEdits, Fences } from "../body/format/fences.js";
 import { BlockCache } from "../cache/block-cache.js";

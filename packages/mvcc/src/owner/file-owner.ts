@@ -1,4 +1,5 @@
-import { formatGoDuration, type Timer, withCode } from "@quorate/common";
+import type { Timer } from "@quorate/common";
+import { formatGoDuration, withCode } from "@quorate/common/internal";
 import type { MvccOptions, MvccPorts } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import * as rules from "./rules.js";

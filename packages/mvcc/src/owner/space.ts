@@ -1,4 +1,4 @@
-import { formatGoBytes } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
 
 const mebibyte = 1024 * 1024;
 

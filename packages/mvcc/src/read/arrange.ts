@@ -1,4 +1,4 @@
-import { ByteSlab } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import type { RangeQuery, RangeSort } from "../mvcc.js";
 import { type ParsedRecord, parseRecord, withoutValue } from "../record/record.js";
 import { sortValueOf } from "./selection.js";

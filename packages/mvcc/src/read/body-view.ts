@@ -1,4 +1,5 @@
-import { ByteSlab, free, giveAway, type LeaseId, type Revision } from "@quorate/common";
+import { free, giveAway, type LeaseId, type Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import type { BlockCache } from "../cache/block-cache.js";
 import type { Fences } from "../body/format/fences.js";
 import type { KeyVolume } from "../mvcc.js";

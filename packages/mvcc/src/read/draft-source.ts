@@ -1,4 +1,5 @@
-import { ByteSlab, type Revision, type Steps } from "@quorate/common";
+import type { Revision, Steps } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import type { KeyPut, TakeRecords } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { latin1FromBytes, type TextSpan } from "../record/key-range.js";

@@ -1,4 +1,5 @@
-import { ByteSlab, type Revision } from "@quorate/common";
+import type { Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { isProbableBug } from "../body/verify/corruption.js";
 import type { BodyReader, HistoryRow } from "../body/query/reader.js";
 import type { DecodeOptions } from "../body/format/record-decoder.js";

@@ -1,4 +1,5 @@
-import { ByteSlab, free, type LeaseId, type Revision, type Steps } from "@quorate/common";
+import { free, type LeaseId, type Revision, type Steps } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import type { BodyView, Walked, WalkOptions } from "./body-view.js";
 import { type Located, mergeByKey } from "./located.js";
 import type { Head } from "../head/head.js";

@@ -1,4 +1,5 @@
-import { assert, type ByteSlab, type LeaseId, type Revision, varintLength, writeVarint } from "@quorate/common";
+import { assert, type LeaseId, type Revision } from "@quorate/common";
+import { type ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 import { latin1FromSlice } from "./key-range.js";
 import { LongRecord } from "./long-record.js";
 

@@ -1,4 +1,5 @@
-import { type Revision, varintLength, writeVarint } from "@quorate/common";
+import type { Revision } from "@quorate/common";
+import { varintLength, writeVarint } from "@quorate/common/internal";
 import type { Change } from "../mvcc.js";
 import { keyEndOf } from "../record/record.js";
 import type { WatchBatch } from "./watch-types.js";

@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 /** The half-open interval [start, end). An undefined `end` is unbounded. Strings compare like their bytes. */
 export type Interval = { readonly start: string; readonly end: string | undefined };

@@ -1,4 +1,5 @@
-import { assertNever, type WaitingSteps } from "@quorate/common";
+import type { WaitingSteps } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import type { FenceEdits } from "../body/format/fences.js";
 import type { BodyJob } from "../body/jobs.js";
 import type { BodyKey } from "../body/query/reader.js";

@@ -1,4 +1,5 @@
-import { assert, type ByteSlab, type Revision } from "@quorate/common";
+import { assert, type Revision } from "@quorate/common";
+import type { ByteSlab } from "@quorate/common/internal";
 import { type HeadLayer, HeadVersion } from "../head/head-layer.js";
 import type { KeyPut } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";

@@ -1,4 +1,5 @@
-import { assert, assertNever, type LeaseId, type Revision } from "@quorate/common";
+import { assert, type LeaseId, type Revision } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import type { Head } from "../head/head.js";
 import { type HeadVersion, type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";
 import { type KeyRange, textSpanOf } from "../record/key-range.js";

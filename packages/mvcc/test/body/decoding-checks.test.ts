@@ -1,6 +1,7 @@
 import { afterEach, expect, it, vi } from "vitest";
 import * as zstd from "../../src/body/format/zstd.js";
-import { checkDatabase, findDamage, openMvcc } from "../../src/index.js";
+import { checkDatabase, openMvcc } from "../../src/index.js";
+import { findDamage } from "../../src/offline/edit-database.js";
 import { buildPorts, removeScratch, scratchDirectory } from "../support/open.js";
 import { oneKey, put } from "../support/write.js";
 

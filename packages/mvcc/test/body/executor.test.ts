@@ -13,14 +13,9 @@ import { LocalBody } from "../../src/body/threads/local-body.js";
 import { localRuntime } from "../../src/body/threads/runtime.js";
 import { corruption, inconsistency, isInconsistent } from "../../src/body/verify/corruption.js";
 import { crossCheck } from "../../src/body/verify/cross-check.js";
-import {
-  changeBuckets,
-  checkDatabase,
-  DatabaseReader,
-  findDamage,
-  inspectDatabase,
-  lockFileWithSqlite,
-} from "../../src/index.js";
+import { checkDatabase, DatabaseReader, inspectDatabase } from "../../src/index.js";
+import { changeBuckets, findDamage } from "../../src/offline/edit-database.js";
+import { lockFileWithSqlite } from "../../src/open/sqlite-lock.js";
 import { errorWith, follow } from "../jobs/support.js";
 import { buildPorts, bytes, mustOpen, removeScratch, scratchDirectory, text } from "../support/open.js";
 import { oneKey, put, remove } from "../support/write.js";

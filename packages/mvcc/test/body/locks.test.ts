@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, openSync, writeSync } from "node:fs";
-import { Pacing } from "@quorate/common";
+import { Pacing } from "@quorate/common/internal";
 import { afterEach, describe, expect, it } from "vitest";
 import { type Mvcc, openMvcc } from "../../src/index.js";
 import { entriesOf, putAll } from "../support/fragment.js";

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { crc32c } from "@node-rs/crc32";
-import { ByteSlab, type LeaseId, type Revision } from "@quorate/common";
+import type { LeaseId, Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { closingChecksum, combineCrc } from "../../src/body/format/crc.js";

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { Pacing } from "@quorate/common";
+import { Pacing } from "@quorate/common/internal";
 import Database from "better-sqlite3";
 import fc from "fast-check";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";

@@ -1,5 +1,6 @@
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
-import type { LogFields, Logger, Meter, MetricDefinition, Pacing } from "@quorate/common";
+import type { LogFields, Logger, Meter, MetricDefinition } from "@quorate/common";
+import type { Pacing } from "@quorate/common/internal";
 import { vi } from "vitest";
 import { failureFault } from "../../src/body/failures.js";
 import { FileGuard } from "../../src/body/file/file-guard.js";

@@ -1,15 +1,14 @@
 import { runSteps } from "@quorate/common";
 import { expect } from "vitest";
 import {
-  arrangeRecords,
   type Change,
   Mirror,
   type MirrorState,
   type Mvcc,
   type RangeQuery,
   type RangeResult,
-  recordsNeeded,
 } from "../../src/index.js";
+import { arrangeRecords, recordsNeeded } from "../../src/read/arrange.js";
 import { at, changeLine, leaseOf, modelChange, modelLine, queryOf, rangeOf, recordLine } from "../support/compare.js";
 import { buildPorts, bytes, text } from "../support/open.js";
 import { PieceRead } from "../support/piece-read.js";

@@ -1,6 +1,7 @@
 import { DataGenerator } from "@quorate/tests-data";
 import { describe, expect, it } from "vitest";
-import { type UsageQuery, UsageTally } from "../../src/index.js";
+import type { UsageQuery } from "../../src/index.js";
+import { UsageTally } from "../../src/record/usage-tally.js";
 import { bytes, text } from "../support/open.js";
 
 type Sized = readonly [key: string, bytes: number];

@@ -1,6 +1,7 @@
 import type { Steps, Wait } from "@quorate/common";
 import { expect } from "vitest";
-import type { RangePiece, RangeQuery, RangeTotals, Snapshot } from "../../src/index.js";
+import type { RangePiece, RangeQuery, Snapshot } from "../../src/index.js";
+import type { RangeTotals } from "../../src/mvcc.js";
 
 /** A record as the field `kvs` of a `RangeResponse`. */
 function framed(record: Uint8Array): Buffer {

@@ -1,4 +1,5 @@
-import { assert, ByteSlab, type LeaseId, type Revision } from "@quorate/common";
+import { assert, type LeaseId, type Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { bytesFromLatin1, latin1FromBytes } from "../../src/record/key-range.js";
 import type { Change, Committed, HistoryBatch, HistoryLimits } from "../../src/mvcc.js";
 import { MvccError } from "../../src/mvcc-error.js";

@@ -1,6 +1,7 @@
 import { awaitSteps, type Revision } from "@quorate/common";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { type LargeBatch, type Watcher, WatchHub } from "../../src/index.js";
+import { type Watcher, WatchHub } from "../../src/index.js";
+import type { LargeBatch } from "../../src/watch/watch-types.js";
 import { buildPorts, bytes, mustOpen, nextEntry, realClock, removeScratch } from "../support/open.js";
 import { compactFully, everything, put } from "../support/write.js";
 import { buildRequest, decodeEvent, FakeSink, keyRange, spanRange } from "./fake-sink.js";

@@ -1,4 +1,4 @@
-import { ByteSlab, varintLength, writeVarint } from "@quorate/common";
+import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 import type { Entry } from "../entry.js";
 import { entryKinds, formatVersion } from "./format.js";
 

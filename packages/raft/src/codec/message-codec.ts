@@ -1,4 +1,5 @@
-import { assert, assertNever, ByteSlab, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { assert, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { assertNever, ByteSlab } from "@quorate/common/internal";
 import type { Entry, EntryId, ProposedEntry } from "../entry.js";
 import type { AppendRejection, RaftMessage } from "../message.js";
 import { ByteReader } from "./byte-reader.js";

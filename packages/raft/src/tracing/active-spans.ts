@@ -1,5 +1,6 @@
 import { TraceFlags, trace } from "@opentelemetry/api";
-import { equalBytes, type MemberId, type SpanContext } from "@quorate/common";
+import type { MemberId, SpanContext } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import { globalTracer } from "@quorate/common/internal/tracing";
 import { encodeConfChange } from "../codec/conf-change-codec.js";
 import type { RaftFault } from "../raft-error.js";

@@ -1,4 +1,5 @@
-import type { MemberId, Span, SpanContext, Term, Tracer } from "@quorate/common";
+import type { MemberId, SpanContext, Term, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type { RaftEvent } from "../raft-event.js";
 import { lineOf } from "./event-line.js";
 

@@ -1,5 +1,6 @@
 import { type Attributes, ROOT_CONTEXT, trace } from "@opentelemetry/api";
-import type { LogIndex, MemberId, Span, SpanContext, Tracer } from "@quorate/common";
+import type { LogIndex, MemberId, SpanContext, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type { Entry } from "../entry.js";
 
 /** The spans of one proposal on one member. */

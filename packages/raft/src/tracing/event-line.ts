@@ -1,4 +1,5 @@
-import { assertNever, type MemberId } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import type { RaftEvent } from "../raft-event.js";
 
 type Fields = Readonly<Record<string, string | number | boolean | undefined>>;

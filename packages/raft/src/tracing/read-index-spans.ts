@@ -1,5 +1,6 @@
 import { type Attributes, ROOT_CONTEXT, trace } from "@opentelemetry/api";
-import type { Span, SpanContext, Tracer } from "@quorate/common";
+import type { SpanContext, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 
 /** Requests traced at once; further ones are not. */
 const tracedMax = 10_000;

@@ -1,15 +1,14 @@
 // One seeded run: clients use a replicated key-value store while members crash, lose their disks, join and leave.
 import { assert, silentLogger } from "@quorate/common";
+import { checkHistory, type MemberWorld } from "@quorate/testkit";
 import {
   calmNetwork,
-  checkHistory,
   type KeyEvent,
   type KeyRequest,
   KeySpace,
   type KeyState,
-  type MemberWorld,
   type Operation,
-} from "@quorate/testkit";
+} from "@quorate/testkit/internal";
 import { ReplicaError } from "../../src/index.js";
 import { addressOf, type Program, World } from "./world.js";
 

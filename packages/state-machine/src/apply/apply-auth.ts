@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
-import { AuthError, type AuthRecord, type AuthRevision, hashAtOnce, rootName } from "@quorate/auth";
+import { AuthError, type AuthRecord, type AuthRevision } from "@quorate/auth";
+import { hashAtOnce, rootName } from "@quorate/auth/internal";
 import { type LogIndex, assert } from "@quorate/common";
-import { keyRangeFromWire } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import {
   AuthenticateResponse,
   AuthRoleAddRequest,

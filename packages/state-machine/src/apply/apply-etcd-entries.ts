@@ -1,5 +1,5 @@
 import type { LeaseId } from "@quorate/common";
-import { readFormerRequest } from "@quorate/datadir";
+import { readFormerRequest } from "@quorate/datadir/internal";
 import {
   type LeaseCheckpointRequest,
   MembershippbClusterMemberAttrSetRequest as ClusterMemberAttrSetRequest,

@@ -1,5 +1,6 @@
 import type { Revision, WaitingSteps } from "@quorate/common";
-import { isDamage, keyRangeFromWire, MvccError, type Write, type WriteTransaction, type Written } from "@quorate/mvcc";
+import { MvccError, type Write, type WriteTransaction, type Written } from "@quorate/mvcc";
+import { isDamage, keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from "@quorate/proto";
 import {
   type ApplyContext,

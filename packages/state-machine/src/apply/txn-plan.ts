@@ -1,5 +1,6 @@
 import { compareBytes, free, type Revision, type Steps } from "@quorate/common";
-import { keyRangeFromWire, type Mvcc, type ReadMemory, type Snapshot, type Write } from "@quorate/mvcc";
+import type { Mvcc, ReadMemory, Snapshot, Write } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import {
   type Compare,
   Compare_CompareTarget as CompareTarget,

@@ -1,5 +1,7 @@
-import { type Revision, type SpanContext, type Steps, varintLength } from "@quorate/common";
-import { keyRangeFromWire, type Snapshot } from "@quorate/mvcc";
+import type { Revision, SpanContext, Steps } from "@quorate/common";
+import { varintLength } from "@quorate/common/internal";
+import type { Snapshot } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@quorate/proto";
 import { putFromWire, rangeQueryFromWire } from "../wire/from-wire.js";
 import { innerHeader } from "../wire/message-builder.js";

@@ -1,4 +1,4 @@
-import { varintLength } from "@quorate/common";
+import { varintLength } from "@quorate/common/internal";
 import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { hashLoggedPassword } from "./apply-auth.js";

@@ -1,6 +1,6 @@
 import type { Decision, Identity } from "@quorate/auth";
 import type { LeaseId } from "@quorate/common";
-import { keyRangeFromWire } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "@quorate/proto";
 import type { Fault } from "../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";

@@ -1,4 +1,5 @@
-import { type EtcdDifference, etcdDifference, fixedIn, type MemberId } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { type EtcdDifference, etcdDifference, fixedIn } from "@quorate/common/internal";
 import type { SideTable } from "@quorate/datadir/internal";
 import type { MigrationRecord } from "@quorate/datadir";
 import type { Membership, MembershipStore, MembershipWriter } from "./membership.js";

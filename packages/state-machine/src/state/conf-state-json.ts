@@ -1,5 +1,4 @@
-import { confStateFromJson, confStateToJson } from "@quorate/datadir";
-import type { SideTable } from "@quorate/datadir/internal";
+import { confStateFromJson, confStateToJson, type SideTable } from "@quorate/datadir/internal";
 import type { ConfState } from "@quorate/raft";
 
 const metaBucket: SideTable = "meta";

@@ -1,4 +1,5 @@
-import type { Departure, Departures } from "@quorate/backup";
+import type { Departure } from "@quorate/backup";
+import type { Departures } from "@quorate/backup/internal";
 import type { EtcdRuling } from "./replicated-state.js";
 
 /** Beyond this many entries, the older half is forgotten. */

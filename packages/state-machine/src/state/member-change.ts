@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
-import { memberFromJson, type MemberRecord, memberToJson } from "@quorate/datadir";
+import { type MemberRecord, memberToJson } from "@quorate/datadir";
+import { memberFromJson } from "@quorate/datadir/internal";
 import type { ConfChange } from "@quorate/raft";
 import type { Fault } from "../public-errors.js";
 import type { Membership, WitnessAddress } from "./membership.js";

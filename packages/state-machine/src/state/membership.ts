@@ -1,6 +1,6 @@
 import type { ClusterId, MemberId } from "@quorate/common";
-import type { SideTable } from "@quorate/datadir/internal";
-import { type MemberRecord, memberFromJson, memberToJson } from "@quorate/datadir";
+import { memberFromJson, type SideTable } from "@quorate/datadir/internal";
+import { type MemberRecord, memberToJson } from "@quorate/datadir";
 import type { Member as WireMember } from "@quorate/proto";
 
 const membersBucket: SideTable = "members";

@@ -1,6 +1,7 @@
 import type { AuthRecord, AuthRevision, AuthStore, Grant, Role, User } from "@quorate/auth";
 import type { SideTable } from "@quorate/datadir/internal";
-import { keyRangeFromWire, type KeyRange } from "@quorate/mvcc";
+import type { KeyRange } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { type Permission, Role as StoredRole, User as StoredUser } from "@quorate/proto";
 import { decodeLeniently } from "../wire/normalize-message.js";
 

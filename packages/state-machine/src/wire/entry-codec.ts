@@ -1,6 +1,7 @@
 import type { AuthRevision, Identity } from "@quorate/auth";
-import { assert, ByteSlab, varintLength, writeVarint } from "@quorate/common";
-import { readV2Request } from "@quorate/datadir";
+import { assert } from "@quorate/common";
+import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
+import { readV2Request } from "@quorate/datadir/internal";
 
 /**
  * Numbers of the members of `etcdserverpb.InternalRaftRequest` that this server writes, by what

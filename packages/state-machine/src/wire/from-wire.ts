@@ -1,5 +1,6 @@
 import type { LeaseId, Revision } from "@quorate/common";
-import { keyRangeFromWire, type RangeQuery, type Write } from "@quorate/mvcc";
+import type { RangeQuery, Write } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { PutRequest, RangeRequest } from "@quorate/proto";
 
 const orders = ["none", "ascend", "descend"] as const;

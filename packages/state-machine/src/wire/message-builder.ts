@@ -1,12 +1,5 @@
-import {
-  ByteSlab,
-  type ClusterId,
-  type MemberId,
-  type Revision,
-  type Term,
-  varintLength,
-  writeVarint,
-} from "@quorate/common";
+import type { ClusterId, MemberId, Revision, Term } from "@quorate/common";
+import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 
 const slab = new ByteSlab();
 

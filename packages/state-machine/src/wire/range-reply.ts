@@ -1,5 +1,7 @@
-import { ByteSlab, type SpanContext, type Steps, varintLength, writeVarint } from "@quorate/common";
-import type { RangeQuery, RangeResult, RangeTotals, Snapshot } from "@quorate/mvcc";
+import type { SpanContext, Steps } from "@quorate/common";
+import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
+import type { RangeQuery, RangeResult, Snapshot } from "@quorate/mvcc";
+import type { RangeTotals } from "@quorate/mvcc/internal";
 import { joinedRecordBytesMax, ResponseWriter } from "./response-writer.js";
 
 const field = { kvs: 2, more: 3, count: 4 } as const;

@@ -1,4 +1,5 @@
-import { assert, free, giveAway, type SpanContext, type Steps, varintLength, type Wait } from "@quorate/common";
+import { assert, free, giveAway, type SpanContext, type Steps, type Wait } from "@quorate/common";
+import { varintLength } from "@quorate/common/internal";
 import type { RangePiece, Snapshot } from "@quorate/mvcc";
 import type { Fault } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";

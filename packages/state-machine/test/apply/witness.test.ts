@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { memberFromJson } from "@quorate/datadir";
+import { memberFromJson } from "@quorate/datadir/internal";
 import { expect, it } from "vitest";
 import { encodeMemberChange } from "../../src/index.js";
 import { memberRecord, TestState } from "../support/test-state.js";

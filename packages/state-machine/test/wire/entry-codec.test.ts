@@ -1,4 +1,4 @@
-import { varintLength, writeVarint } from "@quorate/common";
+import { varintLength, writeVarint } from "@quorate/common/internal";
 import type { AuthRevision } from "@quorate/auth";
 import { InternalRaftRequest, PutRequest } from "@quorate/proto";
 import fc from "fast-check";

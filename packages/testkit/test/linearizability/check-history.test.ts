@@ -1,13 +1,6 @@
 import { describe, expect, it } from "vitest";
-import {
-  checkHistory,
-  type History,
-  type HistoryRevision,
-  type KeyRequest,
-  type KeyResult,
-  type Operation,
-  SimulatedRandom,
-} from "../../src/index.js";
+import { checkHistory, type History, SimulatedRandom } from "../../src/index.js";
+import type { HistoryRevision, KeyRequest, KeyResult, Operation } from "../../src/linearizability/history.js";
 import { randomHistory } from "./random-history.js";
 
 const put = (key: string, value: string): KeyRequest & { kind: "put" } => ({ kind: "put", key, value, lease: 0n });

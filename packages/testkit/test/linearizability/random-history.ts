@@ -1,4 +1,6 @@
-import { type History, type HistoryRevision, type KeyRequest, KeySpace, type Operation } from "../../src/index.js";
+import type { History } from "../../src/index.js";
+import type { HistoryRevision, KeyRequest, Operation } from "../../src/linearizability/history.js";
+import { KeySpace } from "../../src/linearizability/key-space.js";
 import type { SimulatedRandom } from "../../src/index.js";
 
 type Begun = { id: number; beganAt: number; request: KeyRequest; isSerializable: boolean; doneAt: number | undefined };

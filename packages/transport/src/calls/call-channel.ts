@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
-import { checkBytes, checkNumber, checkType, type Clock, invalidArgument, withCode } from "@quorate/common";
+import { checkBytes, checkType, type Clock } from "@quorate/common";
+import { checkNumber, invalidArgument, withCode } from "@quorate/common/internal";
 import { Code } from "../grpc/status.js";
 import { answerWindowDefault, CallConnection, type CallPings } from "./call-connection.js";
 import type { CallOutcome, CallRequest, StreamRequest } from "./call-outcome.js";

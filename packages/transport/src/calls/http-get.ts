@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import process from "node:process";
-import { authorityOf, type DialRoute, type SocketPlace, withCode } from "@quorate/common";
+import type { SocketPlace } from "@quorate/common";
+import { authorityOf, type DialRoute, withCode } from "@quorate/common/internal";
 import { type ClientTls, openSocket } from "./open-socket.js";
 
 /** A server, and how it is reached. */

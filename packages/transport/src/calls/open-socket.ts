@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
-import { type ClientTls, connectTls, dial, type DialRoute, type SocketPlace } from "@quorate/common";
+import { type ClientTls, connectTls, dial, type SocketPlace } from "@quorate/common";
+import type { DialRoute } from "@quorate/common/internal";
 
 export type { ClientTls, SocketPlace };
 

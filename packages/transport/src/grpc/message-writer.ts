@@ -1,4 +1,5 @@
-import { checkArray, checkBytes } from "@quorate/common";
+import { checkBytes } from "@quorate/common";
+import { checkArray } from "@quorate/common/internal";
 import { Flag, FrameType, frameHeaderBytes } from "../http2/protocol.js";
 import type { Stream } from "../http2/stream.js";
 

@@ -1,4 +1,5 @@
-import { checkType, invalidArgument, withCode } from "@quorate/common";
+import { checkType } from "@quorate/common";
+import { invalidArgument, withCode } from "@quorate/common/internal";
 
 /** A value of metadata: text, or bytes where the key ends in `-bin`. */
 export type MetadataValue = string | Uint8Array;

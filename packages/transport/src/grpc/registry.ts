@@ -1,4 +1,5 @@
-import { checkType, withCode } from "@quorate/common";
+import { checkType } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import type { CallKind, Interceptor, ServerStreamHandler, StreamHandler, UnaryHandler } from "./call.js";
 import { isPromise } from "./handler-failure.js";
 import { Code, type Status } from "./status.js";

@@ -1,4 +1,4 @@
-import { grpcCodes } from "@quorate/common";
+import { grpcCodes } from "@quorate/common/internal";
 
 /** gRPC status codes. */
 export const Code = grpcCodes;

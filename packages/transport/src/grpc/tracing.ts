@@ -7,7 +7,8 @@ import {
   SpanStatusCode,
   trace,
 } from "@opentelemetry/api";
-import { type Context, RpcConventions, type SamplingTracer } from "@quorate/common";
+import type { SamplingTracer } from "@quorate/common";
+import { type Context, RpcConventions } from "@quorate/common/internal";
 import type { CallInfo } from "./call.js";
 import type { Route } from "./registry.js";
 import { Code } from "./status.js";

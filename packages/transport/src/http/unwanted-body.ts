@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 /** As much as Go's server reads of a body that its handler has left unread. */
 const unwantedBytesMax = 256 * 1024;

@@ -1,6 +1,6 @@
 import { lstat, unlink } from "node:fs/promises";
 import { connect, type ListenOptions, type Server } from "node:net";
-import { lookUpAddresses } from "@quorate/common";
+import { lookUpAddresses } from "@quorate/common/internal";
 
 /** The address to listen on. Port 0 lets the system choose. `sharesPort` sets SO_REUSEPORT where it is supported. */
 export type ListenAddress =

@@ -2,17 +2,14 @@ import { createServer, type Server, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import {
   checkInteger,
-  checkNumber,
   checkType,
   type Clock,
-  invalidArgument,
   type Logger,
   type Meter,
   type Random,
-  tcpKeepAliveMs,
   type Tracer,
-  withCode,
 } from "@quorate/common";
+import { checkNumber, invalidArgument, tcpKeepAliveMs, withCode } from "@quorate/common/internal";
 import { readBare } from "../bare-socket.js";
 import type { HandledListener } from "../grpc/call.js";
 import { GrpcApplication } from "../grpc/grpc-application.js";

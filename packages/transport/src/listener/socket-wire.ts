@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { unmappedAddress } from "@quorate/common";
+import { unmappedAddress } from "@quorate/common/internal";
 import { BareWriter } from "../bare-socket.js";
 import type { PeerInfo } from "../http2/engine.js";
 import type { Wire } from "../http2/output.js";

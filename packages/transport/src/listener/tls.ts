@@ -4,15 +4,17 @@ import { createSecureContext, type SecureContext, type SecureContextOptions, TLS
 import {
   type Authorities,
   authoritiesOf,
-  commonNameOf as commonNameIn,
-  joinHostPort,
   loadPeerVerifier,
   type PeerVerifier,
   presentedCertificates,
   type Timer,
-  unmappedAddress,
 } from "@quorate/common";
-import { verificationErrorOf } from "@quorate/common/internal";
+import {
+  commonNameOf as commonNameIn,
+  joinHostPort,
+  unmappedAddress,
+  verificationErrorOf,
+} from "@quorate/common/internal";
 
 /** TLS of a listener. */
 export interface TlsOptions {

@@ -1,7 +1,8 @@
 // Every call between members carries headers with the cluster ID, both member IDs, the caller's versions and its origin
 // statement (where its data came from). The receiver checks them before it handles the call, so that members of
 // different clusters, incompatible versions or conflicting data never exchange Raft messages.
-import { type ClusterId, joinHostPort, type LogFields, type MemberId, type OriginJudge } from "@quorate/common";
+import type { ClusterId, LogFields, MemberId } from "@quorate/common";
+import { joinHostPort, type OriginJudge } from "@quorate/common/internal";
 import type { CallInfo } from "../grpc/call.js";
 import { Code, type Status } from "../grpc/status.js";
 

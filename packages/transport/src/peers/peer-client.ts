@@ -2,16 +2,8 @@ import process from "node:process";
 import { addAbortSignal } from "node:stream";
 import type { PeerCertificate, SecureContextOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
-import {
-  authorityOf,
-  clientContext,
-  type Clock,
-  parseServerAddress,
-  proxyFor,
-  serverNameOf,
-  type SocketPlace,
-  withCode,
-} from "@quorate/common";
+import { clientContext, type Clock, parseServerAddress, proxyFor, type SocketPlace } from "@quorate/common";
+import { authorityOf, serverNameOf, withCode } from "@quorate/common/internal";
 import { type CallChannel, createCallChannel } from "../calls/call-channel.js";
 import { Http1Response } from "../calls/frame-cutter.js";
 import type { DialTarget } from "../calls/http-get.js";

@@ -7,9 +7,9 @@ import {
   type PeerReceiver,
   type PeerStatus,
   type Random,
-  RefusalLog,
   type Timer,
 } from "@quorate/common";
+import { RefusalLog } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
 import { backoffMs, partly } from "./backoff.js";
 import { capabilitiesHeader, encodeDeclaration } from "./declaration.js";

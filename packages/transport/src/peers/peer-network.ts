@@ -1,5 +1,4 @@
 import {
-  checkArray,
   checkBytes,
   checkType,
   type Clock,
@@ -17,6 +16,7 @@ import {
   type SnapshotSource,
   type Timer,
 } from "@quorate/common";
+import { checkArray } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
 import type { GrpcServices } from "../grpc/registry.js";
 import { checkLimits } from "../limits.js";

@@ -1,4 +1,5 @@
-import { type Clock, type Logger, type MemberId, PeerError, type Timer, withCode } from "@quorate/common";
+import { type Clock, type Logger, type MemberId, PeerError, type Timer } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { hex } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";

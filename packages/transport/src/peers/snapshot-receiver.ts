@@ -1,12 +1,5 @@
-import {
-  AssertionError,
-  equalBytes,
-  free,
-  giveAway,
-  type MemberId,
-  type PeerReceiver,
-  type SnapshotSink,
-} from "@quorate/common";
+import { AssertionError, free, giveAway, type MemberId, type PeerReceiver } from "@quorate/common";
+import { equalBytes, type SnapshotSink } from "@quorate/common/internal";
 import { Code } from "../grpc/status.js";
 import { hex } from "./handshake.js";
 import type { IncomingStream } from "./peer-calls.js";

@@ -7,8 +7,8 @@ import {
   type Random,
   type SnapshotSource,
   type Timer,
-  withCode,
 } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { Code, type Status } from "../grpc/status.js";
 import { backoffMs } from "./backoff.js";
 import { hex } from "./handshake.js";

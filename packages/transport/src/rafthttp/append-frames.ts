@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { FrameCutter, lengthBytes } from "./frames.js";
 
 /** A whole encoded MsgApp, or only the encoded entries and commit index of one that continues the last. */

@@ -1,4 +1,5 @@
-import { type Clock, withCode } from "@quorate/common";
+import type { Clock } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 /** A pending read of the next chunk. `giveUp` fails the read, unless the chunk has already arrived. */
 export type BodyWait = Readonly<{ sinceMs: number; giveUp(): void }>;

@@ -1,13 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import {
-  AssertionError,
-  type MemberId,
-  PeerError,
-  type PeerStatus,
-  type Timer,
-  withCode,
-  parseJsonText,
-} from "@quorate/common";
+import { AssertionError, type MemberId, PeerError, type PeerStatus, type Timer } from "@quorate/common";
+import { parseJsonText, withCode } from "@quorate/common/internal";
 import { hex } from "../peers/handshake.js";
 import { logRefused } from "../peers/refusal-lines.js";
 import { logLinkLost, logLinkUp } from "../peers/link-log.js";

@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 
 /** Each message of a stream follows its length, in 8 bytes, big endian. */
 export const lengthBytes = 8;

@@ -1,7 +1,8 @@
 import type { Agent, IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { authorityOf, type Clock, withCode } from "@quorate/common";
+import type { Clock } from "@quorate/common";
+import { authorityOf, withCode } from "@quorate/common/internal";
 import { openSocket } from "../calls/open-socket.js";
 import { nodeHttp } from "../http/node-http.js";
 import { type PeerTls, peerTarget } from "../peers/peer-client.js";

@@ -1,4 +1,5 @@
-import { type Clock, type Timer, withCode } from "@quorate/common";
+import type { Clock, Timer } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import type { PeerLimits } from "../peers/peer-limits.js";
 import { lengthPrefix } from "./frames.js";
 

@@ -1,4 +1,5 @@
-import { AssertionError, type MemberId, withCode } from "@quorate/common";
+import { AssertionError, type MemberId } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { hex } from "../peers/handshake.js";
 import { refusingLines } from "../peers/refusal-lines.js";
 import { type BodyWait, readWhole, withoutStalls } from "./bodies.js";

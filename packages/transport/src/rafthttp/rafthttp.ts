@@ -1,4 +1,5 @@
-import { type ClusterId, type MemberId, type PeerAddress, PeerError, type PeerStatus, withCode } from "@quorate/common";
+import { type ClusterId, type MemberId, type PeerAddress, PeerError, type PeerStatus } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { hex } from "../peers/handshake.js";
 import type { PeerTls } from "../peers/peer-client.js";
 import { defaultPeerLimits, type PeerLimits } from "../peers/peer-limits.js";

@@ -11,7 +11,8 @@ import {
   type Tracer,
   trace,
 } from "@opentelemetry/api";
-import { RpcConventions, type SocketPlace } from "@quorate/common";
+import type { SocketPlace } from "@quorate/common";
+import { RpcConventions } from "@quorate/common/internal";
 import { globalTracer } from "@quorate/common/internal/tracing";
 import type { CallInfo } from "../grpc/call.js";
 import type { Metadata } from "../grpc/metadata.js";

@@ -1,7 +1,7 @@
 // An ignored TLS option or limit would leave a connection less protected than its author believes.
 import type { SecureContextOptions } from "node:tls";
-import { checkArray, checkOneOf, checkType, withCode } from "@quorate/common";
-import { checkOptionNames } from "@quorate/common/internal";
+import { checkType } from "@quorate/common";
+import { checkArray, checkOneOf, checkOptionNames, withCode } from "@quorate/common/internal";
 import { defaultLimits } from "../limits.js";
 import type { ListenerOptions } from "../listener/listener.js";
 

@@ -1,5 +1,5 @@
-import { type Clock, checkNumber, checkType, type SocketPlace } from "@quorate/common";
-import { checkOptionNames, copyBytes, interruptible } from "@quorate/common/internal";
+import { checkType, type Clock, type SocketPlace } from "@quorate/common";
+import { checkNumber, checkOptionNames, copyBytes, interruptible } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
 import { type MetadataValue, toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";

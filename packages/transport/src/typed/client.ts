@@ -1,17 +1,6 @@
 import type { SecureContextOptions } from "node:tls";
-import {
-  authorityOf,
-  type Clock,
-  checkNumber,
-  checkType,
-  clientContext,
-  parseServerAddress,
-  RealClock,
-  serverNameOf,
-  type Tracer,
-  withCode,
-} from "@quorate/common";
-import { checkOptionNames } from "@quorate/common/internal";
+import { checkType, clientContext, type Clock, parseServerAddress, RealClock, type Tracer } from "@quorate/common";
+import { authorityOf, checkNumber, checkOptionNames, serverNameOf, withCode } from "@quorate/common/internal";
 import { createCallChannel } from "../calls/call-channel.js";
 import { openSocket } from "../calls/open-socket.js";
 import type { CallKind } from "../grpc/call.js";

@@ -1,4 +1,4 @@
-import { invalidArgument } from "@quorate/common";
+import { invalidArgument } from "@quorate/common/internal";
 
 /**
  * `JSON.stringify` that refuses an object whose content it would replace with `{}`, such as a `Map` or a promise.

@@ -1,4 +1,5 @@
-import { checkBytes, checkType, invalidArgument, parseJsonText, withCode } from "@quorate/common";
+import { checkBytes, checkType } from "@quorate/common";
+import { invalidArgument, parseJsonText, withCode } from "@quorate/common/internal";
 import { toJsonText } from "./json-text.js";
 import type { CallKind } from "../grpc/call.js";
 

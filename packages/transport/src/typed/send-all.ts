@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { Readable } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
-import { invalidArgument } from "@quorate/common";
+import { invalidArgument } from "@quorate/common/internal";
 
 /** The messages of a stream, such as an array or an async generator. */
 export type Messages<T> = (AsyncIterable<T> | Iterable<T>) & object;

@@ -1,6 +1,6 @@
 import { context } from "@opentelemetry/api";
-import { type Logger, withCode } from "@quorate/common";
-import { interruptible } from "@quorate/common/internal";
+import type { Logger } from "@quorate/common";
+import { interruptible, withCode } from "@quorate/common/internal";
 import type { StreamCall } from "../grpc/call.js";
 import { reportFailure } from "../grpc/handler-failure.js";
 import { emptyMetadata, joinMetadata, toMetadata } from "../grpc/metadata.js";

@@ -1,5 +1,5 @@
-import { checkNumber, checkType, withCode } from "@quorate/common";
-import { checkOptionNames, consoleErrorLogger } from "@quorate/common/internal";
+import { checkType } from "@quorate/common";
+import { checkNumber, checkOptionNames, consoleErrorLogger, withCode } from "@quorate/common/internal";
 import type { CallInfo, CallKind } from "../grpc/call.js";
 import type { Exchange } from "../grpc/exchange.js";
 import { GrpcServices } from "../grpc/registry.js";

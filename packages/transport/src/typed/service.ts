@@ -1,4 +1,5 @@
-import { checkOneOf, checkType, withCode } from "@quorate/common";
+import { checkType } from "@quorate/common";
+import { checkOneOf, withCode } from "@quorate/common/internal";
 import type { CallKind } from "../grpc/call.js";
 import type { Handler } from "./context.js";
 import {

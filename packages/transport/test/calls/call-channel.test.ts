@@ -6,13 +6,13 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import {
   type CallChannel,
   type CallChannelOptions,
-  type CallRequest,
   Code,
   createCallChannel,
   createListener,
   GrpcServices,
-  type LostConnection,
 } from "../../src/index.js";
+import type { CallRequest } from "../../src/calls/call-outcome.js";
+import type { LostConnection } from "../../src/calls/lost-connection.js";
 
 const clock = new RealClock();
 const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();

@@ -3,12 +3,12 @@ import {
   Code,
   createGrpcClient,
   createListener,
-  emptyMetadata,
   GrpcServices,
   LocalCaller,
   type PeerInfo,
   systemPorts,
 } from "../../src/index.js";
+import { emptyMetadata } from "../../src/grpc/metadata.js";
 import { collect, rawMethod } from "../typed/support.js";
 
 const { path } = rawMethod;

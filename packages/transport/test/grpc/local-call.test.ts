@@ -2,7 +2,6 @@ import { silentLogger } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import {
   Code,
-  emptyMetadata,
   GrpcServices,
   type LocalCall,
   LocalCaller,
@@ -10,6 +9,7 @@ import {
   type Status,
   type StreamCall,
 } from "../../src/index.js";
+import { emptyMetadata } from "../../src/grpc/metadata.js";
 import { ManualClock } from "../support/manual-clock.js";
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);

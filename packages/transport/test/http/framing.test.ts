@@ -3,7 +3,8 @@ import { text } from "node:stream/consumers";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { HeadNormalizer } from "../../src/http/head-normalizer.js";
-import { createListener, type HttpCall, systemPorts } from "../../src/index.js";
+import { createListener, systemPorts } from "../../src/index.js";
+import type { HttpCall } from "../../src/http/http-call.js";
 
 /** Sends `request`, and returns all that arrives until the connection closes. */
 async function exchange(request: string, { halfCloses } = { halfCloses: false }): Promise<string> {

@@ -4,7 +4,8 @@ import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import WebSocket from "ws";
-import { createListener, type HttpCall, type HttpCalls, type Listener } from "../../src/index.js";
+import { createListener, type Listener } from "../../src/index.js";
+import type { HttpCall, HttpCalls } from "../../src/http/http-call.js";
 import { realPorts } from "../support/ports.js";
 
 const running: Listener[] = [];

@@ -1,7 +1,8 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Http1Server } from "../../src/http/http1-server.js";
 import { SocketBacklog } from "../../src/http/socket-backlog.js";
-import type { HttpCall, HttpHandler, Limits } from "../../src/index.js";
+import type { HttpHandler, Limits } from "../../src/index.js";
+import type { HttpCall } from "../../src/http/http-call.js";
 import { LimitLog } from "../../src/limit-log.js";
 import { resolveLimits } from "../../src/limits.js";
 import { FakeSocket } from "../support/fake-socket.js";

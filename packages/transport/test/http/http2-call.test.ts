@@ -3,7 +3,8 @@ import { expect, it } from "vitest";
 import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
 import { HttpApplication } from "../../src/http/http2-exchange.js";
 import { FrameType } from "../../src/http2/protocol.js";
-import { GrpcServices, type HttpCall, type Limits } from "../../src/index.js";
+import { GrpcServices, type Limits } from "../../src/index.js";
+import type { HttpCall } from "../../src/http/http-call.js";
 import { frame, RawPeer, uint32 } from "../support/raw-peer.js";
 
 const data = (text: string, flags = 0) => frame(FrameType.DATA, flags, 1, Buffer.from(text));

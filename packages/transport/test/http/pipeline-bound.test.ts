@@ -1,6 +1,7 @@
 import { connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { createListener, type HttpCall } from "../../src/index.js";
+import { createListener } from "../../src/index.js";
+import type { HttpCall } from "../../src/http/http-call.js";
 import { realPorts } from "../support/ports.js";
 
 it("reads pipelined requests no faster than it answers them", async () => {

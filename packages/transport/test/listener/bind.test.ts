@@ -6,7 +6,7 @@ import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { peerOf } from "../../src/listener/socket-wire.js";
-import { bindHost, listenOn } from "../../src/index.js";
+import { bindHost, listenOn } from "../../src/listener/bind.js";
 
 const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === "::1"));
 

@@ -5,7 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Client, credentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { clientPreface } from "../../src/http2/protocol.js";
-import { createListener, GrpcServices, type ListenerScheduler } from "../../src/index.js";
+import { createListener, GrpcServices } from "../../src/index.js";
+import type { ListenerScheduler } from "../../src/listener/scheduled-input.js";
 import { realPorts } from "../support/ports.js";
 
 const file = (name: string): Buffer => readFileSync(new URL(`../fixtures/${name}`, import.meta.url));

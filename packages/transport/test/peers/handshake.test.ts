@@ -1,6 +1,6 @@
 import type { ClusterId, MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
-import type { CallInfo } from "../../src/index.js";
+import type { CallInfo } from "../../src/grpc/call.js";
 import { Metadata } from "../../src/index.js";
 import { admit, callHeaders, refusalIn } from "../../src/peers/handshake.js";
 

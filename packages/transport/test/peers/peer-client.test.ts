@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
-import { defaultPeerLimits, peerTarget } from "../../src/index.js";
+import { defaultPeerLimits } from "../../src/peers/peer-limits.js";
+import { dialPeer, greetPeer, openPeerClient, peerTarget } from "../../src/peers/peer-client.js";
 import { isRejected } from "../../src/calls/lost-connection.js";
-import { dialPeer, greetPeer, openPeerClient } from "../../src/peers/peer-client.js";
 import { often, serveTcp } from "../support/loopback.js";
 import { ManualClock } from "../support/manual-clock.js";
 

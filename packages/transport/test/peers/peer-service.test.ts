@@ -1,5 +1,6 @@
 // Calls a member's methods from inside the process, as member 2.
-import type { ClusterId, MemberId, PeerReceiver, SnapshotSink } from "@quorate/common";
+import type { ClusterId, MemberId, PeerReceiver } from "@quorate/common";
+import type { SnapshotSink } from "@quorate/common/internal";
 import { describe, expect, it } from "vitest";
 import { LocalCaller } from "../../src/grpc/local-call.js";
 import { Metadata } from "../../src/grpc/metadata.js";

@@ -1,4 +1,5 @@
-import type { MemberId, PeerReceiver, SnapshotSink, SnapshotSource } from "@quorate/common";
+import type { MemberId, PeerReceiver, SnapshotSource } from "@quorate/common";
+import type { SnapshotSink } from "@quorate/common/internal";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Metadata } from "../../src/grpc/metadata.js";
 import type { PeerMetrics } from "../../src/peers/peer-metrics.js";

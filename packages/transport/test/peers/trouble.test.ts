@@ -1,4 +1,5 @@
-import type { Clock, MemberId, Meter, MetricDefinition, MetricLabels } from "@quorate/common";
+import type { Clock, MemberId, Meter, MetricDefinition } from "@quorate/common";
+import type { MetricLabels } from "@quorate/common/internal";
 import { describe, expect, it } from "vitest";
 import { peerListenerLimits } from "../../src/index.js";
 import { backoffMs } from "../../src/peers/backoff.js";

@@ -1,4 +1,5 @@
-import type { LogFields, Logger, Meter, MetricDefinition, MetricLabels } from "@quorate/common";
+import type { LogFields, Logger, Meter, MetricDefinition } from "@quorate/common";
+import type { MetricLabels } from "@quorate/common/internal";
 import { ManualClock } from "./manual-clock.js";
 
 /** Lets promises and one iteration of the event loop pass. */

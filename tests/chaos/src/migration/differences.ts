@@ -5,7 +5,7 @@ import { connect } from "node:http2";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Client, prefix, rpcs } from "@quorate/client";
-import { type EtcdDifference, etcdDifference, etcdDifferences } from "@quorate/common";
+import { type EtcdDifference, etcdDifference, etcdDifferences } from "@quorate/common/internal";
 import { eventually } from "@quorate/tests-harness";
 import { hashOfDirectory, type Listing, quorateutl } from "../backup/tools.js";
 import type { ChaosMember } from "../chaos-cluster.js";

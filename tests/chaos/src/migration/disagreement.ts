@@ -1,6 +1,6 @@
 import { deepEqual, rejects } from "node:assert/strict";
 import { rpcs } from "@quorate/client";
-import { etcdDifference } from "@quorate/common";
+import { etcdDifference } from "@quorate/common/internal";
 import type { ChaosMember } from "../chaos-cluster.js";
 import type { MixedCluster } from "./mixed-cluster.js";
 import { put, read } from "./operations.js";

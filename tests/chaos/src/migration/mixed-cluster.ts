@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { type Client, type Credentials, createClient } from "@quorate/client";
-import { type EtcdDifference, fixedIn } from "@quorate/common";
+import { type EtcdDifference, fixedIn } from "@quorate/common/internal";
 import { type Certificates, memberBinary, until } from "@quorate/tests-harness";
 import { programPath, run } from "../backup/tools.js";
 import { ChaosCluster, type ChaosMember } from "../chaos-cluster.js";

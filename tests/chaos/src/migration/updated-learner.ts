@@ -1,6 +1,6 @@
 // After an update of its URLs, older etcd releases list a learner as a voter (decision 0039).
 import { deepEqual, equal, match } from "node:assert/strict";
-import { etcdDifference } from "@quorate/common";
+import { etcdDifference } from "@quorate/common/internal";
 import type { ChaosMember } from "../chaos-cluster.js";
 import { patiently } from "../replace-member.js";
 import type { MixedCluster } from "./mixed-cluster.js";

@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { type Clock, type LogIndex, type MemberId, silentLogger, silentMeter, type Term } from "@quorate/common";
-import { buildOwnDatabase, confStateOf, encodeMark } from "@quorate/datadir";
+import { buildOwnDatabase, encodeMark } from "@quorate/datadir";
+import { confStateOf } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { encodeHardState } from "@quorate/raft";
 import type { MemberWorld } from "@quorate/testkit";

@@ -1,6 +1,6 @@
 // How a cluster came to be. A discovered one differs from "together" only in where its settings come from.
 import type { MemberId } from "@quorate/common";
-import { changeBuckets } from "@quorate/mvcc";
+import { changeBuckets } from "@quorate/mvcc/internal";
 import { MemberAddRequest, MemberAddResponse } from "@quorate/proto";
 import { SimFailure } from "../sim-failure.js";
 import { clusterId } from "../sim-member.js";

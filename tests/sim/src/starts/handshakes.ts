@@ -1,4 +1,5 @@
-import type { MemberId, OriginJudge, PeerReceiver } from "@quorate/common";
+import type { MemberId, PeerReceiver } from "@quorate/common";
+import type { OriginJudge } from "@quorate/common/internal";
 
 type Side = Readonly<{ judge: OriginJudge | undefined; isRunning(): boolean }>;
 

@@ -1,4 +1,5 @@
-import { createClient, type Transport } from "@quorate/client";
+import { createClient } from "@quorate/client";
+import type { Transport } from "@quorate/client/internal";
 import { type Clock, type MemberId, type PeerNetwork, silentLogger } from "@quorate/common";
 import type { MemberOptions, MemberRecord, OpenPorts } from "@quorate/server";
 import type { MemberWorld } from "@quorate/testkit";

@@ -2,8 +2,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type MemberId, RealClock, silentLogger } from "@quorate/common";
-import { memberPaths, restoreSnapshot } from "@quorate/datadir";
-import { changeBuckets } from "@quorate/mvcc";
+import { restoreSnapshot } from "@quorate/datadir";
+import { memberPaths } from "@quorate/datadir/internal";
+import { changeBuckets } from "@quorate/mvcc/internal";
 import type { SimulatedMachine } from "@quorate/testkit";
 import { clusterId } from "../sim-member.js";
 import { databaseOf } from "./disk-faults.js";

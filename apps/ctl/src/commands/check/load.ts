@@ -1,5 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { prefixEnd } from "@quorate/common";
+import { prefixEnd } from "@quorate/common/internal";
 import { CommandFailure } from "../../command-failure.js";
 import { errorText } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";

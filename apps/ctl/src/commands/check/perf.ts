@@ -1,5 +1,5 @@
 import { rpcs } from "@quorate/client";
-import { formatGoFixed } from "@quorate/common";
+import { formatGoFixed } from "@quorate/common/internal";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
 import { argumentBytes } from "../../frame/argument-bytes.js";

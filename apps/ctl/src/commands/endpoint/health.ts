@@ -1,5 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { AlarmRequest_AlarmAction, AlarmType } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
 import { errorText, isLoginFailure } from "../../connection/go-error.js";

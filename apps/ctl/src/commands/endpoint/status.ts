@@ -1,5 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { formatGoBytes } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
 import { StatusResponse } from "@quorate/proto";
 import { errorText, isLoginFailure } from "../../connection/go-error.js";
 import { ExitCode } from "../../exit-codes.js";

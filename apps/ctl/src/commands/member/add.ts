@@ -1,4 +1,5 @@
-import { rpcs, withoutLogin } from "@quorate/client";
+import { rpcs } from "@quorate/client";
+import { withoutLogin } from "@quorate/client/internal";
 import { MemberAddResponse } from "@quorate/proto";
 import { defineCommand } from "../../frame/command.js";
 import { quoteText } from "../../frame/go-values.js";

@@ -1,4 +1,4 @@
-import { splitEndpoints, withoutLogin } from "@quorate/client";
+import { splitEndpoints, withoutLogin } from "@quorate/client/internal";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 

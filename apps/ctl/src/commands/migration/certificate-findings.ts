@@ -1,4 +1,4 @@
-import { findIncompatibilities } from "@quorate/common";
+import { findIncompatibilities } from "@quorate/common/internal";
 import type { Finding } from "./finding.js";
 import { nameOf, type Survey } from "./survey.js";
 

@@ -1,5 +1,5 @@
 import { rpcs } from "@quorate/client";
-import { formatGoBytes } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
 import { errorText } from "../../connection/go-error.js";
 import type { FlagTable } from "../../frame/flag-table.js";
 import { nameOf, orFailure, type Reached, type Survey } from "./survey.js";

@@ -1,4 +1,4 @@
-import { conversionGrowthMax, formatGoBytes, quotaForConverted } from "@quorate/common";
+import { conversionGrowthMax, formatGoBytes, quotaForConverted } from "@quorate/common/internal";
 import type { Finding } from "./finding.js";
 import { nameOf, type Reached, type Survey } from "./survey.js";
 

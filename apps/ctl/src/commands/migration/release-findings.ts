@@ -1,4 +1,4 @@
-import { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "@quorate/common";
+import { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "@quorate/common/internal";
 import type { Finding } from "./finding.js";
 
 const newestMinor = 7;

@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import { ClientError, rpcs, StatusCode } from "@quorate/client";
+import { ClientError, rpcs } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import type { Member, StatusResponse } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
 import { errorText, isLoginFailure } from "../../connection/go-error.js";

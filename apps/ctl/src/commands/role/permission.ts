@@ -1,5 +1,5 @@
 import { rpcs } from "@quorate/client";
-import { prefixEnd } from "@quorate/common";
+import { prefixEnd } from "@quorate/common/internal";
 import { AuthRoleGrantPermissionResponse, AuthRoleRevokePermissionResponse, Permission_Type } from "@quorate/proto";
 import { argumentBytes } from "../../frame/argument-bytes.js";
 import { defineCommand } from "../../frame/command.js";

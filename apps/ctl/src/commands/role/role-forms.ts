@@ -1,4 +1,4 @@
-import { prefixEnd } from "@quorate/common";
+import { prefixEnd } from "@quorate/common/internal";
 import { AuthRoleGetResponse, type Permission, Permission_Type } from "@quorate/proto";
 import type { Forms } from "../../output/forms.js";
 import type { Page } from "../../output/page.js";

@@ -1,4 +1,5 @@
-import { defaultTimeline, deleteTimeline, isCandidate, selectTimelines } from "@quorate/backup";
+import { deleteTimeline } from "@quorate/backup";
+import { defaultTimeline, isCandidate, selectTimelines } from "@quorate/backup/internal";
 import { badArguments } from "../../commands/message-forms.js";
 import { defineCommand } from "../../frame/command.js";
 import { archiveFlags, withArchive } from "./open-archive.js";

@@ -1,17 +1,15 @@
 // A backup archive holds timelines, each of which is one continuous history of a cluster. A timeline consists of bases
 // (full copies of the database) and segments of the Raft log. A range is a span that can be restored without a gap.
+import { restartRevision, type RestoreRange, type Timeline } from "@quorate/backup";
 import {
   allRanges,
   defaultTimeline,
   describeMark,
   isCandidate,
   readHead,
-  type RestoreRange,
-  restartRevision,
   selectTimelines,
-  type Timeline,
-} from "@quorate/backup";
-import { formatGoBytes } from "@quorate/common";
+} from "@quorate/backup/internal";
+import { formatGoBytes } from "@quorate/common/internal";
 import { defineCommand } from "../../frame/command.js";
 import { archiveFlags, markJson, timeText, withArchive } from "./open-archive.js";
 

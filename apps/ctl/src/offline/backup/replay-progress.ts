@@ -1,5 +1,5 @@
 import type { ReplayProgress } from "@quorate/backup";
-import { formatGoBytes } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
 import { Progress } from "../../output/progress.js";
 import { isLively } from "../../output/terminal-text.js";
 import type { World } from "../../world.js";

@@ -1,17 +1,9 @@
 // Point-in-time restore from a backup archive. A timeline is one continuous history of a cluster. The restore takes one
 // of its bases (a full copy of the database) and replays the archived Raft log up to the requested point.
-import {
-  describeMark,
-  type Mark,
-  type Plan,
-  planRestore,
-  restoredFromKey,
-  restoredRevisionKey,
-  restorePoint,
-  timelineNameOf,
-} from "@quorate/backup";
-import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir";
-import { changeBuckets } from "@quorate/mvcc";
+import { type Mark, type Plan, planRestore, restorePoint } from "@quorate/backup";
+import { describeMark, restoredFromKey, restoredRevisionKey, timelineNameOf } from "@quorate/backup/internal";
+import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir/internal";
+import { changeBuckets } from "@quorate/mvcc/internal";
 import { badArguments } from "../../commands/message-forms.js";
 import { restoreSpec } from "../../commands/offline-forms.js";
 import { type CommandContext, defineCommand } from "../../frame/command.js";

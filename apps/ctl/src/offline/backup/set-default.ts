@@ -1,4 +1,5 @@
-import { selectTimelines, setDefaultTimeline } from "@quorate/backup";
+import { setDefaultTimeline } from "@quorate/backup";
+import { selectTimelines } from "@quorate/backup/internal";
 import { badArguments } from "../../commands/message-forms.js";
 import { defineCommand } from "../../frame/command.js";
 import { archiveFlags, withArchive } from "./open-archive.js";

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { appendFileSync, createReadStream, lstatSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, silentLogger } from "@quorate/common";
-import { openDatabaseFile, viewForEtcd, writeEtcdFile } from "@quorate/datadir";
-import { lockFile } from "@quorate/datadir/internal";
+import { openDatabaseFile, writeEtcdFile } from "@quorate/datadir";
+import { lockFile, viewForEtcd } from "@quorate/datadir/internal";
 import { lockDirectory } from "@quorate/wal";
 import type { World } from "../../world.js";
 

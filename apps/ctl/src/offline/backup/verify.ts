@@ -3,7 +3,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { defaultTimeline, describeMark, StoreError, verifyArchive, writeVerification } from "@quorate/backup";
+import { StoreError, verifyArchive, writeVerification } from "@quorate/backup";
+import { defaultTimeline, describeMark } from "@quorate/backup/internal";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 import { defineCommand } from "../../frame/command.js";

@@ -1,4 +1,5 @@
-import type { ListenerScheduler, PeerInfo } from "@quorate/transport";
+import type { PeerInfo } from "@quorate/transport";
+import type { ListenerScheduler } from "@quorate/transport/internal";
 import type { Flow, Flows } from "../../core/schedule/flows.js";
 import type { Scheduler } from "../../core/schedule/scheduler.js";
 import { connectionOf } from "../grpc/caller.js";

@@ -1,4 +1,5 @@
-import { Code, type HeaderPairs, type HttpCall, type LocalReplies, type Status } from "@quorate/transport";
+import { Code, type LocalReplies, type Status } from "@quorate/transport";
+import type { HeaderPairs, HttpCall } from "@quorate/transport/internal";
 import { JsonStream } from "./json-stream.js";
 import { type ClientTurn, jsonPieces, sendPieces, sliceBytes } from "./large-answer.js";
 import { errorLine, type Refusal, refusalOf, streamRefusalOf } from "./refusals.js";

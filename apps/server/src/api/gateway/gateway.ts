@@ -1,4 +1,5 @@
-import type { HeaderPairs, HttpCall, HttpCalls, HttpInfo, LocalCaller, LocalOrigin } from "@quorate/transport";
+import type { LocalCaller, LocalOrigin } from "@quorate/transport";
+import type { HeaderPairs, HttpCall, HttpCalls, HttpInfo } from "@quorate/transport/internal";
 import { type AccessPolicy, accessRefusal, allowedOrigin, corsHeaders } from "../http/front-door.js";
 import { findPath } from "../http/request-path.js";
 import { ManyAnswers, OneAnswer, refuse } from "./answers.js";

@@ -1,4 +1,5 @@
-import type { HttpCall, PeerInfo } from "@quorate/transport";
+import type { PeerInfo } from "@quorate/transport";
+import type { HttpCall } from "@quorate/transport/internal";
 import { JsonStream } from "./json-stream.js";
 import type { Route } from "./routes.js";
 import type { WholeChunks } from "./whole-chunks.js";

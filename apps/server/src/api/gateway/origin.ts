@@ -1,4 +1,5 @@
-import { Code, type HeaderPairs, type HttpInfo, type LocalOrigin, Metadata, type Status } from "@quorate/transport";
+import { Code, type LocalOrigin, Metadata, type Status } from "@quorate/transport";
+import type { HeaderPairs, HttpInfo } from "@quorate/transport/internal";
 import { pollKey } from "../grpc/call-recorder.js";
 import type { LabeledPeer } from "../grpc/caller.js";
 

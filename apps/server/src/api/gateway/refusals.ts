@@ -1,4 +1,5 @@
-import { Code, type HeaderPairs, type Status } from "@quorate/transport";
+import { Code, type Status } from "@quorate/transport";
+import type { HeaderPairs } from "@quorate/transport/internal";
 
 /** HTTP statuses by gRPC code. */
 const httpStatuses: Readonly<Record<number, number>> = {

@@ -1,7 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { ProtoError, tooManyMessages } from "@quorate/proto";
 import { publicError } from "@quorate/state-machine";
-import { type BodyReader, Code, type HttpCall, type LocalCall, type Status } from "@quorate/transport";
+import { Code, type LocalCall, type Status } from "@quorate/transport";
+import type { BodyReader, HttpCall } from "@quorate/transport/internal";
 import { JsonMessages } from "./json-messages.js";
 import type { ClientTurn } from "./large-answer.js";
 import type { Route } from "./routes.js";

@@ -1,4 +1,4 @@
-import type { HttpCall } from "@quorate/transport";
+import type { HttpCall } from "@quorate/transport/internal";
 
 /** The memory that all calls share for messages that are being assembled. */
 export type ChunkBudget = { freeBytes: number };

@@ -1,4 +1,4 @@
-import { findPasswordFault } from "@quorate/auth";
+import { findPasswordFault } from "@quorate/auth/internal";
 import {
   AuthDisableRequest,
   AuthEnableRequest,

@@ -1,6 +1,7 @@
 import type { Clock } from "@quorate/common";
 import type { TraceSpan } from "@quorate/proto";
-import { type CallInfo, Code, Metadata } from "@quorate/transport";
+import { Code, Metadata } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import type { ToCore } from "../../core/contract/core-link.js";
 import { ifSampled } from "../../core/tracing/sampled.js";
 import { type CallStep, CallSteps } from "./call-steps.js";

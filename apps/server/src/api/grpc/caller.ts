@@ -1,4 +1,5 @@
-import type { CallInfo, PeerInfo } from "@quorate/transport";
+import type { PeerInfo } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import { encodeConnection } from "../../core/contract/client-connection.js";
 import { clientText } from "../../core/contract/client-text.js";
 import type { Caller } from "../../core/contract/core-link.js";

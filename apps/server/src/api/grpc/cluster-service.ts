@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { parseUrls } from "@quorate/datadir";
+import { parseUrls } from "@quorate/datadir/internal";
 import {
   MemberAddRequest,
   MemberListRequest,

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { publicError, type ServerFault } from "@quorate/state-machine";
-import type { CallInfo, GrpcServices, Status } from "@quorate/transport";
+import type { GrpcServices, Status } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import { insightPath } from "./call-recorder.js";
 import type { Front } from "./front.js";
 import { healthPath } from "./health-service.js";

@@ -1,4 +1,5 @@
-import type { LeaseId, Span } from "@quorate/common";
+import type { LeaseId } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import {
   LeaseGrantRequest,
   LeaseKeepAliveRequest,

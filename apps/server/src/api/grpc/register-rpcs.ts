@@ -1,4 +1,5 @@
-import type { CallInfo, GrpcServices } from "@quorate/transport";
+import type { GrpcServices } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import type { Rpc } from "../../core/contract/rpc.js";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";

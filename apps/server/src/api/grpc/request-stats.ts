@@ -1,4 +1,5 @@
-import { formatGoDuration, joinHostPort, type LogFields, quoteGoBytes } from "@quorate/common";
+import type { LogFields } from "@quorate/common";
+import { formatGoDuration, joinHostPort, quoteGoBytes } from "@quorate/common/internal";
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -11,8 +12,9 @@ import {
   TxnRequest,
 } from "@quorate/proto";
 import { lengthOf, viewEntry } from "@quorate/state-machine";
-import { type AppLogger, logTime } from "@quorate/telemetry";
-import type { CallInfo } from "@quorate/transport";
+import type { AppLogger } from "@quorate/telemetry";
+import { logTime } from "@quorate/telemetry/internal";
+import type { CallInfo } from "@quorate/transport/internal";
 import type { ToCore } from "../../core/contract/core-link.js";
 import { ifSampled, traceField } from "../../core/tracing/sampled.js";
 

@@ -1,4 +1,4 @@
-import type { HttpInfo } from "@quorate/transport";
+import type { HttpInfo } from "@quorate/transport/internal";
 import { errorText } from "./answers.js";
 import { findPath, hostOfTarget } from "./request-path.js";
 

@@ -1,4 +1,5 @@
-import type { HttpHandler, HttpInfo } from "@quorate/transport";
+import type { HttpHandler } from "@quorate/transport";
+import type { HttpInfo } from "@quorate/transport/internal";
 import { errorText, methodNotAllowed, notFound, responseOf, text, withoutBody } from "./answers.js";
 import { type ConsoleMode, ConsolePages, type ConsolePorts, consoleRoot } from "./console-pages.js";
 import { type ProcessView, profilePage, varsPage } from "./debug-pages.js";

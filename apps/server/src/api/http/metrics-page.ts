@@ -1,6 +1,7 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { type Metrics, openMetricsContentType } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/telemetry";
+import { openMetricsContentType } from "@quorate/telemetry/internal";
 import type { Page } from "./answers.js";
 
 /**

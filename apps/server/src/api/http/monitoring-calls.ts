@@ -1,5 +1,5 @@
 import { AssertionError } from "@quorate/common";
-import type { HttpCall, HttpCalls } from "@quorate/transport";
+import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
 import { errorPage, type Page } from "./answers.js";
 import type { HealthPorts } from "./health-page.js";
 import { metricsPage } from "./metrics-page.js";

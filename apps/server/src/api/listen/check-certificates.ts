@@ -1,17 +1,8 @@
 import { readFileSync } from "node:fs";
 import { duplexPair } from "node:stream";
 import { checkServerIdentity, connect, createServer, type SecureContextOptions } from "node:tls";
-import {
-  authoritiesOf,
-  certificatesIn,
-  findIncompatibilities,
-  loadPeerVerifier,
-  type Logger,
-  matchesHostname,
-  presentedCertificates,
-  readTlsFiles,
-  subjectAltNames,
-} from "@quorate/common";
+import { authoritiesOf, loadPeerVerifier, type Logger, presentedCertificates, readTlsFiles } from "@quorate/common";
+import { certificatesIn, findIncompatibilities, matchesHostname, subjectAltNames } from "@quorate/common/internal";
 import { findEtcdFiles } from "@quorate/datadir";
 import type { Config, PeerTlsSettings, TlsSettings } from "../../config/config.js";
 import { loadTlsFiles } from "../../config/tls-paths.js";

@@ -1,16 +1,15 @@
 import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
+import { type Logger, presentedCertificates } from "@quorate/common";
 import {
   commonNameOf,
-  type Logger,
   lookUpAddresses,
   lookUpNames,
   matchesHostname,
-  presentedCertificates,
   subjectAltNames,
   unmappedAddress,
   withoutZone,
-} from "@quorate/common";
+} from "@quorate/common/internal";
 import type { TlsSettings } from "../../config/config.js";
 import { serialOf } from "../../certificates/revocation-list.js";
 import { revocationReader } from "./revocations.js";

@@ -1,4 +1,5 @@
-import { ConnectionRoom, defaultLimits } from "@quorate/transport";
+import { ConnectionRoom } from "@quorate/transport";
+import { defaultLimits } from "@quorate/transport/internal";
 
 /** Files that a member keeps for its log, its database and copies of it, and for connections that it opens itself. */
 const ownFiles = 150;

@@ -1,4 +1,5 @@
-import { commonNameOf, type Logger, matchesHostname, trustedBySystem } from "@quorate/common";
+import type { Logger } from "@quorate/common";
+import { commonNameOf, matchesHostname, trustedBySystem } from "@quorate/common/internal";
 import type { PeerTls } from "@quorate/transport";
 import type { Config } from "../../config/config.js";
 import { isAllowed, notAllowed } from "./client-certificate.js";

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
-import { equalBytes, type Logger, readTlsFiles, type TlsFiles, trustedBySystem } from "@quorate/common";
+import { type Logger, readTlsFiles, type TlsFiles } from "@quorate/common";
+import { equalBytes, trustedBySystem } from "@quorate/common/internal";
 import type { TlsSettings } from "../../config/config.js";
 import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";
 import { keepLastGood } from "./last-good.js";

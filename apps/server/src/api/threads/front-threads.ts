@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/common";
-import type { AppLogger, CounterCell, Family, Metrics } from "@quorate/telemetry";
+import type { AppLogger, Metrics } from "@quorate/telemetry";
+import type { CounterCell, Family } from "@quorate/telemetry/internal";
 import type { ConnectionRoom, HttpHandler } from "@quorate/transport";
 import type { ClientSighting } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";

@@ -1,5 +1,6 @@
 import { AssertionError, type Clock, type Logger } from "@quorate/common";
-import { Mirror, type MirrorPlace, MvccError, recordsNeeded } from "@quorate/mvcc";
+import { Mirror, type MirrorPlace, MvccError } from "@quorate/mvcc";
+import { recordsNeeded } from "@quorate/mvcc/internal";
 import { encodeRangeReply, lengthOf } from "@quorate/state-machine";
 import type { FromCore, ToCore } from "../../core/contract/core-link.js";
 import { isSampled } from "../../core/tracing/sampled.js";

@@ -1,6 +1,7 @@
 import { deserialize, serialize } from "node:v8";
 import { createTraceState } from "@opentelemetry/api";
-import { ByteSlab, type LeaseId, type Revision, type SpanContext } from "@quorate/common";
+import type { LeaseId, Revision, SpanContext } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import type { RangeQuery } from "@quorate/mvcc";
 import { anybody, type Caller, type ToCore } from "../../core/contract/core-link.js";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";

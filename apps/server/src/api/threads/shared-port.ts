@@ -1,5 +1,5 @@
 import { connect, createServer } from "node:net";
-import { bindHost, listenOn } from "@quorate/transport";
+import { bindHost, listenOn } from "@quorate/transport/internal";
 import type { ListenerPlan } from "../../config/config.js";
 import { codeOf } from "../../failure/system-error.js";
 

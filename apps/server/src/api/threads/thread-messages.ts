@@ -1,7 +1,9 @@
 import type { MemberId } from "@quorate/common";
 import type { MirrorPlace } from "@quorate/mvcc";
-import type { Counts, LineFacts } from "@quorate/telemetry";
-import type { HttpInfo, RoomSize } from "@quorate/transport";
+import type { LineFacts } from "@quorate/telemetry";
+import type { Counts } from "@quorate/telemetry/internal";
+import type { RoomSize } from "@quorate/transport";
+import type { HttpInfo } from "@quorate/transport/internal";
 import type { ClientSighting } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import type { EndedCall, RequestStages } from "../grpc/call-recorder.js";

@@ -1,5 +1,6 @@
 import type { Identity } from "@quorate/auth";
-import { assertNever, type LeaseId, type LogIndex, type SpanContext, type Steps } from "@quorate/common";
+import type { LeaseId, LogIndex, SpanContext, Steps } from "@quorate/common";
+import { assertNever } from "@quorate/common/internal";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, TxnRequest } from "@quorate/proto";
 import {
   checkPermission,

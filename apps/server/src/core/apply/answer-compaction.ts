@@ -1,4 +1,5 @@
-import { isPassing, type Mvcc, MvccError } from "@quorate/mvcc";
+import { type Mvcc, MvccError } from "@quorate/mvcc";
+import { isPassing } from "@quorate/mvcc/internal";
 import { CompactionRequest } from "@quorate/proto";
 import type { EntryView } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";

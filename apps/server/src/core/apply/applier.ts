@@ -1,5 +1,7 @@
-import { formatGoDuration, type Wait, type WaitingSteps } from "@quorate/common";
-import { isDamage, MvccError } from "@quorate/mvcc";
+import type { Wait, WaitingSteps } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
+import { MvccError } from "@quorate/mvcc";
+import { isDamage } from "@quorate/mvcc/internal";
 import { CompactionRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry, type RaftNode, type MemoryLog } from "@quorate/raft";
 import {

@@ -1,5 +1,5 @@
 import type { Clock, WaitingSteps } from "@quorate/common";
-import { isDamage } from "@quorate/mvcc";
+import { isDamage } from "@quorate/mvcc/internal";
 import type { Entry } from "@quorate/raft";
 import type { Scheduler } from "../schedule/scheduler.js";
 

@@ -1,4 +1,5 @@
-import { assertNever, formatGoDuration, type MemberId, type Timer } from "@quorate/common";
+import type { MemberId, Timer } from "@quorate/common";
+import { assertNever, formatGoDuration } from "@quorate/common/internal";
 import type { MemoryLog, RaftEvent, RaftInput, RaftNode } from "@quorate/raft";
 import type { ThreadUsage } from "../../ports/thread-usage.js";
 import { throttledPercentMin } from "../condition/disk-speed.js";

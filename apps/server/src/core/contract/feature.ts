@@ -1,5 +1,6 @@
 // What a feature gives to the kernel. The kernel knows features only by these types.
-import type { MemberId, OriginJudge, Wait } from "@quorate/common";
+import type { MemberId, Wait } from "@quorate/common";
+import type { OriginJudge } from "@quorate/common/internal";
 import type { Entry } from "@quorate/raft";
 import type { ApplyContext, EntryView, EtcdRuling } from "@quorate/state-machine";
 import type { ToCore } from "./core-link.js";

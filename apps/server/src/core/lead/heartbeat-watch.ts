@@ -1,4 +1,5 @@
-import { type Clock, formatGoDuration, type Logger, type MemberId } from "@quorate/common";
+import type { Clock, Logger, MemberId } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import type { Envelope } from "@quorate/raft";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { CoreObserver } from "../contract/core-options.js";

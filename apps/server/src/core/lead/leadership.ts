@@ -1,12 +1,5 @@
-import {
-  assert,
-  type Clock,
-  type Logger,
-  type MemberId,
-  type PeerNetwork,
-  type Timer,
-  formatGoDuration,
-} from "@quorate/common";
+import { assert, type Clock, type Logger, type MemberId, type PeerNetwork, type Timer } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import type { RaftNode, SoftState } from "@quorate/raft";
 import type { Fault } from "@quorate/state-machine";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";

@@ -1,4 +1,5 @@
-import { type LeaseId, RefusalLog } from "@quorate/common";
+import type { LeaseId } from "@quorate/common";
+import { RefusalLog } from "@quorate/common/internal";
 import { LeaseGrantRequest } from "@quorate/proto";
 import { type MemberState, viewEntry } from "@quorate/state-machine";
 import type { CorePorts, Limits } from "../contract/core-options.js";

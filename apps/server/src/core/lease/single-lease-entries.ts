@@ -1,4 +1,4 @@
-import { rootName } from "@quorate/auth";
+import { rootName } from "@quorate/auth/internal";
 import type { LeaseId } from "@quorate/common";
 import type { LeaseCheckpoint } from "@quorate/lease";
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from "@quorate/proto";

@@ -1,5 +1,6 @@
 import type { LeaseId } from "@quorate/common";
-import { keyRangeFromWire, type KeyVolume, type Mvcc } from "@quorate/mvcc";
+import type { KeyVolume, Mvcc } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { DeleteRangeRequest, TxnRequest } from "@quorate/proto";
 import { EntryField, viewEntry } from "@quorate/state-machine";
 

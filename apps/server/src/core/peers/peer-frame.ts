@@ -1,5 +1,6 @@
 import { type SpanContext, TraceFlags } from "@opentelemetry/api";
-import { type LogIndex, type MemberId, type Term, varintLength, writeVarint } from "@quorate/common";
+import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { varintLength, writeVarint } from "@quorate/common/internal";
 import { decodeMessage, RaftError, type RaftMessage } from "@quorate/raft";
 import type { Binding, ProposeMessage } from "../propose/forwarded-proposals.js";
 import { readFixed, writeFixed } from "../wire/fixed-number.js";

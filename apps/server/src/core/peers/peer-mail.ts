@@ -1,23 +1,7 @@
-import {
-  ByteSlab,
-  type Clock,
-  type Logger,
-  type MemberId,
-  type MessageUrgency,
-  type OriginJudge,
-  type PeerReceiver,
-  type Random,
-  type SnapshotSink,
-  type Term,
-} from "@quorate/common";
-import {
-  type EntryId,
-  type Envelope,
-  MessageEncoder,
-  type RaftInput,
-  type RaftMessage,
-  type RaftNode,
-} from "@quorate/raft";
+import type { Clock, Logger, MemberId, MessageUrgency, PeerReceiver, Random, Term } from "@quorate/common";
+import { ByteSlab, type OriginJudge, type SnapshotSink } from "@quorate/common/internal";
+import type { EntryId, Envelope, RaftInput, RaftMessage, RaftNode } from "@quorate/raft";
+import { MessageEncoder } from "@quorate/raft/internal";
 import type { Turn } from "../../ports/turn.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Binding, ClientProposal, ForwardedProposals, ProposeMessage } from "../propose/forwarded-proposals.js";

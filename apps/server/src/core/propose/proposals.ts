@@ -1,4 +1,5 @@
-import type { Clock, MemberId, Span, SpanContext, Timer } from "@quorate/common";
+import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
 import { encodeEntry, type Fault, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";

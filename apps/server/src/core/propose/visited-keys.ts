@@ -1,5 +1,6 @@
 import type { LeaseId } from "@quorate/common";
-import { keyRangeFromWire, type Mvcc, MvccError } from "@quorate/mvcc";
+import { type Mvcc, MvccError } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { DeleteRangeRequest, LeaseRevokeRequest, TxnRequest } from "@quorate/proto";
 import { EntryField, viewEntry } from "@quorate/state-machine";
 

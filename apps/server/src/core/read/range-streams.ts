@@ -1,5 +1,6 @@
 import type { Revision, SpanContext, Steps, Wait } from "@quorate/common";
-import type { PieceSink, RangeQuery, RangeTotals, Snapshot } from "@quorate/mvcc";
+import type { PieceSink, RangeQuery, Snapshot } from "@quorate/mvcc";
+import type { RangeTotals } from "@quorate/mvcc/internal";
 import { encodeRangeReply, type Fault, lengthOf, MessageBuilder } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/requests.js";
 import type { PacedJob } from "../respond/pacer.js";

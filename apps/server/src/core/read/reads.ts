@@ -1,4 +1,5 @@
-import { type Clock, RefusalLog, type Timer } from "@quorate/common";
+import type { Clock, Timer } from "@quorate/common";
+import { RefusalLog } from "@quorate/common/internal";
 import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import {

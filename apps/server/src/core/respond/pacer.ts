@@ -1,6 +1,6 @@
 import type { Clock, Revision, Timer, Wait } from "@quorate/common";
-import { type Mvcc, MvccError, isDamage } from "@quorate/mvcc";
-import { internalsOf } from "@quorate/mvcc/internal";
+import { type Mvcc, MvccError } from "@quorate/mvcc";
+import { internalsOf, isDamage } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
 import type { Fault } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";

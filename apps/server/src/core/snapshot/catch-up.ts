@@ -1,6 +1,7 @@
 import type { Clock, Logger, LogIndex, MemberId, Term } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
-import { type CompactedEntries, type Entry, entryBytes, type MemoryLog, type RaftNode } from "@quorate/raft";
+import type { CompactedEntries, Entry, MemoryLog, RaftNode } from "@quorate/raft";
+import { entryBytes } from "@quorate/raft/internal";
 import type { Compatibility } from "@quorate/state-machine";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";

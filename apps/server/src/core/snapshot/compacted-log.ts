@@ -1,6 +1,8 @@
 import type { Clock, Disk, LogIndex, Term } from "@quorate/common";
-import { type Entry, entryBytes, type MemoryLog } from "@quorate/raft";
-import type { ScanPlace, Wal } from "@quorate/wal";
+import type { Entry, MemoryLog } from "@quorate/raft";
+import { entryBytes } from "@quorate/raft/internal";
+import type { Wal } from "@quorate/wal";
+import type { ScanPlace } from "@quorate/wal/internal";
 import { readWal } from "./read-wal.js";
 import { countBefore } from "@quorate/mvcc/internal";
 

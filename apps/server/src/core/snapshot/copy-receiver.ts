@@ -1,4 +1,5 @@
-import { equalBytes, type MemberId, type SnapshotSink } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { equalBytes, type SnapshotSink } from "@quorate/common/internal";
 import type { FileWork } from "./file-work.js";
 import { ReceivedFile } from "./received-file.js";
 

@@ -1,7 +1,9 @@
 import type { Clock, Logger, LogIndex, Timer } from "@quorate/common";
 import { encodeMark } from "@quorate/datadir";
-import { type EntryId, type Mvcc, isDamage, isPassing } from "@quorate/mvcc";
-import { type MemoryLog, type RaftNode, entryBytes } from "@quorate/raft";
+import type { EntryId, Mvcc } from "@quorate/mvcc";
+import { isDamage, isPassing } from "@quorate/mvcc/internal";
+import type { MemoryLog, RaftNode } from "@quorate/raft";
+import { entryBytes } from "@quorate/raft/internal";
 import type { Wal } from "@quorate/wal";
 import type { MemoryOptions } from "../contract/core-options.js";
 import type { OriginGuard } from "../contract/feature.js";

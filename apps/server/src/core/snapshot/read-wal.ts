@@ -1,6 +1,6 @@
 import type { Clock, Disk } from "@quorate/common";
 import { decodeEntry, type Entry } from "@quorate/raft";
-import { type ScanPlace, scanEntries } from "@quorate/wal";
+import { scanEntries, type ScanPlace } from "@quorate/wal/internal";
 
 /** The event loop gets a turn after this much of the WAL. */
 const sliceBytes = 2_097_152;

@@ -1,13 +1,6 @@
 import { dirname } from "node:path";
-import {
-  type Clock,
-  type Logger,
-  type LogIndex,
-  type MemberId,
-  type Pacing,
-  type SnapshotSink,
-  formatGoBytes,
-} from "@quorate/common";
+import type { Clock, Logger, LogIndex, MemberId } from "@quorate/common";
+import { formatGoBytes, type Pacing, type SnapshotSink } from "@quorate/common/internal";
 import { inspectDatabase, type Mvcc, MvccError, type MvccPorts } from "@quorate/mvcc";
 import { findShortage } from "@quorate/mvcc/internal";
 import type { CoreObserver, MemoryGauge } from "../contract/core-options.js";

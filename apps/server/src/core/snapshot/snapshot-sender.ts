@@ -7,12 +7,12 @@ import {
   type Random,
   type Term,
   type Timer,
-  formatGoBytes,
-  formatGoDuration,
 } from "@quorate/common";
-import { type Backup, isDamage, type Mvcc } from "@quorate/mvcc";
-import type { Copies } from "@quorate/mvcc/internal";
-import { type ConfState, type Envelope, isMember } from "@quorate/raft";
+import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
+import type { Backup, Mvcc } from "@quorate/mvcc";
+import { type Copies, isDamage } from "@quorate/mvcc/internal";
+import type { ConfState, Envelope } from "@quorate/raft";
+import { isMember } from "@quorate/raft/internal";
 import { loadConfState } from "@quorate/state-machine";
 import type { Inbox } from "../contract/inbox.js";
 import type { RoutedNetwork } from "../peers/direct-route.js";

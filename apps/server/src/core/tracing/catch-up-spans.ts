@@ -1,4 +1,5 @@
-import type { Span, SpanContext, Tracer } from "@quorate/common";
+import type { SpanContext, Tracer } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type { WatchProgress } from "@quorate/mvcc";
 import { startChildSpan } from "./child-span.js";
 

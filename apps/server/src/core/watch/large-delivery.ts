@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import type { LargeBatch } from "@quorate/mvcc";
+import type { LargeBatch } from "@quorate/mvcc/internal";
 import { type Fault, lengthOf } from "@quorate/state-machine";
 import type { PacedJob, Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";

@@ -1,4 +1,5 @@
-import { ByteSlab, type Revision } from "@quorate/common";
+import type { Revision } from "@quorate/common";
+import { ByteSlab } from "@quorate/common/internal";
 import { MessageBuilder } from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 

@@ -1,6 +1,7 @@
 import type { Revision } from "@quorate/common";
 import { compareBytes } from "@quorate/common";
-import { type KeyRange, keyRangeFromWire } from "@quorate/mvcc";
+import type { KeyRange } from "@quorate/mvcc";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { WatchCreateRequest_FilterType as FilterType, type WatchCreateRequest } from "@quorate/proto";
 import { requestedRevision } from "@quorate/state-machine";
 

@@ -1,26 +1,18 @@
+import type { Clock, Logger, Random, Revision, SpanContext, Timer } from "@quorate/common";
+import { RefusalLog } from "@quorate/common/internal";
 import {
-  type Clock,
-  type Logger,
-  type Random,
-  RefusalLog,
-  type Revision,
-  type SpanContext,
-  type Timer,
-} from "@quorate/common";
-import {
-  isProbableBug,
-  MvccError,
   type Change,
   type Committed,
-  type LargeBatch,
+  isProbableBug,
   type LargeCommit,
   type Mvcc,
+  MvccError,
   type WatchBatch,
   type Watcher,
   type WatchHub,
   type WatchSink,
 } from "@quorate/mvcc";
-import { internalsOf, splitBatch } from "@quorate/mvcc/internal";
+import { internalsOf, type LargeBatch, splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";

@@ -1,4 +1,5 @@
-import type { MemberId, Span, Term } from "@quorate/common";
+import type { MemberId, Term } from "@quorate/common";
+import type { Span } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import type { RaftEvent, RaftInput } from "@quorate/raft";
 import type { CorePorts } from "../contract/core-options.js";

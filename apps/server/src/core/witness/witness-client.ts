@@ -1,4 +1,5 @@
-import { type Clock, formatGoDuration } from "@quorate/common";
+import type { Clock } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import type { WitnessAddress } from "@quorate/state-machine";
 import type { CorePorts } from "../contract/core-options.js";
 import type { WitnessStore } from "../contract/witness-store.js";

@@ -1,8 +1,8 @@
-import type { Departures } from "@quorate/backup";
+import type { Departures } from "@quorate/backup/internal";
 import type { Clock, Disk } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { type DepartureLog, withoutCredentials } from "@quorate/state-machine";
-import type { ScanPlace } from "@quorate/wal";
+import type { ScanPlace } from "@quorate/wal/internal";
 import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
 import { entryOverheadBytes, type Journal, type Point } from "./journal.js";

@@ -1,4 +1,5 @@
-import { ArchiveError, type ArchiveWriter, readHead, readVerification, type VerificationRecord } from "@quorate/backup";
+import { ArchiveError, type ArchiveWriter, readVerification, type VerificationRecord } from "@quorate/backup";
+import { readHead } from "@quorate/backup/internal";
 import { type BackupContext, reporter } from "./backup-context.js";
 import { RetriedJob } from "./retried-job.js";
 

@@ -1,4 +1,5 @@
-import { hasObject, probeWrite, readHead, type WriterCheckpoint } from "@quorate/backup";
+import type { WriterCheckpoint } from "@quorate/backup";
+import { hasObject, probeWrite, readHead } from "@quorate/backup/internal";
 import type { Timer } from "@quorate/common";
 import { BackupCondition } from "@quorate/proto";
 import { type BackupSource, backupStopMsMax, type MemberBackup } from "./backup-port.js";

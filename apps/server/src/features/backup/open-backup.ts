@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
-import { openObjectStore, parseKey, parseS3Endpoint } from "@quorate/backup";
-import { RealDisk } from "@quorate/wal";
+import { openObjectStore, parseKey } from "@quorate/backup";
+import { parseS3Endpoint } from "@quorate/backup/internal";
+import { RealDisk } from "@quorate/wal/internal";
 import type { BackupSettings } from "../../config/backup-settings.js";
 import type { MemoryBudget } from "../../config/memory-budget.js";
 import { reasonOf } from "../../failure/system-error.js";

@@ -1,4 +1,5 @@
-import { type Clock, formatGoDuration, type Timer } from "@quorate/common";
+import type { Clock, Timer } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 
 /** @param progressed restarts the time limit. */
 type Work = (signal: AbortSignal, progressed: () => void) => Promise<void>;

@@ -1,14 +1,8 @@
 import type { Span } from "@opentelemetry/api";
 import { collectGarbage } from "@quorate/common";
-import { isDamage } from "@quorate/mvcc";
-import {
-  ArchiveWriter,
-  type Mark,
-  type RecordedHash,
-  restoredFromKey,
-  restoredRevisionKey,
-  type Written,
-} from "@quorate/backup";
+import { isDamage } from "@quorate/mvcc/internal";
+import { ArchiveWriter, type Mark, type RecordedHash, type Written } from "@quorate/backup";
+import { restoredFromKey, restoredRevisionKey } from "@quorate/backup/internal";
 import type { BackupCondition } from "@quorate/proto";
 import { withoutCredentials } from "@quorate/state-machine";
 import type { EntryBatch } from "./applied-log.js";

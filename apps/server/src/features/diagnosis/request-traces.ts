@@ -1,4 +1,5 @@
-import { type Clock, type Logger, type LogIndex, type MemberId, type Timer, formatGoDuration } from "@quorate/common";
+import type { Clock, Logger, LogIndex, MemberId, Timer } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { EntryPartsRequest, EntryPartsResponse, LeaderChange, type TraceSpan, TraceSummary } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { type MemberState, viewEntry } from "@quorate/state-machine";

@@ -1,5 +1,7 @@
-import { assert, formatGoBytes, type MemberId } from "@quorate/common";
-import { type Backup, isDamage } from "@quorate/mvcc";
+import { assert, type MemberId } from "@quorate/common";
+import { formatGoBytes } from "@quorate/common/internal";
+import type { Backup } from "@quorate/mvcc";
+import { isDamage } from "@quorate/mvcc/internal";
 import { AlarmType } from "@quorate/proto";
 import { loadConfState } from "@quorate/state-machine";
 import type { KernelView } from "../../core/kernel.js";

@@ -1,4 +1,5 @@
-import { type MemberId, type PeerAddress, productVersion } from "@quorate/common";
+import type { MemberId, PeerAddress } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 
 /** What a member leaves for its next start when its database cannot be trusted. The damage may lie where a start does not read. */

@@ -1,5 +1,7 @@
-import { productVersion, type Timer } from "@quorate/common";
-import { isDamage, isInconsistent, isMountPoint, isProbableBug, MvccError } from "@quorate/mvcc";
+import type { Timer } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
+import { isInconsistent, isProbableBug, MvccError } from "@quorate/mvcc";
+import { isDamage, isMountPoint } from "@quorate/mvcc/internal";
 import { AlarmType, type IntegrityCondition } from "@quorate/proto";
 import { electionTimeoutMs } from "../../core/contract/core-options.js";
 import { listedVoters, toleratesFailure } from "../../core/contract/quorum.js";

@@ -1,4 +1,5 @@
-import { type Clock, type Logger, productVersion } from "@quorate/common";
+import type { Clock, Logger } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import type { IntegrityCondition } from "@quorate/proto";
 import { microseconds } from "../../core/tracing/microseconds.js";

@@ -1,5 +1,7 @@
-import { formatGoDuration, type Timer, type SpanContext } from "@quorate/common";
-import { isDamage, type ScrubResult } from "@quorate/mvcc";
+import type { SpanContext, Timer } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
+import type { ScrubResult } from "@quorate/mvcc";
+import { isDamage } from "@quorate/mvcc/internal";
 import type { IntegrityCondition } from "@quorate/proto";
 import { WalError } from "@quorate/wal";
 import type { KernelView } from "../../core/kernel.js";

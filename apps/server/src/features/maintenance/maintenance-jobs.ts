@@ -1,11 +1,5 @@
-import {
-  type Clock,
-  type Logger,
-  type Revision,
-  formatGoDuration,
-  type SpanContext,
-  type Tracer,
-} from "@quorate/common";
+import type { Clock, Logger, Revision, SpanContext, Tracer } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
 import { type MemberState, MessageBuilder, requestedRevision } from "@quorate/state-machine";

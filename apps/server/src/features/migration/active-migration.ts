@@ -1,11 +1,5 @@
-import {
-  type MemberId,
-  type Revision,
-  quotaForConverted,
-  type Timer,
-  type Wait,
-  type SpanContext,
-} from "@quorate/common";
+import type { MemberId, Revision, SpanContext, Timer, Wait } from "@quorate/common";
+import { quotaForConverted } from "@quorate/common/internal";
 import {
   AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,

@@ -1,5 +1,6 @@
-import { type EtcdDifference, etcdDifference, type Logger } from "@quorate/common";
-import { readFormerRequest, V2Keyspace } from "@quorate/datadir";
+import type { Logger } from "@quorate/common";
+import { type EtcdDifference, etcdDifference } from "@quorate/common/internal";
+import { readFormerRequest, V2Keyspace } from "@quorate/datadir/internal";
 import type { InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
 import {

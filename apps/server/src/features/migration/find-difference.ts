@@ -1,6 +1,8 @@
-import { type Identity, isGrantable } from "@quorate/auth";
-import { type EtcdDifference, etcdDifference, type LeaseId, runSteps } from "@quorate/common";
-import { keyRangeFromWire } from "@quorate/mvcc";
+import type { Identity } from "@quorate/auth";
+import { isGrantable } from "@quorate/auth/internal";
+import { type LeaseId, runSteps } from "@quorate/common";
+import { type EtcdDifference, etcdDifference } from "@quorate/common/internal";
+import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { AlarmType, type InternalRaftRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
 import {
   type Fault,

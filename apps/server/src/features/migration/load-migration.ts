@@ -1,4 +1,5 @@
-import { encodeMigration, type MemberFiles, migrationOf } from "@quorate/datadir";
+import type { MemberFiles } from "@quorate/datadir";
+import { encodeMigration, migrationOf } from "@quorate/datadir/internal";
 import { MigrationStop, type StoredMigration } from "@quorate/state-machine";
 import type { OpenMigration } from "./feature.js";
 

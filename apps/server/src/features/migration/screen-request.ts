@@ -1,5 +1,7 @@
-import { compareBytes, etcdDifference } from "@quorate/common";
-import { parseUrls, whyFatalToEtcd } from "@quorate/datadir";
+import { compareBytes } from "@quorate/common";
+import { etcdDifference } from "@quorate/common/internal";
+import { whyFatalToEtcd } from "@quorate/datadir";
+import { parseUrls } from "@quorate/datadir/internal";
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,

@@ -1,5 +1,5 @@
 import type { SpanContext } from "@quorate/common";
-import { usageMessageOf } from "@quorate/datadir";
+import { usageMessageOf } from "@quorate/datadir/internal";
 import { MvccError, type UsageQuery } from "@quorate/mvcc";
 import { type DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
 import type { RequestOwner } from "../../core/contract/requests.js";

@@ -1,4 +1,5 @@
-import { formatGoBytes, type MemberId, quoteGoBytes } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
 import { DiagnoseResponse, type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 import type { KernelView } from "../../core/kernel.js";

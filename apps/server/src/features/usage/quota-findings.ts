@@ -1,4 +1,4 @@
-import { formatGoBytes, quoteGoBytes } from "@quorate/common";
+import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
 import type { UsageReport } from "@quorate/mvcc";
 import { AlarmType, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { finding, isNearQuota } from "../../core/condition/finding.js";

@@ -1,4 +1,4 @@
-import { formatGoDuration } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import {
   type Finding,
   type MemberCondition,

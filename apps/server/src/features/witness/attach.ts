@@ -1,4 +1,5 @@
-import { type MemberId, formatGoDuration } from "@quorate/common";
+import type { MemberId } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { MemberCondition, WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
 import { type Fault, findWitnessFault, type WitnessAddress } from "@quorate/state-machine";
 import type { RpcCall } from "../../core/contract/rpc.js";

@@ -1,5 +1,7 @@
-import { type Clock, formatGoBytes, formatGoDuration, type Logger } from "@quorate/common";
-import { isPassing, type Mvcc, MvccError } from "@quorate/mvcc";
+import type { Clock, Logger } from "@quorate/common";
+import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
+import { type Mvcc, MvccError } from "@quorate/mvcc";
+import { isPassing } from "@quorate/mvcc/internal";
 
 const mebibyte = 1024 * 1024;
 

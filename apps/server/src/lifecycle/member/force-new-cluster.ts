@@ -5,13 +5,12 @@ import {
   decodeConfChange,
   decodeEntry,
   decodeHardState,
-  encodeConfChange,
   encodeEntry,
   encodeHardState,
   type Entry,
-  entryKindOf,
   type HardState,
 } from "@quorate/raft";
+import { encodeConfChange, entryKindOf } from "@quorate/raft/internal";
 import {
   applyToTable,
   decodeMemberChanges,

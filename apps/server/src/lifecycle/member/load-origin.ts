@@ -1,15 +1,8 @@
 // Reads a data directory for `origin/machine.ts`, and carries out the writes that it asks for during a start.
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
-import {
-  DatadirError,
-  type Fingerprint,
-  fingerprintOf,
-  type LogMark,
-  type MemberFiles,
-  OwnDatabase,
-  readMeta,
-} from "@quorate/datadir";
+import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type MemberFiles } from "@quorate/datadir";
+import { OwnDatabase, readMeta } from "@quorate/datadir/internal";
 import type { Recovered } from "@quorate/wal";
 import type { OriginRecord } from "../../origin/driver/origin-check.js";
 import { type Directory, openDirectory, staleMarkers, type Write } from "../../origin/machine.js";

@@ -1,16 +1,6 @@
 import type { TokenProvider } from "@quorate/auth";
-import type {
-  Clock,
-  ClusterId,
-  Disk,
-  Logger,
-  MemberId,
-  Meter,
-  Pacing,
-  PeerNetwork,
-  Random,
-  Tracer,
-} from "@quorate/common";
+import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Random, Tracer } from "@quorate/common";
+import type { Pacing } from "@quorate/common/internal";
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";

@@ -1,8 +1,10 @@
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
-import { type ClusterId, type Disk, type MemberId, Pacing } from "@quorate/common";
+import type { ClusterId, Disk, MemberId } from "@quorate/common";
+import { Pacing } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import { LeaseSpans, Lessor } from "@quorate/lease";
-import { isDamage, MvccError, WatchHub } from "@quorate/mvcc";
+import { MvccError, WatchHub } from "@quorate/mvcc";
+import { isDamage } from "@quorate/mvcc/internal";
 import { loadState, type MemberState, type StoredMigration } from "@quorate/state-machine";
 import type { GrpcServices } from "@quorate/transport";
 import type { BackupSource } from "../../features/backup/backup-port.js";

@@ -1,5 +1,6 @@
 import { AuthError, JwtTokens, noTokens, SimpleTokens, type TokenProvider } from "@quorate/auth";
-import { type Clock, equalBytes, type Logger } from "@quorate/common";
+import type { Clock, Logger } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import type { ReadFile } from "../../config/config-file.js";
 import { type JwtKeyPaths, readKeyFiles, type TokenPlan } from "../../config/token-plan.js";
 

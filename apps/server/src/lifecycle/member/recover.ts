@@ -1,5 +1,6 @@
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
-import { decodeMark, type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
+import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
+import { decodeMark } from "@quorate/datadir/internal";
 import { type Mvcc, type MvccPorts, openMvcc } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
 import {

@@ -1,16 +1,14 @@
 import { type Clock, CodedError } from "@quorate/common";
-import type { Resolve } from "@quorate/datadir";
+import type { Resolve } from "@quorate/datadir/internal";
 import {
   type AppLogger,
   createLogger,
-  LogOutputError,
   type LogOutputPorts,
   type Metrics,
-  type MetricsExport,
-  startMetricsExport,
   startTracing,
   type Tracing,
 } from "@quorate/telemetry";
+import { LogOutputError, type MetricsExport, startMetricsExport } from "@quorate/telemetry/internal";
 import type { Config } from "../../config/config.js";
 import { type LogLine, writeLines } from "../../config/log-line.js";
 import type { LogSettings } from "../../config/log-settings.js";

@@ -5,9 +5,9 @@ import { getHeapStatistics } from "node:v8";
 import { withoutSecrets } from "../../config/secrets.js";
 import type { Wait } from "../../api/http/profiles.js";
 import type { ProcessView } from "../../api/http/debug-pages.js";
-import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry";
-import { lookUpAddresses, lookUpService, RealClock } from "@quorate/common";
-import { exitDespiteLookups } from "@quorate/common/internal";
+import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry/internal";
+import { RealClock } from "@quorate/common";
+import { containerMemory, exitDespiteLookups, lookUpAddresses, lookUpService } from "@quorate/common/internal";
 import { openJournalSocket } from "../../ports/journal-socket.js";
 import { askPeer } from "../start/cluster/ask-peer.js";
 import type { ProcessWorld } from "./daemon.js";
@@ -15,7 +15,6 @@ import { defaultHostOf } from "./default-host.js";
 import { endAtOnce } from "./end-at-once.js";
 import { afterPendingSignals, restartProcess } from "./restart-process.js";
 import { systemdNotify } from "./systemd-notify.js";
-import { containerMemory } from "@quorate/common/internal";
 
 /** The process that runs this program. */
 export function realProcess(): ProcessWorld {

@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { measureMemory } from "node:vm";
 import { collectGarbage, type Logger } from "@quorate/common";
 import { containerMemory } from "@quorate/common/internal";
-import { readMemoryUsage } from "@quorate/telemetry";
+import { readMemoryUsage } from "@quorate/telemetry/internal";
 import type { Config } from "../../config/config.js";
 import { resizeBudget } from "../../config/memory-budget.js";
 import type { CpuLimit } from "../../ports/cpu-limit.js";

@@ -1,5 +1,6 @@
 import { writeSync } from "node:fs";
-import { assert, explainAddonFailure } from "@quorate/common";
+import { assert } from "@quorate/common";
+import { explainAddonFailure } from "@quorate/common/internal";
 import { consoleDirectory } from "../../ports/console-files.js";
 import { holdEmbeddedFiles, holdInstalledFiles, installedFiles } from "../../ports/installation.js";
 import { openBundle } from "./bundle-loader.js";

@@ -1,4 +1,5 @@
-import { type Clock, formatGoDuration, type Logger } from "@quorate/common";
+import type { Clock, Logger } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 
 /** Signals that ask the daemon to stop. */
 export type StopSignal = "SIGTERM" | "SIGINT" | "SIGHUP";

@@ -1,9 +1,10 @@
 // The step "ask" for a member that has a log: does a peer remember something of this ID that the log lacks?
 import type { MemberId } from "@quorate/common";
-import { decodeMark, type MemberRecord } from "@quorate/datadir";
+import type { MemberRecord } from "@quorate/datadir";
+import { decodeMark } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
-import { type LogReading, readLog } from "@quorate/wal";
+import { type LogReading, readLog } from "@quorate/wal/internal";
 import { isConflict, type OriginClaim, type PeerHistory } from "../../origin/claim.js";
 import { claimBeforeStart, isBeforeElection } from "../../origin/machine.js";
 import { pause } from "../join/retry-endpoints.js";

@@ -1,5 +1,5 @@
-import { BoltFileDatabase, DatadirError, directoriesOf, type MemberRecord } from "@quorate/datadir";
-import { membershipOf } from "@quorate/datadir/internal";
+import { DatadirError, type MemberRecord } from "@quorate/datadir";
+import { BoltFileDatabase, directoriesOf, membershipOf } from "@quorate/datadir/internal";
 import type { ListenerPorts } from "@quorate/transport";
 import type { Config } from "../../config/config.js";
 import { bootstrapFailed, type StartFailure, withAdvice } from "../../failure/start-failure.js";

@@ -1,4 +1,5 @@
-import { formatGoBytes, type Logger, quotaForConverted } from "@quorate/common";
+import type { Logger } from "@quorate/common";
+import { formatGoBytes, quotaForConverted } from "@quorate/common/internal";
 import { convertInThread, DatadirError, type DatadirFault } from "@quorate/datadir";
 import type { Config } from "../../config/config.js";
 import { repairPath, replaceMember } from "../../failure/advice.js";

@@ -1,8 +1,8 @@
 import { accessSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { isNoSpace } from "@quorate/common";
-import { findDirectoryProblem, inheritOwner } from "@quorate/common/internal";
-import { type Directories, unfinishedRestoreIn } from "@quorate/datadir";
+import { findDirectoryProblem, inheritOwner, isNoSpace } from "@quorate/common/internal";
+import type { Directories } from "@quorate/datadir";
+import { unfinishedRestoreIn } from "@quorate/datadir/internal";
 import type { LogLine } from "../../config/log-line.js";
 import { repairPath } from "../../failure/advice.js";
 import { bootstrapFailed, fatal, panic, type StartFailure, withAdvice } from "../../failure/start-failure.js";

@@ -1,9 +1,10 @@
 // The steps of a start that concern the database alone.
 import { statSync } from "node:fs";
-import { CodedError, productVersion } from "@quorate/common";
-import { decodeMark } from "@quorate/datadir";
-import { checkDatabase, isDamage, isProbableBug } from "@quorate/mvcc";
-import { spaceForCopy } from "@quorate/mvcc/internal";
+import { CodedError } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
+import { decodeMark } from "@quorate/datadir/internal";
+import { checkDatabase, isProbableBug } from "@quorate/mvcc";
+import { isDamage, spaceForCopy } from "@quorate/mvcc/internal";
 import { readDamageNote } from "../../features/integrity/damage-note.js";
 import { reasonOfDamage } from "../../features/integrity/damage-response.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";

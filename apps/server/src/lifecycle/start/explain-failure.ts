@@ -1,6 +1,8 @@
 import { dirname, join } from "node:path";
-import { CodedError, formatGoBytes, quotaForConverted, type TlsFileFault } from "@quorate/common";
-import { type Directories, directoriesOf } from "@quorate/datadir";
+import { CodedError } from "@quorate/common";
+import { formatGoBytes, quotaForConverted, type TlsFileFault } from "@quorate/common/internal";
+import type { Directories } from "@quorate/datadir";
+import { directoriesOf } from "@quorate/datadir/internal";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
 import type { MigrationFault } from "@quorate/state-machine";

@@ -1,4 +1,4 @@
-import { memberPaths } from "@quorate/datadir";
+import { memberPaths } from "@quorate/datadir/internal";
 import type { Config } from "../../config/config.js";
 import { addMember, emptyDirectories, findLostData, replaceOrRestore } from "../../failure/advice.js";
 import {

@@ -1,5 +1,6 @@
 import { dirname, join } from "node:path";
-import { type Clock, type MemberId, PeerError, type PeerNetwork, type SnapshotSink } from "@quorate/common";
+import { type Clock, type MemberId, PeerError, type PeerNetwork } from "@quorate/common";
+import type { SnapshotSink } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import { encodeQuestion, PeerQuestion } from "../../core/peers/peer-questions.js";
 import { CopyReceiver } from "../../core/snapshot/copy-receiver.js";

@@ -1,27 +1,15 @@
 // Looks at a data directory. Nothing here changes it.
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
-import {
-  type Clock,
-  type ClusterId,
-  type Disk,
-  type Logger,
-  type MemberId,
-  productVersion,
-  systemCodeOf,
-} from "@quorate/common";
-import {
-  decodeMark,
-  type LogMark,
-  type MemberFiles,
-  memberFromJson,
-  type MemberRecord,
-  migrationOf,
-} from "@quorate/datadir";
+import type { Clock, ClusterId, Disk, Logger, MemberId } from "@quorate/common";
+import { productVersion, systemCodeOf } from "@quorate/common/internal";
+import type { LogMark, MemberFiles, MemberRecord } from "@quorate/datadir";
+import { decodeMark, memberFromJson, migrationOf } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState } from "@quorate/raft";
-import { type LogReading, readLog, readMetadata, WalError } from "@quorate/wal";
+import { WalError } from "@quorate/wal";
+import { type LogReading, readLog, readMetadata } from "@quorate/wal/internal";
 import { isReceived } from "../../core/snapshot/received-file.js";
 import { readDamageNote } from "../../features/integrity/damage-note.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";

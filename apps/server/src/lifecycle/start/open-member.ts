@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { Client } from "@quorate/client";
 import type { ClusterId, Disk, MemberId, PeerNetwork } from "@quorate/common";
 import { MemberFiles } from "@quorate/datadir";
-import { RealDisk } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import type {
   CoreOptions,
   Limits,

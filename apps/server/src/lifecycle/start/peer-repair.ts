@@ -1,14 +1,7 @@
 import { existsSync, statSync } from "node:fs";
-import {
-  formatGoBytes,
-  formatGoDuration,
-  type MemberId,
-  type PeerNetwork,
-  type PeerReceiver,
-  silentMeter,
-} from "@quorate/common";
-import { databaseFilesOf } from "@quorate/datadir";
-import { latestDamagedPath } from "@quorate/datadir/internal";
+import { type MemberId, type PeerNetwork, type PeerReceiver, silentMeter } from "@quorate/common";
+import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
+import { databaseFilesOf, latestDamagedPath } from "@quorate/datadir/internal";
 import { isProbableBug, openMvcc } from "@quorate/mvcc";
 import { IntegrityCondition, MemberCondition } from "@quorate/proto";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";

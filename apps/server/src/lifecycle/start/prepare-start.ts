@@ -1,9 +1,10 @@
 import { existsSync, readdirSync, rmdirSync } from "node:fs";
 import type { Clock } from "@quorate/common";
-import { type Directories, directoriesOf } from "@quorate/datadir";
-import { lockFile } from "@quorate/datadir/internal";
+import type { Directories } from "@quorate/datadir";
+import { directoriesOf, lockFile } from "@quorate/datadir/internal";
 import type { AppLogger } from "@quorate/telemetry";
-import { type DirectoryLock, lockDirectory, RealDisk } from "@quorate/wal";
+import { type DirectoryLock, lockDirectory } from "@quorate/wal";
+import { RealDisk } from "@quorate/wal/internal";
 import type { Config } from "../../config/config.js";
 import { FailedStart, type StartFailure } from "../../failure/start-failure.js";
 import { hasSegments } from "./inspect.js";

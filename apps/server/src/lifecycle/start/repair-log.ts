@@ -1,8 +1,10 @@
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
-import { decodeMark, encodeMark, type LogMark } from "@quorate/datadir";
+import { encodeMark, type LogMark } from "@quorate/datadir";
+import { decodeMark } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState, encodeHardState, type HardState } from "@quorate/raft";
-import { type LogReading, readLog, WalError } from "@quorate/wal";
+import { WalError } from "@quorate/wal";
+import { type LogReading, readLog } from "@quorate/wal/internal";
 import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { openLog } from "../member/open-log.js";

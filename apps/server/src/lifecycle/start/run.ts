@@ -1,5 +1,5 @@
 import { assert, type LogIndex } from "@quorate/common";
-import { encodeMigration } from "@quorate/datadir";
+import { encodeMigration } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
 import { setForeignLogAside } from "@quorate/mvcc/internal";
 import { restartingMark, restoreAdvice } from "../../features/integrity/damage-response.js";

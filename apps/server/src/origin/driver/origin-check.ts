@@ -1,4 +1,5 @@
-import type { Clock, Logger, MemberId, OriginJudge, Timer } from "@quorate/common";
+import type { Clock, Logger, MemberId, Timer } from "@quorate/common";
+import type { OriginJudge } from "@quorate/common/internal";
 import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";

@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/common";
-import type { CallEnd, StreamCall, UnaryCall } from "@quorate/transport";
+import type { StreamCall, UnaryCall } from "@quorate/transport";
+import type { CallEnd } from "@quorate/transport/internal";
 import type { KeyChange } from "../keys/namespaced-calls.js";
 import { passedOn } from "../members/caller-identity.js";
 import { type Members, type Passage, statusOf } from "../members/members.js";

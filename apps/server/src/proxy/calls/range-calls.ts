@@ -1,4 +1,5 @@
-import { ClientError, StatusCode } from "@quorate/client";
+import { ClientError } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import { RangeRequest } from "@quorate/proto";
 import type { UnaryCall } from "@quorate/transport";
 import { OpenAccess } from "../cache/open-access.js";

@@ -1,4 +1,4 @@
-import { prefixEnd } from "@quorate/common";
+import { prefixEnd } from "@quorate/common/internal";
 
 const nothing = new Uint8Array(0);
 

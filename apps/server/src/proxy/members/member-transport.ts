@@ -1,25 +1,20 @@
 import process from "node:process";
+import type { KeepAlivePings } from "@quorate/client";
 import {
   type CallSettings,
   createGrpcTransport,
   type DuplexStream,
   type Endpoint,
-  type KeepAlivePings,
   placeOf,
   type ReadStream,
   type StreamHandlers,
   type Transport,
   type UnaryOutcome,
-} from "@quorate/client";
-import { authorityOf, clientContext, type Clock, proxyFor, serverNameOf, trustedBySystem } from "@quorate/common";
-import { reloading } from "@quorate/common/internal";
-import {
-  type CallChannel,
-  type CallChannelOptions,
-  type ClientTls,
-  createCallChannel,
-  openSocket,
-} from "@quorate/transport";
+} from "@quorate/client/internal";
+import { clientContext, type Clock, proxyFor } from "@quorate/common";
+import { authorityOf, reloading, serverNameOf, trustedBySystem } from "@quorate/common/internal";
+import { type CallChannel, type CallChannelOptions, createCallChannel } from "@quorate/transport";
+import { type ClientTls, openSocket } from "@quorate/transport/internal";
 
 /** TLS towards the members, as PEM. */
 export type MemberTls = Readonly<{

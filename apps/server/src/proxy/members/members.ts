@@ -5,9 +5,8 @@ import {
   type KeepAlivePings,
   type PersistentStream,
   type PersistentStreamHooks,
-  StatusCode,
 } from "@quorate/client";
-import { effectOf, originalMessage } from "@quorate/client/internal";
+import { effectOf, originalMessage, StatusCode } from "@quorate/client/internal";
 import type { Clock } from "@quorate/common";
 import type { MessageCodec } from "@quorate/proto";
 import type { Status } from "@quorate/transport";

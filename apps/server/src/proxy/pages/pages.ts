@@ -1,5 +1,6 @@
-import { parseEndpoint } from "@quorate/client";
-import { joinHostPort, type Logger } from "@quorate/common";
+import { parseEndpoint } from "@quorate/client/internal";
+import type { Logger } from "@quorate/common";
+import { joinHostPort } from "@quorate/common/internal";
 import type { Metrics } from "@quorate/telemetry";
 import type { HttpHandler, PeerTls } from "@quorate/transport";
 import { errorText, methodNotAllowed, notFound, withoutBody, responseOf } from "../../api/http/answers.js";

@@ -1,5 +1,5 @@
-import { type Clock, joinHostPort, type Logger, type Timer } from "@quorate/common";
-import { type EndpointFault, EndpointPolicy } from "@quorate/common/internal";
+import type { Clock, Logger, Timer } from "@quorate/common";
+import { type EndpointFault, EndpointPolicy, joinHostPort } from "@quorate/common/internal";
 import { MemberProbe, type ProbeOptions, rejectsProbes } from "./member-probe.js";
 import type { Route } from "./routes.js";
 

@@ -1,7 +1,8 @@
 import { probeEndpoint } from "@quorate/client/internal";
-import { authorityOf, clientContext, type Clock, dial, type HostPort, serverNameOf } from "@quorate/common";
-import type { EndpointFault, ProbeKind } from "@quorate/common/internal";
-import { type CallChannel, createCallChannel, openSocket } from "@quorate/transport";
+import { clientContext, type Clock, dial } from "@quorate/common";
+import { authorityOf, type EndpointFault, type HostPort, type ProbeKind, serverNameOf } from "@quorate/common/internal";
+import { type CallChannel, createCallChannel } from "@quorate/transport";
+import { openSocket } from "@quorate/transport/internal";
 import { reasonOf } from "../../failure/system-error.js";
 
 export type ProbeOptions = Readonly<{

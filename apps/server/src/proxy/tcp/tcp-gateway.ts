@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
-import { type Clock, dial, joinHostPort, type Logger, type Random, tcpKeepAliveMs } from "@quorate/common";
-import { firstConnected } from "@quorate/common/internal";
-import { listenOn } from "@quorate/transport";
+import { type Clock, dial, type Logger, type Random } from "@quorate/common";
+import { firstConnected, joinHostPort, tcpKeepAliveMs } from "@quorate/common/internal";
+import { listenOn } from "@quorate/transport/internal";
 import { reasonOf } from "../../failure/system-error.js";
 import { MemberHealth } from "./member-health.js";
 import type { ProbeOptions } from "./member-probe.js";

@@ -1,4 +1,4 @@
-import type { CallInfo } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import { logsInForEachStream } from "../../api/grpc/caller.js";
 import { hasToken, retryHabitOf } from "../../api/grpc/failover/retry-habit.js";
 

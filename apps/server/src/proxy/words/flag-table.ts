@@ -6,7 +6,7 @@ import {
   parseGoInteger,
   quoteGoText,
   scanGoFlags,
-} from "@quorate/common";
+} from "@quorate/common/internal";
 import { nearestName } from "../../config/nearest-name.js";
 
 /** Values of a flag by what it holds. */

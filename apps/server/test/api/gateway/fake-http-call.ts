@@ -1,4 +1,4 @@
-import type { BodyReader, HeaderPairs, HttpCall, HttpInfo } from "@quorate/transport";
+import type { BodyReader, HeaderPairs, HttpCall, HttpInfo } from "@quorate/transport/internal";
 
 /** A request that a test makes, and what is answered to it. */
 export class FakeHttpCall implements HttpCall {

@@ -1,6 +1,7 @@
 import { silentLogger } from "@quorate/common";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, PutRequest, PutResponse, RangeResponse } from "@quorate/proto";
-import { type CallInfo, Code, GrpcServices, LocalCaller, type StreamCall } from "@quorate/transport";
+import { Code, GrpcServices, LocalCaller, type StreamCall } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import { DataGenerator } from "@quorate/tests-data";
 import { describe, expect, it, vi } from "vitest";
 import { Gateway, type GatewayOptions } from "../../../src/api/gateway/gateway.js";

@@ -1,4 +1,4 @@
-import type { HttpCall } from "@quorate/transport";
+import type { HttpCall } from "@quorate/transport/internal";
 import { describe, expect, it } from "vitest";
 import { BodyBudget, WholeBody } from "../../../src/api/gateway/request-body.js";
 

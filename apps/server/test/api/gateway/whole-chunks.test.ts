@@ -1,4 +1,4 @@
-import type { HttpInfo } from "@quorate/transport";
+import type { HttpInfo } from "@quorate/transport/internal";
 import { expect, it, vi } from "vitest";
 import { WholeChunks } from "../../../src/api/gateway/whole-chunks.js";
 import { FakeHttpCall } from "./fake-http-call.js";

@@ -1,6 +1,7 @@
 import { silentLogger } from "@quorate/common";
 import { createMetrics } from "@quorate/telemetry";
-import type { HttpHandler, HttpInfo } from "@quorate/transport";
+import type { HttpHandler } from "@quorate/transport";
+import type { HttpInfo } from "@quorate/transport/internal";
 import type { HttpPorts } from "../../../src/api/http/http-handler.js";
 import type { MemberView } from "../../../src/api/http/member-view.js";
 

@@ -1,6 +1,6 @@
 import { createServer, Server } from "node:net";
 import { findFreePort } from "@quorate/tests-harness";
-import { listenOn } from "@quorate/transport";
+import { listenOn } from "@quorate/transport/internal";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { claimPort } from "../../../src/api/threads/shared-port.js";
 

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { answer, runScripts } from "@quorate/testkit";
+import { runScripts } from "@quorate/testkit";
+import { answer } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { thresholds } from "../../../src/core/contract/thresholds.js";
 import { MachineRunner } from "./support/script-runner.js";

@@ -1,7 +1,8 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type LogIndex, type MemberId, silentLogger, silentMeter, type SnapshotSink, type Term } from "@quorate/common";
+import { type LogIndex, type MemberId, silentLogger, silentMeter, type Term } from "@quorate/common";
+import type { SnapshotSink } from "@quorate/common/internal";
 import { type Mvcc, openMvcc } from "@quorate/mvcc";
 import { emptyConfState, type RaftInput } from "@quorate/raft";
 import { SimulatedClock } from "@quorate/testkit";

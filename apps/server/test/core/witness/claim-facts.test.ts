@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { encodeConfChange, entryKindOf } from "@quorate/raft";
+import { encodeConfChange, entryKindOf } from "@quorate/raft/internal";
 import { encodeMemberChange, type MemberChange } from "@quorate/state-machine";
 import { expect, it } from "vitest";
 import { claimFactsOf } from "../../../src/core/witness/claim-facts.js";

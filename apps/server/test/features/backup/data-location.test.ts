@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { filesBeside } from "@quorate/datadir";
+import { filesBeside } from "@quorate/datadir/internal";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { readDataLocation } from "../../../src/features/backup/data-location.js";
 

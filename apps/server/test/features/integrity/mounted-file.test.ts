@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import { filledClusters, m1, m2 } from "./support.js";
 
 // packages/mvcc/test/mount-point.test.ts has a real mount.
-vi.mock("@quorate/mvcc", async (original) => ({ ...(await original<object>()), isMountPoint: () => true }));
+vi.mock("@quorate/mvcc/internal", async (original) => ({ ...(await original<object>()), isMountPoint: () => true }));
 
 const startFilled = filledClusters();
 

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { writeOrigin } from "@quorate/datadir";
+import { writeOrigin } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
 import {
   conditionOf,

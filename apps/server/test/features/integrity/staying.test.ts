@@ -1,7 +1,8 @@
 // Corruption and bugs over which a member must not leave.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { MemberId } from "@quorate/common";
-import { changeBuckets, inspectDatabase } from "@quorate/mvcc";
+import { inspectDatabase } from "@quorate/mvcc";
+import { changeBuckets } from "@quorate/mvcc/internal";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { describe, expect, it, vi } from "vitest";

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { hashKvOf, openDatabaseFile, readMeta } from "@quorate/datadir";
+import { hashKvOf, openDatabaseFile } from "@quorate/datadir";
+import { readMeta } from "@quorate/datadir/internal";
 import { SnapshotResponse } from "@quorate/proto";
 import { Code, Metadata } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";

@@ -1,7 +1,8 @@
 // The identity of real members, by how their cluster came to be. Each member keeps the flags that it first had.
 import { join } from "node:path";
 import { until } from "@quorate/tests-harness";
-import { openWal, RealDisk, readMetadata } from "@quorate/wal";
+import { openWal } from "@quorate/wal";
+import { readMetadata, RealDisk } from "@quorate/wal/internal";
 import { describe, expect, it } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
 import { follow } from "./advice/follow.js";

@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { directoriesOf } from "@quorate/datadir";
+import { directoriesOf } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
 import { identifyDataDirectory, prepareDirectories } from "../../../src/lifecycle/start/data-directory.js";
 import { hasLog } from "../../../src/lifecycle/start/prepare-start.js";

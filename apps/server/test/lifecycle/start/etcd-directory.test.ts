@@ -1,15 +1,8 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
-import {
-  directoriesOf,
-  MemberFiles,
-  memberPaths,
-  readMigration,
-  writeEtcdFile,
-  writeEtcdLog,
-  writeMigration,
-} from "@quorate/datadir";
-import { RealDisk } from "@quorate/wal";
+import { MemberFiles, readMigration, writeEtcdFile, writeMigration } from "@quorate/datadir";
+import { directoriesOf, memberPaths, writeEtcdLog } from "@quorate/datadir/internal";
+import { RealDisk } from "@quorate/wal/internal";
 import { describe, expect, it } from "vitest";
 import { readConfig } from "../../../src/config/read-config.js";
 import type { StartContext } from "../../../src/lifecycle/process/daemon.js";

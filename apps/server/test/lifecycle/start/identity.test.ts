@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient, rpcs } from "@quorate/client";
-import { readMemberLog } from "@quorate/datadir";
+import { readMemberLog } from "@quorate/datadir/internal";
 import { until } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { expectHealthy, launchHosts, prepareHosts, restoreAll, startAll, stopAll } from "./site.js";

@@ -2,7 +2,7 @@
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@quorate/client";
-import { productVersion } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
 import { Cluster, findFreePort, MemberProcess, until } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";

@@ -1,5 +1,6 @@
 import { openSync, readSync } from "node:fs";
-import { type Clock, withCode } from "@quorate/common";
+import type { Clock } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { freeInSteps, reopenRemoved } from "./free-in-steps.js";
 import { backgroundCalls, type FileCalls } from "./file-calls.js";
 

@@ -2,8 +2,7 @@ import * as fs from "node:fs";
 import { open as openHandle, readdir, rename, rm, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
-import { freeBytesOf, withCode } from "@quorate/common";
-import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal";
+import { freeBytesOf, inheritOwner, inheritOwnerInBackground, withCode } from "@quorate/common/internal";
 
 /** The file operations of the thread that owns the store. */
 export type FileCalls = Readonly<{

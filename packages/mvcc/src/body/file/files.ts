@@ -1,5 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
-import { freeBytesOf, type Logger, withCode } from "@quorate/common";
+import type { Logger } from "@quorate/common";
+import { copyOwnerAndMode, freeBytesOf, inheritOwner, withCode } from "@quorate/common/internal";
 import {
   close,
   closeSync,
@@ -19,7 +20,6 @@ import {
 import { constants } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import process from "node:process";
-import { copyOwnerAndMode, inheritOwner } from "@quorate/common/internal";
 import { type FileCalls, openScratch, SharedFile, syncPath } from "./file-calls.js";
 import { exemptLogIndexFromCopyOnWrite } from "./log-index.js";
 

@@ -1,6 +1,5 @@
 import { closeSync, fdatasyncSync, openSync, readSync, writeFileSync, writeSync } from "node:fs";
-import { withCode } from "@quorate/common";
-import { ifAvailable, inheritOwner, loadSystemCalls, type SystemCall } from "@quorate/common/internal";
+import { ifAvailable, inheritOwner, loadSystemCalls, type SystemCall, withCode } from "@quorate/common/internal";
 
 /** SYNC_FILE_RANGE_WRITE, and that with SYNC_FILE_RANGE_WAIT_BEFORE and SYNC_FILE_RANGE_WAIT_AFTER. */
 const modes = { start: 2, complete: 7 } as const;

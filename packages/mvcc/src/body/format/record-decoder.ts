@@ -1,5 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
-import { type ByteSlab, varintLength, writeVarint } from "@quorate/common";
+import { type ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 import { Block } from "../../record/block.js";
 import { keyOf, parseRecord } from "../../record/record.js";
 import { corruption, undecodable } from "../verify/corruption.js";

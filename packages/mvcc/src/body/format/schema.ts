@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import Database from "better-sqlite3";
 import type { DataFormat } from "../../mvcc.js";
 import { type MvccFault, MvccError } from "../../mvcc-error.js";

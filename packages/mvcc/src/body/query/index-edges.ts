@@ -1,4 +1,5 @@
-import { equalBytes, type LeaseId } from "@quorate/common";
+import type { LeaseId } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import { keyOf } from "../../record/record.js";
 import { areBytes, stateNames } from "../format/body-state.js";
 import { type Query, queryOf } from "../format/query.js";

@@ -1,4 +1,4 @@
-import { parseJsonText, varintLength, writeVarint } from "@quorate/common";
+import { parseJsonText, varintLength, writeVarint } from "@quorate/common/internal";
 import { bytesFromLatin1 } from "../../record/key-range.js";
 import { corruption } from "../verify/corruption.js";
 import { isStandIn, join, joinedRecord } from "./large-records.js";

@@ -1,4 +1,5 @@
-import { compareBytes, equalBytes, type LeaseId, type Revision } from "@quorate/common";
+import { compareBytes, type LeaseId, type Revision } from "@quorate/common";
+import { equalBytes } from "@quorate/common/internal";
 import { bytesFromLatin1, latin1FromBytes, latin1FromSlice, spanHas, type TextSpan } from "../../record/key-range.js";
 import type { Attachment, KeyVolume } from "../../mvcc.js";
 import type { Block } from "../../record/block.js";

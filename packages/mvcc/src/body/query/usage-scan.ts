@@ -1,4 +1,4 @@
-import { varintLength } from "@quorate/common";
+import { varintLength } from "@quorate/common/internal";
 import type { Statement } from "better-sqlite3";
 import { parseRecord } from "../../record/record.js";
 import { type UsageQuery, type UsageReport, UsageTally } from "../../record/usage-tally.js";

@@ -1,4 +1,4 @@
-import { parseJsonText } from "@quorate/common";
+import { parseJsonText } from "@quorate/common/internal";
 import type { Statement } from "better-sqlite3";
 import { keyOf } from "../../record/record.js";
 import { advanceStamp, readMeta, readState, stateNames, writeMeta } from "../format/body-state.js";

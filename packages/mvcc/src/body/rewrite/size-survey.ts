@@ -1,4 +1,4 @@
-import { varintLength } from "@quorate/common";
+import { varintLength } from "@quorate/common/internal";
 import type { BodySize } from "../jobs.js";
 import { type Connection, formatOf, givenLimit } from "../format/schema.js";
 

@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import type { CopyProgram, CopyRequest, MvccPorts } from "../../mvcc.js";
 import { backgroundCalls, blockingCalls, type FileCalls } from "../file/file-calls.js";
 import type { WriterSettings } from "../format/schema.js";

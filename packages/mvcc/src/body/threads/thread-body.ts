@@ -1,5 +1,5 @@
 import { Worker } from "node:worker_threads";
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { MvccError, type MvccFault } from "../../mvcc-error.js";
 import type { FileIdentities } from "../file/file-identity.js";
 import type { Body, BodyJob, BodyOpened, BodyResult } from "../jobs.js";

@@ -1,4 +1,4 @@
-import { restAfter } from "@quorate/common";
+import { restAfter } from "@quorate/common/internal";
 
 /** Shorter pauses are accumulated, because timers have no finer resolution. */
 const restMsMin = 1;

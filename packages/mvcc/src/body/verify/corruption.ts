@@ -1,4 +1,4 @@
-import { quoteGoBytes } from "@quorate/common";
+import { quoteGoBytes } from "@quorate/common/internal";
 import { MvccError, type MvccFault } from "../../mvcc-error.js";
 import { latin1FromBytes } from "../../record/key-range.js";
 

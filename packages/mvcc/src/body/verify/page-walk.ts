@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common";
+import { withCode } from "@quorate/common/internal";
 import { readPiece } from "../file/database-file.js";
 import type { Connection } from "../format/schema.js";
 

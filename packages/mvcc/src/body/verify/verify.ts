@@ -1,5 +1,5 @@
 import type { Statement } from "better-sqlite3";
-import { ByteSlab, equalBytes } from "@quorate/common";
+import { ByteSlab, equalBytes } from "@quorate/common/internal";
 import type { ScrubResult } from "../../mvcc.js";
 import { keyOf } from "../../record/record.js";
 import { areBytes, isConverted, readFences, readState, walkBuckets } from "../format/body-state.js";

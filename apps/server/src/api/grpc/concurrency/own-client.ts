@@ -11,7 +11,8 @@ import {
   WatchRequest,
   WatchResponse,
 } from "@quorate/proto";
-import { type CallInfo, Code, type LocalCall, type LocalCaller, Metadata, type Status } from "@quorate/transport";
+import { Code, type LocalCall, type LocalCaller, Metadata, type Status } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import type { CallSteps, RequestMark } from "../call-steps.js";
 import { failoverHeader } from "../failover/retry-habit.js";
 

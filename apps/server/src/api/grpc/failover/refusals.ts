@@ -1,6 +1,7 @@
 import type { Clock } from "@quorate/common";
 import { type Fault, publicError } from "@quorate/state-machine";
-import type { CallInfo, PeerInfo, StreamCall } from "@quorate/transport";
+import type { PeerInfo, StreamCall } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import type { FrontState } from "../../../core/contract/core-link.js";
 import type { CoreObserver } from "../../../core/contract/core-options.js";
 import { type Service, type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";

@@ -1,4 +1,4 @@
-import type { CallInfo } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 
 export const failoverHeader = "quorate-failover";
 

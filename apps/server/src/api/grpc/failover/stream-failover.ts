@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "@quorate/common";
 import type { Fault } from "@quorate/state-machine";
-import type { CallInfo, PeerInfo } from "@quorate/transport";
+import type { PeerInfo } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
 import { type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
 import { thresholds } from "../../../core/contract/thresholds.js";
 import { type RefusableCall, type Refusals, tryAnother } from "./refusals.js";

@@ -1,4 +1,5 @@
-import { httpGet, type PeerTls, peerTarget } from "@quorate/transport";
+import type { PeerTls } from "@quorate/transport";
+import { httpGet, peerTarget } from "@quorate/transport/internal";
 
 /** What a peer's HTTP side has answered with status 200. */
 export type PeerAnswer = Readonly<{ body: string; header(name: string): string | undefined }>;

@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/common";
-import { directoriesOf, memberIdOf } from "@quorate/datadir";
+import { memberIdOf } from "@quorate/datadir";
+import { directoriesOf } from "@quorate/datadir/internal";
 import type { AppLogger } from "@quorate/telemetry";
 import type { Config, RegistrySettings } from "../../../config/config.js";
 import {

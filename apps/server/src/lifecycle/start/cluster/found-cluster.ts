@@ -1,19 +1,21 @@
 import type { MemberId } from "@quorate/common";
 import {
-  describeMismatch,
   type Identity,
   identityOf,
   type InitialCluster,
   memberIdOf,
   type MemberRecord,
-  type MemberUrl,
   type MigrationRecord,
+} from "@quorate/datadir";
+import {
+  describeMismatch,
+  type MemberUrl,
   missingLocal,
   parseInitialCluster,
-  sharedUrl,
   type Resolve,
+  sharedUrl,
   whyDifferent,
-} from "@quorate/datadir";
+} from "@quorate/datadir/internal";
 import type { Config } from "../../../config/config.js";
 import type { LogLine } from "../../../config/log-line.js";
 import { judgeCluster } from "./etcd-cluster.js";

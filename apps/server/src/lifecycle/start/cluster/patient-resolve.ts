@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "@quorate/common";
-import type { Resolve } from "@quorate/datadir";
+import type { Resolve } from "@quorate/datadir/internal";
 
 const retryMs = 1_000;
 /** For all names of one bootstrap together; etcd's limit. */

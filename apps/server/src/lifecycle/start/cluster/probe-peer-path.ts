@@ -1,12 +1,7 @@
-import { authorityOf, type Clock } from "@quorate/common";
-import {
-  createCallChannel,
-  GrpcServices,
-  httpGet,
-  type ListenerPorts,
-  openSocket,
-  peerTarget,
-} from "@quorate/transport";
+import type { Clock } from "@quorate/common";
+import { authorityOf } from "@quorate/common/internal";
+import { createCallChannel, GrpcServices, type ListenerPorts } from "@quorate/transport";
+import { httpGet, openSocket, peerTarget } from "@quorate/transport/internal";
 import type { Config } from "../../../config/config.js";
 import { listenerOptions, type OpenListener, openListeners } from "../../../api/listen/open-listeners.js";
 import { peerTlsOf } from "../../../api/listen/peer-tls.js";

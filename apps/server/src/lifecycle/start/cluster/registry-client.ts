@@ -1,4 +1,5 @@
-import { type Client, ClientError, createClient, prefix as below, StatusCode } from "@quorate/client";
+import { type Client, ClientError, createClient, prefix as below } from "@quorate/client";
+import { StatusCode } from "@quorate/client/internal";
 import type { RegistrySettings } from "../../../config/config.js";
 import { type Registry, RegistryRefusal } from "./registry-discovery.js";
 

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
-import { type Clock, formatGoDuration, type Logger, type MemberId } from "@quorate/common";
-import { clusterOfOne, type MemberUrl, parseInitialCluster } from "@quorate/datadir";
+import type { Clock, Logger, MemberId } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
+import { clusterOfOne, type MemberUrl, parseInitialCluster } from "@quorate/datadir/internal";
 
 /** One key of a registry. */
 export type RegistryEntry = Readonly<{ key: string; value: string; createRevision: bigint }>;

@@ -1,4 +1,4 @@
-import type { MemberUrl, Resolve } from "@quorate/datadir";
+import type { MemberUrl, Resolve } from "@quorate/datadir/internal";
 import type { LogLine } from "../../../config/log-line.js";
 import { reasonOf } from "../../../failure/system-error.js";
 

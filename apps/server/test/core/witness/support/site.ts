@@ -1,7 +1,8 @@
 // Two real claim keepers and a model store. The test plays Raft, the policy and the network.
 import { type MemberId, silentLogger } from "@quorate/common";
 import { MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto";
-import { SimulatedClock, SimulatedRandom, settled } from "@quorate/testkit";
+import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
+import { settled } from "@quorate/testkit/internal";
 import { encodeQuestion, PeerQuestion, PeerQuestions } from "../../../../src/core/peers/peer-questions.js";
 import { OtherMembers } from "../../../../src/core/peers/other-members.js";
 import { ClaimKeeper } from "../../../../src/core/witness/claim-keeper.js";

@@ -1,7 +1,7 @@
 // The model of the writes: a state is the list of the writes that have led to it.
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import type { OpenReplica } from "@quorate/backup";
+import type { OpenReplica } from "@quorate/backup/internal";
 import type { Entry } from "@quorate/raft";
 
 /** `hash` covers this write and all before it. */

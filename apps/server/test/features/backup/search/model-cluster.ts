@@ -1,10 +1,11 @@
 // Members that run the real continuous backup on a model of Raft and of the store.
-import { restoredFromKey, restoredRevisionKey } from "@quorate/backup";
+import { restoredFromKey, restoredRevisionKey } from "@quorate/backup/internal";
 import { type LogIndex, type MemberId, silentLogger, type Term } from "@quorate/common";
 import { PutRequest } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { EntryField, encodeEntry } from "@quorate/state-machine";
-import { SimulatedDisk, SimulatedLife, type SimulatedRandom, trueClock } from "@quorate/testkit";
+import { SimulatedDisk, type SimulatedRandom } from "@quorate/testkit";
+import { SimulatedLife, trueClock } from "@quorate/testkit/internal";
 import type { BackupOptions } from "../../../../src/features/backup/backup-context.js";
 import type { BackupSource } from "../../../../src/features/backup/backup-port.js";
 import { ContinuousBackup } from "../../../../src/features/backup/continuous-backup.js";

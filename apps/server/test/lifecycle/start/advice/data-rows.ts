@@ -1,7 +1,7 @@
 // Refusals of a member that has lost its data or its identity.
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { productVersion } from "@quorate/common";
+import { productVersion } from "@quorate/common/internal";
 import { until } from "@quorate/tests-harness";
 import { scratchDirectory } from "../../process/scratch.js";
 import { dropEntries } from "../short-log.js";

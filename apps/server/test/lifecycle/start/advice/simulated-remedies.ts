@@ -1,7 +1,7 @@
 // The remedies of `diagnose` for disks, networks, CPUs, backups and clients, in simulated time: most findings last a minute.
 import type { MemberId } from "@quorate/common";
 import { DiagnoseResponse } from "@quorate/proto";
-import { calmNetwork } from "@quorate/testkit";
+import { calmNetwork } from "@quorate/testkit/internal";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { isModelWrite } from "@quorate/tests-harness";
 import { expect, onTestFinished, vi } from "vitest";

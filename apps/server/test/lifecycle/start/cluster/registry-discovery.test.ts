@@ -1,6 +1,8 @@
 import { type Logger, silentLogger } from "@quorate/common";
-import { memberIdOf, parseUrls } from "@quorate/datadir";
-import { settled, SimulatedClock } from "@quorate/testkit";
+import { memberIdOf } from "@quorate/datadir";
+import { parseUrls } from "@quorate/datadir/internal";
+import { SimulatedClock } from "@quorate/testkit";
+import { settled } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import {
   joinByRegistry,

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
-import { filesBeside } from "@quorate/datadir";
+import { filesBeside } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
 import type { AskUrl } from "../../../../src/lifecycle/start/cluster/remote-cluster.js";
 import { guardRepeatedForce } from "../../../../src/lifecycle/start/cluster/repeated-force.js";

@@ -1,4 +1,4 @@
-import { parseInitialCluster, parseUrls } from "@quorate/datadir";
+import { parseInitialCluster, parseUrls } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
 import { discoverByService, type ServiceRecord } from "../../../../src/lifecycle/start/cluster/srv-discovery.js";
 

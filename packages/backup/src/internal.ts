@@ -1,0 +1,11 @@
+// Exports for the other packages of this repository. They can change in any release.
+export { allRanges } from "./archive/catalog.js";
+export { defaultTimeline, isCandidate } from "./archive/lineage.js";
+export { hasObject, probeWrite, readHead } from "./archive/objects.js";
+export { restoredFromKey, restoredRevisionKey } from "./archive/writer.js";
+export type { Departures } from "./format/content.js";
+export { selectTimelines } from "./restore/choose-point.js";
+export { describeMark } from "./restore/problem.js";
+export type { OpenReplica } from "./restore/replica.js";
+export { timelineNameOf } from "./restore/restore-point.js";
+export { parseS3Endpoint } from "./store/store-url.js";

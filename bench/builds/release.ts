@@ -14,12 +14,21 @@ import { quorateBinary, Server } from "../server.mjs";
 
 const many = { keys: smallKeys, inflight: 400, connections: 4 };
 const eight = { keys: smallKeys, inflight: 8, connections: 8 };
+/** Random keys from so many that nearly every one is new. */
+const fresh = { ...many, keys: 50_000_000 };
 const loads = [
   { id: "put-random", name: "put, 400 in flight", members: 1, load: { op: "put", n: 300_000, ...many } },
   { id: "put-8", name: "put, 8 clients", members: 1, load: { op: "put", n: 30_000, ...eight } },
   { id: "get-random", name: "get, 400 in flight", members: 1, load: { op: "get", n: 400_000, ...many } },
   { id: "txn-mixed", name: "mixed transactions", members: 1, load: { op: "txn", span: 1, n: 200_000, ...many } },
   { id: "range-100", name: "range of 100 keys", members: 1, load: { op: "range", span: 100, n: 30_000, ...eight } },
+  { id: "put-new", name: "put of a new key", members: 1, load: { op: "put", n: 150_000, ...fresh } },
+  {
+    id: "create",
+    name: "Kubernetes-style create, 2 kB",
+    members: 1,
+    load: { op: "create", n: 50_000, value: 2000, ...fresh },
+  },
   {
     id: "cluster-put",
     name: "three members: put at a follower",
@@ -73,14 +82,16 @@ async function measure(members: number, chosen: readonly Load[]): Promise<BuildC
   const binaries = Array.from({ length: copies }, () => [quorateBinary, peer]).flat();
   const servers = binaries.map((binary) => new Server(binary, binary, { members }));
   const results = [];
+  let seed = 1;
   try {
     for (const server of servers) await server.start();
     // Few in flight: twelve members that share two cores are so slow after their start that 400 requests can time out.
     await runOnAll(servers, { op: "put", n: smallKeys, keys: smallKeys, sequential: true, inflight: 100 });
     for (const { id, name, load } of chosen) {
-      await runOnAll(servers, load); // On saturated CPUs, V8 takes about this long to optimize the code.
+      // On saturated CPUs, V8 takes about this long to optimize the code.
+      await runOnAll(servers, { ...load, seed: seed++ });
       const before = servers.map(cpuTimeOf);
-      await runOnAll(servers, load);
+      await runOnAll(servers, { ...load, seed: seed++ });
       const costs = servers.map(cpuTimeOf).map(({ totalUs, mainUs }, i) => {
         const start = before[i] as CpuTime;
         return { totalUs: (totalUs - start.totalUs) / load.n, mainUs: (mainUs - start.mainUs) / load.n };

@@ -20,17 +20,17 @@ import type { WitnessStatus } from "./witness/status.js";
 
 /** What the rest of the daemon uses of the features. */
 export type FeatureAccess = Readonly<{
-  /** What this member tells a peer that doubts its own log. */
+  /** The description of this member's log history, for a peer that suspects that its own log is stale or foreign. */
   history(): PeerHistory;
-  /** Judges a call that the peer port has refused. */
+  /** Decides what to do when the peer port has rejected a call because the two members' data has different origins. */
   refusedCall: NonNullable<OriginJudge["mismatch"]>;
-  /** Whether this member is to exit, now that a peer says that it was removed. */
+  /** Whether this member should exit, now that the given peer reports that it was removed from the cluster. */
   believesRemoval(by: MemberId): boolean;
   /** Compares the data of this member with that of the others. */
   corruptionCheck: CorruptionCheck;
   /** Keeps the log safe for etcd members. */
   migration: Migration;
-  /** Remembers requests that are worth a look. */
+  /** Retains traces of slow and failed requests. */
   traces: RequestTraces;
   /** Undefined without `--backup-url`. */
   backup: MemberBackup | undefined;

@@ -4,10 +4,13 @@ export type Period = Readonly<{ startMs: number; endMs: number }>;
 
 export type Wait = Period & Stage;
 
-/** The time that a request has waited for one cause. */
+/** A length of time for which a request waited, with its cause. */
 export type Stretch = WaitCause & Readonly<{ ms: number }>;
 
-/** Cuts the waits of a request wherever its circumstances change, and finds the cause of each piece. */
+/**
+ * Splits the waits of a request wherever an interruption begins or ends or the leader changes, and finds the cause of
+ * each interval.
+ */
 export function attributeWaits(waits: readonly Wait[], given: Circumstances): Stretch[] {
   const periods = [...given.interruptions.values()].flat();
   const changes = [
@@ -24,7 +27,7 @@ export function attributeWaits(waits: readonly Wait[], given: Circumstances): St
   });
 }
 
-/** The cause with the most time in all. */
+/** The cause with the largest total wait. */
 export function longestCause(stretches: readonly Stretch[]): Stretch | undefined {
   const totals = [...Map.groupBy(stretches, ({ what }) => what).values()].map((group) => ({
     ...(group[0] as Stretch),

@@ -2,12 +2,12 @@ import type { ChangeNote, ChangesResponse } from "@quorate/proto";
 import { lagMaxMs } from "../../core/condition/change-witness.js";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 
-/** Members with correct clocks differ by their lag, and by the second that a run of changes lasts. */
+/** Members with correct clocks record times that differ by at most their apply lag plus the resolution of a second. */
 const spreadMaxUs = BigInt(lagMaxMs + 1_000) * 1000n;
 
 /**
- * One note for each revision, from the notes of several members. The time is the earliest one that
- * most of them agree with, so one wrong clock is outvoted. Without such a time there is no note.
+ * Merges the metadata that several members have recorded into one record for each revision. The time is the earliest
+ * that a majority of them agrees with, so one wrong clock is outvoted. Revisions without such a time are omitted.
  */
 export function agreedNotes(answers: readonly Pick<ChangesResponse, "changes">[]): Map<bigint, ChangeNote> {
   const byRevision = Map.groupBy(
@@ -18,7 +18,7 @@ export function agreedNotes(answers: readonly Pick<ChangesResponse, "changes">[]
   for (const [revision, notes] of byRevision) {
     const timeUs = agreedTime(notes.map((note) => note.timeUs));
     if (timeUs === undefined) continue;
-    // Only the member that the client asked knows the client.
+    // Only the member that received the request knows the client's address and program.
     const { address = "", program = "" } = notes.find((note) => note.address !== "" || note.program !== "") ?? {};
     const user = notes.find((note) => note.user !== "")?.user ?? "";
     agreed.set(revision, { revision, timeUs, user, address, program });

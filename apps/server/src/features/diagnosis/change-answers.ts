@@ -20,10 +20,10 @@ type ChangeAnswerParts = Readonly<{
   questions: PeerQuestions;
 }>;
 
-/** The answers of this member and of others, and which of the others gave one. */
+/** The responses of this member and its peers, and the peers that responded. */
 type Gathered = Readonly<{ answers: readonly ChangesResponse[]; heard: readonly MemberId[] }>;
 
-/** Tells when revisions were made, and by whom, from what all members have noted. */
+/** Serves `Changes`, which reports when revisions were created and by whom, from the metadata of all members. */
 export class ChangeAnswers {
   readonly #parts: ChangeAnswerParts;
   readonly #clock: Clock;
@@ -52,10 +52,11 @@ export class ChangeAnswers {
   }
 
   /**
-   * Each member names the last revision that it saw before the time, but it may have missed later
-   * ones. A revision was the newest only if the next one is known to be later, or does not exist.
-   * @param newest the newest revision of the cluster before the members were asked, if known.
-   * @returns 0n when that cannot be shown of any.
+   * Finds the revision that was current at `atUs`. Each member proposes the last revision that it recorded before that
+   * time, but it may have missed later ones. A candidate is accepted only if the next revision is known to be later
+   * than `atUs`, or does not exist.
+   * @param newest the cluster's newest revision before the members were queried, if known.
+   * @returns 0n if no candidate can be verified.
    */
   async #verifiedRevision(atUs: bigint, { answers, heard }: Gathered, newest: bigint | undefined): Promise<bigint> {
     const candidates = [...new Set(answers.map(({ revisionAt }) => revisionAt))].filter((revision) => revision > 0n);
@@ -63,7 +64,7 @@ export class ChangeAnswers {
     const revisions = candidates.flatMap((revision) => [revision, revision + 1n]);
     const notes = agreedNotes((await this.#gather(ChangesRequest.create({ revisions }), heard)).answers);
     const wasNewest = (revision: bigint): boolean => {
-      // The empty store has no note: it precedes every time.
+      // The revision of the empty store has no metadata, and precedes every time.
       const madeUs = revision === BigInt(emptyRevision) ? 0n : notes.get(revision)?.timeUs;
       if (madeUs === undefined || madeUs > atUs) return false;
       if (newest !== undefined && revision >= newest) return true;

@@ -2,7 +2,7 @@ import type { Revision } from "@quorate/common";
 import { clientText } from "../../core/contract/client-text.js";
 import { encodeBlock, type NoteBlock, type Run } from "./note-blocks.js";
 
-/** What a member has noted of the change that made a revision. Empty texts are not known. */
+/** When a revision was created, and by whom. An empty string means unknown. */
 export type ChangeNote = Readonly<{
   revision: Revision;
   /** Since the Unix epoch, to the second. */
@@ -12,12 +12,15 @@ export type ChangeNote = Readonly<{
   program: string;
 }>;
 
-/** What changes keys without a client: the leases that have ended. */
+/** The pseudo-client that is recorded as the author of deletions caused by the end of a lease. */
 export const endOfLease = clientText("", "end of a lease");
 
-/** Proposals on their way whose clients are remembered. Serials count reads as well, so it is more than there are writes at once. */
+/**
+ * The size of the ring that maps request serials to clients. Reads use up serials too, so it exceeds the number of
+ * concurrent writes.
+ */
 const proposalsMax = 16_384;
-/** Runs of changes by one author in one second. With more, the older half is forgotten. */
+/** The most runs in memory. Beyond this, the older half is dropped. */
 const runsMax = 131_072;
 const authorsMax = 4_096;
 const runMs = 1_000;
@@ -28,27 +31,31 @@ const nobody = 0;
 export const emptyRevision = 1;
 
 /**
- * Remembers when revisions were made, and by whom. It stands beside the state that all members share: what a member has not
- * seen it does not know, and no answer of etcd's API depends on it. It runs with every write, so changes of one author in one
- * second take the place of one.
+ * Records when each revision was created, and by whom. This is local to a member and not replicated state: it has gaps
+ * where the member did not apply changes as they happened, and no response of etcd's API depends on it.
+ *
+ * It is updated on every write, so it is run-length encoded. A run is a sequence of consecutive revisions that one
+ * author (a user and a client) created within one second.
  */
 export class ChangeNotes {
   readonly #serials = new Float64Array(proposalsMax);
   readonly #clients = new Array<string>(proposalsMax).fill("");
   /**
-   * Where each run begins, when, and whose it is. A time of 0 stands for revisions about which
-   * nothing is known, and a run without revisions for a jump of the clock.
+   * The first revision, time and author ID of each run, as parallel arrays. A time of 0 marks revisions without
+   * metadata, and a run without revisions marks a jump of the wall clock.
    */
   #revisions: number[] = [];
   #times: number[] = [];
   #authors: number[] = [];
-  /** The revision behind the last one that was noted. */
+  /** The revision after the last recorded one. */
   #next = 0;
-  /** The first run that is not in the file yet. Those before it are over: a file tells the end of a run by the next one. */
+  /** The first run that is not in the file yet. Earlier runs are closed, since the file cannot extend a run. */
   #unwritten = 0;
-  /** By their numbers. The first one stands for those who are not known. */
+  /** "user\naddress\nprogram" for each author ID. The first stands for an unknown author. */
   readonly #names: string[] = ["\n\n"];
-  /** Numbers of authors, by client and user. Putting both into one text would cost more than all the rest. */
+  /**
+   * Author IDs by client and user. The maps are nested, since concatenating a key would be the main cost of a write.
+   */
   readonly #numbers = new Map<string, Map<string, number>>();
   /** The wall clock minus the monotonic one, when they were last read. */
   #offsetMs = Number.NaN;
@@ -56,39 +63,39 @@ export class ChangeNotes {
   #lastClient = "";
   #lastNumber = nobody;
 
-  /** A client's request goes to the log. */
+  /** Remembers the client of a proposal until its entry is applied. */
   proposed(serial: number, client: string): void {
     const at = serial % proposalsMax;
     this.#serials[at] = serial;
     this.#clients[at] = client;
   }
 
-  /** The client that has made a proposal; an empty text when that is forgotten. */
+  /** The client that made a proposal, or an empty string if its slot has been reused. */
   clientOf(serial: number): string {
     const at = serial % proposalsMax;
     return this.#serials[at] === serial ? (this.#clients[at] as string) : "";
   }
 
-  /** The first revision that these notes cover; Infinity while there is none. */
+  /** The first revision that this table covers, or Infinity while it is empty. */
   get first(): number {
     return this.#revisions[0] ?? Number.POSITIVE_INFINITY;
   }
 
-  /** A revision was made, now. Revisions that are left out stay unknown. */
+  /** Records a revision that has just been created. Revisions that were skipped are marked as unknown. */
   changed(revision: number, nowMs: number, by: { readonly user: string; readonly client: string }): void {
     if (this.#next !== 0 && revision !== this.#next) this.#begin(this.#next, 0, nobody);
-    const timeMs = Math.floor(nowMs); // clocks tell parts of a millisecond
+    const timeMs = Math.floor(nowMs); // The clock has sub-millisecond precision.
     const author = this.#numberOf(by.user, by.client);
     const last = this.#times.length - 1;
     const startMs = this.#times[last] ?? 0;
-    // A run ends with its second on the clock: that second is shown for all of its changes.
+    // A run ends at a full second of the wall clock, since that second is reported for all of its revisions.
     const isSameTime = timeMs >= startMs && Math.floor(timeMs / runMs) === Math.floor(startMs / runMs);
     const goesOn = isSameTime && last >= this.#unwritten && revision === this.#next && this.#authors[last] === author;
     if (!goesOn) this.#begin(revision, timeMs, author);
     this.#next = revision + 1;
   }
 
-  /** Takes both clocks at one moment, and marks the place when the wall clock has jumped. */
+  /** Takes simultaneous readings of both clocks, and inserts a marker run if the wall clock has jumped. */
   clockRead(monotonicMs: number, wallMs: number): void {
     const offsetMs = wallMs - monotonicMs;
     if (this.#next !== 0 && Math.abs(offsetMs - this.#offsetMs) > jumpMinMs) this.#begin(this.#next, 0, nobody);
@@ -111,11 +118,11 @@ export class ChangeNotes {
   }
 
   /**
-   * The last revision that is known to have been made by a moment, to the second. Later ones that
-   * this member has missed may have been made by then, too.
-   * @param older the notes from before these.
-   * @returns `emptyRevision` for a moment before the store's first change. Undefined when the moment
-   *   is otherwise older than what is known, or when a jump of the clock has skipped or repeated it.
+   * The last revision known to have been created by `timeMs`, to the second. Later revisions that this member missed
+   * may also have been created by then.
+   * @param older the metadata that precedes this table.
+   * @returns `emptyRevision` for a time before the store's first change. Undefined if the time otherwise precedes all
+   * metadata, or if a jump of the clock skipped or repeated it.
    */
   revisionAt(timeMs: number, older?: ChangeNotes): number | undefined {
     const runs = [...(older === undefined ? [] : older.#runsBefore(this.first)), ...this.#runsBefore(Infinity)];
@@ -144,7 +151,7 @@ export class ChangeNotes {
     }
   }
 
-  /** What was noted since the last call, for a file; undefined when that is nothing. */
+  /** Encodes the runs added since the last call as a block for the file. Undefined if there are none. */
   takeUnwritten(): Uint8Array | undefined {
     if (this.#unwritten === this.#revisions.length) return undefined;
     const runs: Run[] = [];
@@ -158,12 +165,12 @@ export class ChangeNotes {
     return encodeBlock({ next: this.#next, runs, names });
   }
 
-  /** Adds what a file has, block by block, the oldest first. */
+  /** Adds a block from the file. Blocks must be restored oldest first. */
   restore({ next, runs, names }: NoteBlock): void {
     const [first] = runs;
-    // Between two lives of a member there may be changes that it has not seen happen.
+    // Revisions that were created while the member was down have no metadata.
     if (first !== undefined && this.#next !== 0 && first[0] > this.#next) this.#begin(this.#next, 0, nobody);
-    // Revisions that are made a second time belong to other data, put in the place of the former.
+    // Revisions that repeat mean that the member's data was replaced, so their earlier metadata is obsolete.
     if (first !== undefined && first[0] < this.#next) this.#forgetFrom(first[0]);
     for (const [revision, timeMs, author] of runs) {
       const [user = "", ...client] = (names[author] ?? "").split("\n");

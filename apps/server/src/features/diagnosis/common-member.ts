@@ -27,7 +27,10 @@ const shortageWords: readonly (readonly [kind: FindingKind, sentence: string, ad
   ],
 ];
 
-/** Findings about pairs of members. If all pairs of one member have the same fault, that member is their cause. */
+/**
+ * Groups findings about links and clock differences, which concern pairs of members. If all pairs that include one
+ * member have the same fault, that member is reported as their cause.
+ */
 export function findCommonMembers(findings: readonly Finding[], members: Members): Cause[] {
   const running = members.filter((member) => !isAway(member, members));
   let links = findings.filter(({ kind }) => kind === "cut-link" || kind === "slow-link");

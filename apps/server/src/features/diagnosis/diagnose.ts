@@ -1,3 +1,6 @@
+// Serves `Diagnose`. Every member reports its condition, a snapshot of its health figures. The conditions are turned
+// into findings, each one problem with a severity and advice. Findings are then grouped into causes and their symptoms,
+// and the cluster's reactions, such as a leader change, are attached to the causes.
 import {
   AlarmType,
   type DiagnoseRequest,
@@ -14,14 +17,14 @@ import { type Evidence, findTroubles } from "./find-troubles.js";
 import { mergeConditions, mergeLeaderChanges, mergeLinks } from "./merge-views.js";
 import type { TraceAnswers } from "./trace-answers.js";
 
-/** Requests that took this long are mentioned in a diagnosis, for so many minutes. */
+/** A diagnosis reports requests that took at least this long and began within `mentionedMs`. */
 const slowRequestUs = 300_000n;
 const mentionedMs = 600_000;
 
 /** The findings of other features. It must not reject. */
 export type MoreFindings = (members: readonly MemberCondition[]) => Promise<Finding[]>;
 
-/** Asks all members for their condition and their slow requests, and says what is wrong. */
+/** Collects the conditions and slow requests of all members, and analyzes them. */
 export async function diagnose(
   { state, leadership, conditions, options, ports }: KernelView<"state" | "leadership" | "conditions">,
   { relayed }: DiagnoseRequest,

@@ -3,29 +3,29 @@ import { EntryPart, type Fact, TraceSpan } from "@quorate/proto";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import type { EntryStages } from "../../core/tracing/stages.js";
 
-/** A span before it has a place in a tree. Times are monotonic milliseconds of the member that shows it. */
+/** A span that has no ID or parent yet. Times are in milliseconds on this member's monotonic clock. */
 export type Piece = Readonly<{
   name: string;
   startMs: number;
-  /** Undefined while it goes on. */
+  /** Undefined while the span is open. */
   endMs: number | undefined;
   facts?: readonly Fact[];
 }>;
 
-/** What one member did for an entry. Each piece has another name. */
+/** The spans of one member's work on a log entry. Their names are unique. */
 export type MemberPart = Readonly<{
   member: MemberId;
   isLeader: boolean;
   pieces: readonly Piece[];
-  /** When the member learned that the entry was committed. Known of this member only. */
+  /** When the member learned that the entry was committed. Known only for the local member. */
   committedMs?: number | undefined;
 }>;
 
 /**
- * What this member did for an entry, in the pieces that `ProposalSpans` and `FollowerSpans` make for
- * requests that are sampled. `test/cluster/insight.test.ts` holds the two against each other.
- * @param isAlone there is nobody to replicate to.
- * @returns undefined when nothing is known of it any more.
+ * Builds this member's spans for an entry from its recorded stage timestamps. They match the spans that `ProposalSpans`
+ * and `FollowerSpans` create for sampled requests, which `test/cluster/insight.test.ts` checks.
+ * @param isAlone the cluster has no other member to replicate to.
+ * @returns undefined if the entry's timestamps have been overwritten.
  */
 export function partOf(
   stages: EntryStages,
@@ -58,7 +58,7 @@ export function partOf(
   return { member, isLeader, pieces, committedMs: committed?.atMs };
 }
 
-/** A part as it travels to the member that asked for it: its times count from now. */
+/** Converts spans for a peer. Times become offsets from `nowMs`, since monotonic clocks differ between members. */
 export function encodablePart({ isLeader, pieces }: MemberPart, index: LogIndex, nowMs: number): EntryPart {
   const spans = pieces.map((piece) => encodablePiece(piece, nowMs));
   return EntryPart.create({ index: BigInt(index), led: isLeader, spans });
@@ -74,7 +74,7 @@ export function encodablePiece({ name, startMs, endMs, facts = [] }: Piece, nowM
   });
 }
 
-/** @param nowMs the moment of this member's clock at which the other one has answered. */
+/** @param nowMs the time on this member's clock at which the peer responded. */
 export function receivedPart({ led, spans }: EntryPart, member: MemberId, nowMs: number): MemberPart {
   return { member, isLeader: led, pieces: spans.map((span) => receivedPiece(span, nowMs)) };
 }

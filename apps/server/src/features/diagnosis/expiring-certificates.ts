@@ -2,9 +2,11 @@ import { ExpiringCertificate, type Finding, type MemberCondition, Finding_Severi
 import { type CertificateExpiry, clientSource, warningTimeMs } from "../../certificates/expiry.js";
 import { finding } from "../../core/condition/finding.js";
 
-/** Of its files and of its clients, a member reports this many certificates each. The metrics have all. */
+/** A member reports at most this many of its own certificates, and as many of its clients'. The metrics have all. */
 const reportedMax = 16;
-/** A loaded certificate is critical in this last part of the time after its warning, as in the shipped alerts. */
+/**
+ * A loaded certificate is critical in this final share of the time from warning to expiry, as in the shipped alerts.
+ */
 const criticalShare = 1 / 5;
 
 /** The certificates that are overdue for renewal, for a member's condition. */
@@ -22,7 +24,7 @@ export function selectExpiring(certificates: readonly CertificateExpiry[], nowMs
 
 type Use = Readonly<{ member: MemberCondition; certificate: ExpiringCertificate }>;
 
-/** One finding for each certificate, however many members and flags have it. */
+/** One finding for each certificate, however many members and flags refer to it. */
 export function findExpiringCertificates(members: readonly MemberCondition[], nowMs: number): Finding[] {
   const uses = members.flatMap((member) => member.expiringCertificates.map((certificate) => ({ member, certificate })));
   const groups = Map.groupBy(uses, ({ certificate: { source, subject, serial, expiryTimeUs } }) =>

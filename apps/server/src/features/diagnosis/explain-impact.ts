@@ -11,9 +11,12 @@ import { leaderChangeReasons } from "./leader-change-reasons.js";
 
 type CauseAnalysis = { causes: Cause[]; risk: string };
 type Members = readonly MemberCondition[];
-/** Why the cluster has acted, and the kinds of findings that can be behind that. */
+/** The reason for a reaction, as a clause, and the kinds of findings that can cause it. */
 type Trigger = readonly [words: string, kinds: readonly FindingKind[]];
-/** `mayBeVictim`: the member may react to the absence of others. `timeMs` is absent while the reaction goes on. */
+/**
+ * An automatic action of the cluster: a leader change, or a member sending its clients elsewhere. `mayBeVictim` is set
+ * if its cause may be the absence of other members. `timeMs` is absent while the reaction continues.
+ */
 type Reaction = Readonly<{
   sentence: string;
   member: bigint;
@@ -22,14 +25,17 @@ type Reaction = Readonly<{
   timeMs?: number;
 }>;
 
-/** An older leader change is no longer news. */
+/** Only a leader change within this time is reported as a reaction. */
 const reactionMs = 600_000;
 
 const absence: FindingKind[] = ["member-away", "cut-link", "slow-link"];
 const cpu: FindingKind[] = ["cpu-throttled", "cpu-saturated"];
 const disk: FindingKind[] = ["disk-stalled", "disk-full", "slow-disk"];
 const delays = [...absence, ...cpu, ...disk];
-/** Heartbeats do not wait for the log, but the main thread waits for reads from a stalled disk. */
+/**
+ * The faults that can delay heartbeats. These do not wait for the WAL, but a stalled disk blocks the main thread's
+ * reads.
+ */
 const silences: FindingKind[] = [...absence, ...cpu, "disk-stalled"];
 
 const refusalTriggers = new Map<string, Trigger>([
@@ -54,7 +60,7 @@ const changeTriggers = new Map<string, readonly FindingKind[]>([
   ["stopped", ["member-away"]],
 ]);
 
-/** Adds to each cause what the cluster has done about it, and says what one more failure would cost. */
+/** Attaches the cluster's reactions to their causes, and describes the effect of one more failure. */
 export function explainImpact(
   causes: readonly Cause[],
   { links, leaderChanges }: ClusterNetwork,
@@ -80,7 +86,10 @@ export function explainImpact(
   };
 }
 
-/** Readers of the plain list find the impact in the advice of the last finding about a member or link that has failed. */
+/**
+ * For clients that show only the flat list of findings: appends the reactions and the risk to the advice of the last
+ * finding about a failed member or link.
+ */
 export function withImpactInAdvice(findings: readonly Finding[], { causes, risk }: CauseAnalysis): Finding[] {
   const last = findings.findLast(isAbsence);
   const impact = [...causes.flatMap(({ reactions }) => reactions), risk];

@@ -5,15 +5,15 @@ import type { KeptRequest } from "./kept-request.js";
 import type { NameOf } from "./span-tree.js";
 import { diskOf, type Stage, type Viewpoint } from "./wait-cause.js";
 
-/** A stretch is named when it is at least this part of the whole. */
+/** A wait is mentioned only if it took at least this share of the request's time. */
 const shareMin = 0.3;
 
-/** `sentence` is empty when nothing stands out. `wait` is the one that it names. */
+/** `sentence` is empty if no wait stands out. `wait` is the wait that the sentence mentions. */
 export type Explanation = Readonly<{ sentence: string; wait?: Stretch }>;
 
 /**
- * Says in a sentence where most of the time of a request went: "Put took 812 ms: 790 ms waiting for
- * fdatasync on member two". What went on at the same time and held nobody up is left out.
+ * Says in a sentence where most of the time of a request went: "Put took 812 ms: 790 ms waiting for fdatasync on member
+ * two". Concurrent work that was not on the request's critical path is ignored.
  */
 export function explainRequest(request: KeptRequest, view: Viewpoint): Explanation {
   const { tookMs, refusal, hasFailed } = request;
@@ -37,13 +37,16 @@ function stretchesOf(request: KeptRequest, view: Viewpoint): Stretch[] {
   }
   if (work.kind === "none") return [];
   const waits = work.kind === "read" ? readWaits(request, self, nameOf) : writeWaits(request, view);
-  // An entry's stages go on after a timeout, and those of other members are placed only approximately.
+  // Clamp to the request: an entry's stages continue after a timeout, and other members' times are approximate.
   const clamp = (ms: number): number => Math.min(Math.max(ms, startMs), endMs);
   const during = waits.map((wait) => ({ ...wait, startMs: clamp(wait.startMs), endMs: clamp(wait.endMs) }));
   return attributeWaits(withQueueTime(during, request, view), { ...view, interruptions, leaders, startMs, endMs });
 }
 
-/** Takes a request's time in the queue out of the stage in which it first waited, and the rest out of its last stage. */
+/**
+ * Adds the request's time in the scheduler's queue as a wait of its own. The first wait in the queue is subtracted from
+ * the stage in which it occurred, and any later ones from the last stage.
+ */
 function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, { self, nameOf }: Viewpoint): readonly Wait[] {
   if (queued === undefined) return waits;
   const firstMs = queued.endMs - queued.startMs;
@@ -83,7 +86,7 @@ function writeWaits(request: KeptRequest, { self, voters, nameOf }: Viewpoint): 
   const leader = parts.find(({ isLeader }) => isLeader);
   const propose = pieceNamed(leader, "core.propose");
   if (leader === undefined || propose === undefined) {
-    // The stages of an entry are forgotten within seconds, so this request went on long after its apply.
+    // Stage timestamps are overwritten within seconds, so this request must have continued long after it was applied.
     if (!request.hasFailed && own === undefined) return compacting ? [{ startMs, endMs, ...compacting }] : [];
     return [{ startMs, endMs, ...leaderWait("waiting for a leader to accept the proposal", self), disks: [self] }];
   }
@@ -110,7 +113,7 @@ function writeWaits(request: KeptRequest, { self, voters, nameOf }: Viewpoint): 
   ];
 }
 
-/** Until a majority had the entry: only the member that completed it counts. */
+/** The waits until a quorum had the entry. Only the member that completed the quorum is on the critical path. */
 function majorityWaits(
   parts: readonly MemberPart[],
   leader: MemberPart,
@@ -151,17 +154,20 @@ function mainThreadOf(member: MemberId, nameOf: NameOf): Stage {
   return { kind: "queue", what: `waiting for the main thread of member ${nameOf(member)}`, culprits: members, members };
 }
 
-/** Such work is itself what keeps the main thread busy, so a stall does not explain it. */
+/**
+ * A stage of the request's own work. It lists no `members`, since it causes a busy main thread and is not delayed by
+ * it.
+ */
 function workOn(doing: string, member: MemberId, nameOf: NameOf): Stage {
   return { kind: "work", what: `${doing} on member ${nameOf(member)}`, culprits: [member], members: [] };
 }
 
-/** A piece that has not ended has no length. */
+/** An open span gets a length of zero. */
 function periodOf({ startMs, endMs = startMs }: Piece): Period {
   return { startMs, endMs };
 }
 
-/** Three digits are enough for people: "812 ms", "1.24 s", "0.35 ms". */
+/** Formats a duration with at most three significant digits: "812 ms", "1.24 s", "0.35 ms". */
 export function duration(ms: number): string {
   if (ms >= 1000) return `${Number((ms / 1000).toPrecision(3))} s`;
   return `${ms >= 100 ? Math.round(ms) : Number(ms.toPrecision(2))} ms`;

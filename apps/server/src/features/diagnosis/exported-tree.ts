@@ -47,7 +47,7 @@ function addFollower(tree: SpanTree, parent: string, follower: MemberPart, leade
   let place = parent;
   if (leader !== undefined && commit !== undefined) {
     const peer = follower.member.toString(16);
-    // The leader records only the acknowledgement that completes the quorum. The others count when they are sent.
+    // The leader records only the acknowledgement that completes the quorum. For the others, use the time of sending.
     const hasCompleted = commit.facts?.some(({ value }) => value === peer) === true;
     const endMs = hasCompleted ? commit.endMs : pieceNamed(follower, "core.acknowledge")?.endMs;
     const facts = [{ name: "raft.peer", value: peer }];
@@ -57,7 +57,7 @@ function addFollower(tree: SpanTree, parent: string, follower: MemberPart, leade
   return place;
 }
 
-/** A request has not waited for work that took longer than itself. That is shown as it stood at the response. */
+/** The request cannot have waited for a span longer than itself, so such a span is cut off at the response. */
 function limited(span: TraceSpan, requestUs: bigint): TraceSpan {
   if (span.durationUs <= requestUs) return span;
   const offsetUs = span.offsetUs > 0n ? span.offsetUs : 0n;

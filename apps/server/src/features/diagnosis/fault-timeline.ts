@@ -1,4 +1,5 @@
-// A cause precedes its effects. All times in this file are milliseconds on the clock of the member that was asked.
+// Estimates when faults began and symptoms occurred, so that a fault is never blamed for an earlier symptom. All times
+// in this file are milliseconds on the wall clock of the member that serves the diagnosis.
 import type { Finding, LeaderChange, MemberCondition } from "@quorate/proto";
 import { type FindingKind, factOf } from "../../core/condition/finding.js";
 import type { OnsetKind } from "../../core/tracing/fault-onsets.js";
@@ -7,11 +8,11 @@ import type { Evidence } from "./find-troubles.js";
 type Known = Pick<Evidence, "members" | "nowMs">;
 type Members = Known["members"];
 
-/** Faults are noticed by ticks, and the differences between clocks are estimates. */
+/** Allows for faults being detected only at ticks, and for errors in the estimated clock differences. */
 const toleranceMs = 1000;
 /** Findings cover the last minute, so a fault whose onset is unknown explains nothing before that. */
 const coveredMs = 60_000;
-/** Pauses count as a shortage of CPU time only after they have gone on for up to this long. */
+/** A shortage of CPU time is detected only after the pauses that it causes have recurred for up to this long. */
 const cpuNoticedMs = 10_000;
 
 /** Whether the fault behind a finding had begun by that time. */
@@ -48,7 +49,7 @@ function onsetOf(fault: Finding, { members, nowMs }: Known): number | undefined 
     earliest(
       reported(kind, (by, peer) => (fault.memberIds.length > 1 ? [by, peer].every(isAbout) : [by, peer].some(isAbout))),
     );
-  // A member has been absent since the last of its peers lost it. An earlier loss was that of one link.
+  // A member has been absent since the last of its peers lost contact. An earlier loss concerned only one link.
   const seenByAll = (kind: OnsetKind): number | undefined => latest(reported(kind, (_, peer) => isAbout(peer)));
   switch (fault.kind as FindingKind) {
     case "slow-disk":

@@ -1,5 +1,6 @@
-// Silence does not show whether a member is lost, paused or cut off. No advice in this file may
-// therefore remove a member or discard data: only the operator can know that this is needed.
+// Findings about members that do not respond (`silent` ones) and about a missing leader. Silence does not show whether
+// a member is lost, paused or partitioned. No advice in this file may therefore remove a member or discard data: only
+// the operator can know that this is needed.
 import {
   type Finding,
   Finding_Severity as Severity,
@@ -11,10 +12,10 @@ import { finding } from "../../core/condition/finding.js";
 import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
 import { reportedWitness } from "../../core/contract/reported-witness.js";
 
-/** All members, the one that was asked first. */
+/** All members, beginning with the one that serves the diagnosis. */
 type Members = readonly MemberCondition[];
 
-/** A member that is short of CPU time can be silent for this long before it counts as away. */
+/** A member that is short of CPU time can be silent for this long before it counts as down. */
 const starvedSilenceUs = 10_000_000;
 
 /** Reports a missing leader or a lost quorum. A member believes in its leader for a while after the quorum is gone. */
@@ -36,7 +37,7 @@ export function findLeaderless(members: Members, hasLeader: boolean): Finding[] 
   return [finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about: [] })];
 }
 
-/** The members that do not respond could have a quorum among themselves. */
+/** True if the members that do not respond could form a quorum among themselves, behind a partition. */
 function mayBeCutOff(members: Members): boolean {
   const unheard = members.filter((member) => isAway(member, members) && !isRefusing(member, members));
   return isQuorum(reportedVoters(members), idsOf(unheard));
@@ -61,7 +62,7 @@ function recoveryAdvice(members: Members): string {
   return `${start} A firewall that rejects connections looks the same, so repeat this with the endpoints of all members. If too many are permanently lost to form that majority, follow docs/recovery.md.`;
 }
 
-/** Reports members that do not respond. A member that only the asked one cannot reach has a cut link instead. */
+/** Reports members that do not respond. If only this member cannot reach one, a cut link is reported instead. */
 export function findSilent(members: Members): Finding[] {
   if (mayBeCutOff(members)) return [];
   return members
@@ -88,30 +89,30 @@ export function findSilent(members: Members): Finding[] {
     });
 }
 
-/** It has not responded, and a cut link between it and the asked member does not explain that. */
+/** True if the member has not responded, and neither a faulty link nor a shortage of CPU time explains that. */
 export function isAway(member: MemberCondition, members: Members): boolean {
   if (!member.silent || starvationOfSilent(member, members) !== undefined) return false;
   const states = members.map((other) => viewOf(other, member)?.link?.state);
   if (states.some((state) => state === "slow" || state === "lossy" || state === "drops-large-packets")) return false;
   if (states[0] === "cut" && states.includes("good")) return false;
-  // The connections to a frozen member time out one after another.
+  // The connections to a suspended member time out one after another, so some peers may still seem connected.
   const isReached = members.some((other, at) => isConnected(other, member) && states[at] !== "cut");
   return isConnected(members[0], member) || !isReached;
 }
 
-/** What a member has last told a peer about a shortage of CPU time. */
+/** The latest shortage of CPU time that the member has reported to any peer. */
 function reportedStarvation(member: MemberCondition, members: Members): ReportedShortage | undefined {
   const reports = members.flatMap((other) => viewOf(other, member)?.link?.starved ?? []);
   return reports.sort((a, b) => Number(a.ageUs - b.ageUs))[0];
 }
 
-/** The report of a member that has not responded, if it is recent enough to explain that. */
+/** The shortage of CPU time that a silent member last reported, if it is recent enough to explain the silence. */
 export function starvationOfSilent(member: MemberCondition, members: Members): ReportedShortage | undefined {
   const report = member.silent ? reportedStarvation(member, members) : undefined;
   return report !== undefined && report.ageUs < starvedSilenceUs ? report : undefined;
 }
 
-/** Its process has probably ended. */
+/** True if connections to the member are refused, so that its process has probably ended. */
 function isRefusing(member: MemberCondition, members: Members): boolean {
   return members.some((other) => viewOf(other, member)?.link?.refusing === true);
 }

@@ -2,7 +2,7 @@ import { type Finding, Finding_Severity as Severity, type MemberCondition } from
 import { duration } from "./explain-request.js";
 import { type FindingKind, finding } from "../../core/condition/finding.js";
 
-/** A backup that is this far behind, beyond what is allowed, is critical. */
+/** A backup that exceeds its allowed lag by this much is critical. */
 const criticalLagUs = 300_000_000n;
 const sameSettings = "Start all members with the same --backup-url and --backup-key-file.";
 
@@ -42,7 +42,7 @@ function judge({ backup, memberId, memberName: member, leader, learner }: Member
     const cause = backup.basePending ? ", and a base snapshot is pending" : "";
     return found(severity, "backup-lag", `The backup at member ${member} ${behind}${cause}.`, advice);
   }
-  // Without a timeline, a new leader is still looking for its position.
+  // An empty timeline means that a new leader is still looking for its position in the archive.
   if (backup.timeline !== "" && backup.baseRevision === 0n) {
     const sentence = `The backup at member ${member} has no base snapshot yet, so its timeline cannot be restored.`;
     return found(Severity.WARNING, "backup-lag", sentence, `Wait for its upload. ${advice}`);

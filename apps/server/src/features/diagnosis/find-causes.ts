@@ -14,8 +14,8 @@ const lag: FindingKind[] = ["member-behind", "slow-request", "no-leader", "witne
 const ofCpu: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watcher", ...lag];
 
 /**
- * What each kind of finding can cause at the same member. Earlier rows claim a symptom first, and
- * come first among causes of the same severity.
+ * The symptoms that each kind of finding can cause at the same member. A symptom goes to the earliest row that explains
+ * it, and earlier rows come first among causes of the same severity.
  */
 const effects = new Map<string, readonly FindingKind[]>([
   ["witness-waiting", ["no-leader"]],
@@ -52,7 +52,7 @@ const waits = new Map<string, readonly string[]>([
   ["slow-disk", diskWaits],
 ] satisfies [FindingKind, WaitKind[]][]);
 
-/** All members store the same data. */
+/** Findings that apply to the whole cluster whichever member they name, since all members store the same data. */
 const sharedKinds: readonly string[] = ["quota-reached", "near-quota", "measuring-prefixes"] satisfies FindingKind[];
 
 /** Groups findings into causes, the worst first. Each finding appears once, as a cause or as a symptom. */
@@ -90,7 +90,7 @@ function explains(cause: Finding, symptom: Finding, known: Known): boolean {
   switch (symptom.kind) {
     case "no-leader":
       if (cause.kind === "witness-waiting") return true;
-      // Without a quorum, its advice on recovery comes before everything else.
+      // A lost quorum stays a cause of its own, so that its advice on recovery is shown.
       if (isQuorumLost(members)) return false;
       if (symptom.memberIds.length > 0) return shares(symptom.memberIds);
       return members.some(({ memberId, learner }) => !learner && shares([memberId]));
@@ -101,7 +101,7 @@ function explains(cause: Finding, symptom: Finding, known: Known): boolean {
       return wait !== undefined && shares(wait.memberIds) && waits.get(cause.kind)?.includes(wait.kind) !== false;
     }
     case "cut-link":
-      // A member that has told its condition is not too starved to use its links.
+      // A member that has responded with its condition is not too starved to use its links.
       if (cause.kind.startsWith("cpu-") && members.some((one) => !one.silent && shares([one.memberId]))) return false;
       return shares(symptom.memberIds);
     case "slow-link": {
@@ -128,7 +128,9 @@ function hasLeftForDisk({ memberIds }: Finding, members: Known["members"]): bool
   );
 }
 
-/** Open connections outlive a certificate, so it is to blame only once a member has none. */
+/**
+ * Open connections outlive a certificate, so its expiry causes faults only once a member has no peer connection left.
+ */
 function hasDisconnected(expired: Finding, members: Known["members"]): boolean {
   if (!/\bpeer-(client-)?cert-file/.test(factOf(expired, "source") ?? "")) return false;
   return members.some(
@@ -143,7 +145,7 @@ function summarize({ finding, symptoms }: Cause): Cause {
   return { finding: { ...finding, severity, advice }, symptoms: sorted, reactions: [] };
 }
 
-/** The advice of the symptoms is not shown, so this must be enough by itself. */
+/** Chooses the advice for a cause. It must be sufficient, since the advice of the symptoms is not shown. */
 function chooseAction({ kind, advice }: Finding, symptoms: readonly Finding[]): string {
   if (kind === "prefix-fills-quota" && symptoms.some((one) => one.kind === "quota-reached"))
     return `${advice} Then run: alarm disarm.`;

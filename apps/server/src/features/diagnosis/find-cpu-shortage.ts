@@ -21,7 +21,7 @@ export function isRoundTripCpuBound(roundTripUs: bigint, one: MemberCondition, o
   return factor * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
 }
 
-/** Whether the members' own work can account for it. That is no fault of theirs or of the link. */
+/** Whether the members' own work can account for the round-trip time, so that neither they nor the link are faulty. */
 export function mayBeDueToLoad(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
   // The longest delay of a member that is short of CPU time is a pause, and not an iteration of its event loop.
   if (isShortOfCpu(one) || isShortOfCpu(other)) return false;

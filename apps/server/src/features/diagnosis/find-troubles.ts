@@ -25,9 +25,9 @@ import { mergeLinks } from "./merge-views.js";
 import { findSlowClients } from "./slow-clients.js";
 import { type FindingKind, finding, isNearQuota } from "../../core/condition/finding.js";
 
-/** What a diagnosis is made from. */
+/** The input of a diagnosis. */
 export type Evidence = Readonly<{
-  /** All members, the one that was asked first. */
+  /** All members, beginning with the one that serves the diagnosis. */
   members: readonly MemberCondition[];
   hasLeader: boolean;
   alarms: readonly AlarmMember[];
@@ -38,7 +38,7 @@ export type Evidence = Readonly<{
   nowMs: number;
 }>;
 
-/** One sync this long is worth a word, whatever the others do. */
+/** A single fsync this long is reported, even if the median is normal. */
 const stuckSyncUs = 1_000_000;
 const throttledStuckUs = 8_000_000;
 const clockDifferenceUsMax = 1_000_000;
@@ -46,9 +46,9 @@ const busyUsMax = 1_000_000;
 const behindMax = 5000;
 const pendingEventsMax = 1000;
 
-/** What is wrong in a cluster, the worst first. It only judges what it is given. */
+/** Derives the findings from the evidence, the most severe first. It is a pure function. */
 export function findTroubles(evidence: Evidence): Finding[] {
-  // A member that is being repaired has no figures of its own to judge.
+  // A member that is being repaired reports no measurements.
   const members = evidence.members.filter((member, at) => at === 0 || (member.integrity?.repairState ?? "") === "");
   const links = mergeLinks(members, evidence.heartbeatMs);
   const findings = [
@@ -156,7 +156,7 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   }
   const newest = Math.max(...members.map(({ committedIndex }) => Number(committedIndex)));
   const behind = newest - Number(member.appliedIndex);
-  // An etcd member reports no position.
+  // An etcd member reports no indexes.
   if (behind >= behindMax && member.committedIndex > 0n) {
     const sentence = `Member ${name} is ${behind} entries behind.`;
     const advice = "If the replication lag does not shrink, check the member's disk and network latency.";
@@ -165,7 +165,7 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   return found;
 }
 
-/** Both members of a link tell of it; one finding of a kind is enough. */
+/** Both members of a pair report their clock difference, so duplicate findings are dropped. */
 function findClocksApart(members: readonly MemberCondition[]): Finding[] {
   const found = new Map<string, Finding>();
   for (const member of members) {
@@ -206,7 +206,7 @@ function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
   return [finding({ severity: Severity.WARNING, kind: "leader-should-move", sentence, advice, about }, facts)];
 }
 
-/** The slowest one speaks for all. */
+/** One finding, which describes the slowest request and counts the others. */
 function findSlowRequests(requests: readonly TraceSummary[]): Finding[] {
   const [slowest] = requests.filter(({ explanation }) => explanation !== "");
   if (slowest === undefined) return [];

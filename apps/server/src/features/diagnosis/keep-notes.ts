@@ -4,17 +4,17 @@ import { ChangeNotes } from "./change-notes.js";
 import { decodeBlocks } from "./note-blocks.js";
 
 const everyMs = 1_000;
-/** Whoever looks at the history of one key soon looks at the next. */
+/** The file's contents are cached this long, since one lookup of a key's history is usually followed by more. */
 const rememberedMs = 10_000;
 
-/** Writes notes about changes to a file once a second, behind everything else, and finds there what the memory does not have. */
+/** Appends new revision metadata to a file once a second, in the background, and reads older metadata back from it. */
 export class KeepNotes {
   readonly #notes: ChangeNotes;
   readonly #file: NoteFile | undefined;
   readonly #clock: Clock;
   readonly #logger: Logger;
   #timer: Timer | undefined;
-  /** What was read a moment ago. */
+  /** The result of a recent `read`. */
   #older: ChangeNotes | undefined;
   #forgetting: Timer | undefined;
   #isWriting = false;
@@ -39,7 +39,7 @@ export class KeepNotes {
   stop(): void {
     this.#timer?.cancel();
     this.#forgetting?.cancel();
-    // Two blocks at once could change places, and the later one is worth a second at most.
+    // Skip the last block if a write is in progress, since the two could be reordered. At most a second is lost.
     const block = this.#isWriting ? undefined : this.#file && this.#notes.takeUnwritten();
     if (block === undefined) return;
     try {
@@ -49,7 +49,7 @@ export class KeepNotes {
     }
   }
 
-  /** Everything that the file has. It does not stay in memory: people seldom ask, and memory is for clients. */
+  /** Loads all metadata in the file. Lookups are rare, so the result is kept in memory only briefly. */
   read(): ChangeNotes {
     if (this.#older !== undefined) return this.#older;
     const older = new ChangeNotes();
@@ -78,7 +78,7 @@ export class KeepNotes {
     this.#isWriting = false;
   }
 
-  /** A full disk, for instance. The member goes on: these notes are missing after the next start. It is said once. */
+  /** A failed write, as on a full disk, only loses metadata after the next start. Repeated failures are logged once. */
   #failed(error: unknown): void {
     if (!this.#hasFailed) this.#logger.warn("cannot write down when revisions were made", { error: String(error) });
     this.#hasFailed = true;

@@ -3,13 +3,16 @@ import type { Interruption, KnownLeader } from "../../core/tracing/interruptions
 import type { QueueTime } from "../../core/tracing/stages.js";
 import type { MemberPart } from "./entry-part.js";
 
-/** A request that is remembered, with what is known of its way. Times are monotonic milliseconds. */
+/** A finished request that is retained for diagnosis, with its stages. Times are monotonic milliseconds. */
 export type KeptRequest = {
-  /** 32 hexadecimal digits: the member that was asked, and the request's own number there; or the trace that began with it. */
+  /**
+   * 32 hexadecimal digits: the serving member's ID and the request ID, or the ID of a trace that began with this
+   * request.
+   */
   readonly id: string;
-  /** The trace of the client, or an empty text. */
+  /** The ID of the client's trace, or an empty string. */
   readonly clientTrace: string;
-  /** The exported trace, or an empty text. */
+  /** The ID of the exported trace, or an empty string. */
   readonly traceId: string;
   /** As `/etcdserverpb.KV/Put`. */
   readonly path: string;
@@ -18,21 +21,21 @@ export type KeptRequest = {
   readonly tookMs: number;
   /** Milliseconds since the Unix epoch. */
   readonly startWallMs: number;
-  /** The code of gRPC that it ended with. */
+  /** The gRPC status code. */
   readonly code: number;
   readonly hasFailed: boolean;
-  /** Why, in the words that the client got. */
+  /** The error message that the client received. */
   readonly refusal: string;
   readonly work: Work;
   /** The calls that the member has made to itself for a lock or an election. */
   readonly steps?: readonly KeptRequest[] | undefined;
-  /** Absent when it has not waited for its client's share of the member. */
+  /** Its time in the scheduler's queue. Absent if it was not queued. */
   readonly queued?: QueueTime | undefined;
-  /** What members did for its entry, this one first. */
+  /** Each member's spans for the request's log entry. */
   parts: readonly MemberPart[];
-  /** Members that have not said what they did for it. */
+  /** The members whose spans for the entry are missing. */
   silent: readonly MemberId[];
-  /** The interruptions of each member that has reported them, while the request lasted. */
+  /** The interruptions (pauses, faulty links, slow disks) during the request, for each member that has reported. */
   readonly interruptions: Map<MemberId, readonly Interruption[]>;
   /** The leaders that this member knew until shortly after the request. */
   leaders: readonly KnownLeader[];
@@ -40,15 +43,15 @@ export type KeptRequest = {
 
 /** What a request made the core do. */
 export type Work =
-  /** It was answered without the core, or by a part of it that has no stages. */
+  /** The request was served without the core, or by a part of the core that records no stages. */
   | { readonly kind: "none" }
   | {
       readonly kind: "read";
       readonly isLinearizable: boolean;
       readonly isTxn: boolean;
-      /** There is no other member whose word it could have waited for. */
+      /** The cluster has no other member, so the read did not wait for a ReadIndex. */
       readonly isAlone: boolean;
       readonly servedMs: number | undefined;
     }
-  /** `index` is that of its entry, undefined while it is not in the log as far as is known. */
+  /** `index` is the index of the request's entry, or undefined if no entry has been found in the log. */
   | { readonly kind: "write"; readonly serial: number; index: LogIndex | undefined };

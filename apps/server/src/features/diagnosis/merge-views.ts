@@ -1,3 +1,5 @@
+// Each member reports only its own view of the cluster. These functions merge the views into one state for each link
+// and one list of leader changes.
 import { ClusterLink, type LeaderChange, type MemberCondition, type PeerCondition } from "@quorate/proto";
 import { type LinkState, linkFaults } from "../../core/contract/link-state.js";
 import { isAway, viewOf } from "./find-absent.js";
@@ -25,7 +27,8 @@ export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[]
       const ids = { oneId: one.memberId, otherId: other.memberId };
       if (ends.length === 0) return ClusterLink.create({ ...ids, state: "unknown" });
       if (isAway(one, members) || isAway(other, members)) return ClusterLink.create({ ...ids, state: "down" });
-      // A link is graded against its own usual round trip, which may be too long for the heartbeats.
+      // Members grade a link against its usual round trip, so a constantly slow link counts as good. Compare with the
+      // heartbeat interval too.
       const isDistant = ({ roundTripUs, link }: PeerCondition): boolean =>
         [roundTripUs, link?.roundTripUs || roundTripUs].every(
           (us) => Number(us) >= heartbeatMs * 1000 && !mayBeDueToLoad(us, one, other),
@@ -47,7 +50,7 @@ export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[]
   );
 }
 
-/** 0 unless both ends have reported, and they differ. */
+/** The member whose outgoing direction of a link is blocked, or 0 unless both ends have reported and differ. */
 function findBlockedSender([one, other]: readonly PeerCondition[]): bigint {
   if (one?.link === undefined || other?.link === undefined) return 0n;
   const isSilent = [one, other].map(({ link }) => link?.state === "cut" || link?.state === "drops-large-packets");
@@ -66,7 +69,7 @@ export function mergeLeaderChanges(members: Members): LeaderChange[] {
   );
   records.sort((a, b) => Number(b.change.term - a.change.term) || Number(a.change.timeUs - b.change.timeUs));
   return [...Map.groupBy(records, ({ change }) => change.term).values()].flatMap((all) => {
-    // A leader can claim at the witness several times in its term. Only the claimant knows of a claim.
+    // A leader can make several claims at the witness (to serve alone) in one term, and only it knows of them.
     const claims = all.map(({ change }) => change).filter(({ reason }) => reason === "witness-claim");
     const group = all.filter(({ change }) => !claims.some(({ previousId }) => previousId === change.previousId));
     const base = (group.find(({ by, change }) => by === change.leaderId) ?? group[0])?.change;

@@ -1,12 +1,14 @@
-/** Changes of one author in one second: where they begin, when, and the number of the author. A time of 0: not known. */
+/**
+ * Consecutive revisions by one author in one second: the first revision, the time (0 if unknown) and the author's ID.
+ */
 export type Run = readonly [revision: number, timeMs: number, author: number];
 
-/** Runs as they stand in a file, together with whatever is needed to read them. */
+/** The unit that is appended to the revision metadata file. Each block can be decoded by itself. */
 export type NoteBlock = {
-  /** The revision behind the last run. */
+  /** The revision after the end of the last run. */
   readonly next: number;
   readonly runs: readonly Run[];
-  /** The names of the authors in `runs`, by their numbers. */
+  /** The names of the authors in `runs`, by their IDs. */
   readonly names: Readonly<Record<string, string>>;
 };
 
@@ -14,7 +16,7 @@ const magic = 7_238_811;
 const headBytes = 32;
 const runBytes = 24;
 
-/** All numbers are doubles of the machine's own order: a data directory stays on machines of one kind. */
+/** All numbers are doubles in native byte order, since a data directory does not move between architectures. */
 export function encodeBlock({ next, runs, names }: NoteBlock): Uint8Array {
   const text = Buffer.from(JSON.stringify(names));
   const textEnd = headBytes + Math.ceil(text.length / 8) * 8;
@@ -25,7 +27,7 @@ export function encodeBlock({ next, runs, names }: NoteBlock): Uint8Array {
   return out;
 }
 
-/** The blocks of a file. One that a crash or a full disk has cut off is skipped: more may follow it. */
+/** The blocks of a file. A block truncated by a crash or a full disk is skipped, since valid ones may follow it. */
 export function* decodeBlocks(file: Uint8Array): Generator<NoteBlock, void> {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length);
   const mark = new Uint8Array(Float64Array.of(magic).buffer);
@@ -64,6 +66,6 @@ function readNames(text: Uint8Array): NoteBlock["names"] | undefined {
   try {
     return JSON.parse(Buffer.from(text).toString());
   } catch {
-    return undefined; // damaged
+    return undefined; // The block is corrupt.
   }
 }

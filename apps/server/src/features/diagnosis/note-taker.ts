@@ -4,7 +4,7 @@ import type { ChangeWitness } from "../../core/condition/change-witness.js";
 import type { ChangeRecorder } from "../../core/contract/feature.js";
 import { type ChangeNotes, endOfLease } from "./change-notes.js";
 
-/** Notes the time and the author of each revision that this member applies as it is committed. */
+/** Records the time and author of each revision that this member applies promptly after its commit. */
 export class NoteTaker implements ChangeRecorder {
   readonly #notes: ChangeNotes;
   readonly #witness: ChangeWitness;
@@ -23,7 +23,7 @@ export class NoteTaker implements ChangeRecorder {
   changed(view: EntryView, context: ApplyContext, before: number, revision: number, nowMs: number): void {
     const notes = this.#notes;
     const { term, isReplay, isAwaited, identity } = context;
-    // What is applied after a start or while catching up was made at another time.
+    // Entries that are replayed at startup or applied while catching up were committed at an unknown earlier time.
     const wallMs = this.#clock.wallMs();
     if (isReplay || !this.#witness.isTimely(term, nowMs, wallMs)) return;
     const client = view.field === EntryField.leaseWork ? endOfLease : isAwaited ? notes.clientOf(view.serial) : "";

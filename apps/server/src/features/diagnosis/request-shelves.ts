@@ -1,32 +1,31 @@
-/** What decides whether a request is kept. Times are monotonic milliseconds. */
+/** The fields that decide whether a request is retained. Times are monotonic milliseconds. */
 export type EndedRequest = Readonly<{ path: string; endMs: number; tookMs: number; hasFailed: boolean }>;
 
 /** How long requests are kept. */
 const hourMs = 3_600_000;
-/** The slowest are chosen for each of these pieces of the hour, so that they do not all grow old at once. */
+/** The slowest requests are chosen separately in each window of this length, so that they do not all expire at once. */
 const pieceMs = 300_000;
-/** Requests of one method that are kept for being slow, in one piece. */
+/** The number of slow requests retained for each method and window. */
 const slowMax = 16;
-/** Failed requests of one method; a flood of one kind does not push out those of another. */
+/** The number of failed requests retained for each method, so that one method's failures do not evict another's. */
 const failedMax = 300;
-/** Requests whose callers have asked for their stages. */
+/** The number of requests retained because their callers asked for a trace. */
 const askedMax = 300;
 
 type Piece<T> = { readonly startMs: number; readonly requests: T[]; floorMs: number };
 
-/** The pieces of one method, oldest first. */
+/** The retained requests of one method. The windows are ordered oldest first. */
 type Shelf<T> = { readonly pieces: Piece<T>[]; failed: T[] };
 
 /**
- * The requests of the last hour that are worth a look: the slowest of each method, the failed ones,
- * and those whose callers asked for it. All that most requests cost is one look-up and one
- * comparison.
+ * Retains selected requests of the last hour: the slowest of each method, the failed ones, and those whose callers
+ * asked for a trace. A request that is not retained costs one lookup and one comparison.
  */
 export class RequestShelves<T extends EndedRequest> {
   readonly #shelves = new Map<string, Shelf<T>>();
   #asked: T[] = [];
 
-  /** True when a request that took so long is among the slowest by now. */
+  /** True if a request of this duration is among the slowest of its method in the current window. */
   isSlow(path: string, endMs: number, tookMs: number): boolean {
     const piece = this.#shelves.get(path)?.pieces.at(-1);
     return piece === undefined || tookMs > piece.floorMs || endMs - piece.startMs >= pieceMs;
@@ -70,7 +69,7 @@ export class RequestShelves<T extends EndedRequest> {
   }
 }
 
-/** The fastest one makes room. */
+/** Inserts in order of duration. If the window is full, its fastest request is evicted. */
 function addSlow<T extends EndedRequest>(piece: Piece<T>, request: T): void {
   const { requests } = piece;
   let at = requests.length;

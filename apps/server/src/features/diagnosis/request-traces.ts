@@ -29,17 +29,17 @@ import { RequestShelves } from "./request-shelves.js";
 import { spansOf } from "./span-tree.js";
 import { exportedSpansOf } from "./exported-tree.js";
 
-/** Members forget what they did for an entry within seconds, so they are asked this soon. */
+/** Members overwrite an entry's stage timestamps within seconds, so they are collected this soon after a request. */
 const gatherAfterMs = 250;
-/** Requests about which the others are asked at once. */
+/** The most requests in one query to the peers. */
 const gatheredMax = 64;
-/** Requests that wait to be asked about; with more, the oldest stay without the others' parts. */
+/** The most requests that wait for collection. Beyond this, the oldest are left without the peers' spans. */
 const pendingMax = 256;
-/** Entries at the end of the log that are looked through for requests that were never applied. */
+/** The number of entries at the end of the log that are searched for requests that were never applied. */
 const tailMax = 10_000;
-/** For a request that took this long, the others are asked about their interruptions also if it has no entry. */
+/** For a request that took this long, the peers' interruptions are collected even if it has no log entry. */
 const interruptedMs = 100;
-/** So many of those that lack an answer are asked about again, while the others still remember that time. */
+/** Collection is retried for this many requests that lack a peer's report, within `askedAgainMs` of their end. */
 const askedAgainMax = 16;
 const askedAgainMs = 30_000;
 /** Shortest time between two log lines about slow requests. */
@@ -56,9 +56,9 @@ type Parts = Readonly<{
 }>;
 
 /**
- * Remembers requests that are worth a look, with what every member did for them. Nothing is sampled
- * beforehand: stages are noted for all requests (`Stages`), and a request is picked out when it has
- * ended and is known to be slow or to have failed.
+ * Retains slow and failed requests, with the spans of every member that worked on them. Such requests cannot be sampled
+ * in advance, so each member records stage timestamps for all requests in fixed-size buffers (`Stages`). A request is
+ * selected when it has ended, and the peers' timestamps are collected before they are overwritten.
  */
 export class RequestTraces {
   readonly #parts: Parts;
@@ -83,7 +83,7 @@ export class RequestTraces {
     parts.questions.register(PeerQuestion.entryParts, (body) => this.#answerParts(EntryPartsRequest.decode(body)));
   }
 
-  /** Whether a call that went well is among the slowest of its method. Asked for every call. */
+  /** Whether a successful call is among the slowest of its method. This runs for every call. */
   isSlow(path: string, endMs: number, tookMs: number): boolean {
     return this.#shelves.isSlow(path, endMs, tookMs);
   }
@@ -100,21 +100,18 @@ export class RequestTraces {
     this.#timer ??= this.#clock.after(gatherAfterMs, () => void this.#gatherPending());
   }
 
-  /**
-   * The stages of a request that is being answered, for the trailers of its answer: its own spans at
-   * this member.
-   */
+  /** Passes this member's spans of a call that is about to be answered to `take`, for the response's trailers. */
   stagesNow(call: EndedCall, take: (stages: { id: string; spans: readonly TraceSpan[] }) => void): void {
     const request = this.#requestOf(call);
     take({ id: request.id, spans: spansOf(request, this.#parts.state.member, this.#parts.others.nameOf) });
   }
 
-  /** Asks at once about the requests that ended a moment ago, and again about the slowest that a member has not explained. */
+  /** Collects at once for the pending requests, and again for the slowest ones that lack a peer's report. */
   async settle(): Promise<void> {
     const sinceMs = this.#clock.monotonicMs() - askedAgainMs;
     const memberCount = this.#members.length;
     const kept = this.list();
-    // When many requests end at once, some are never gathered.
+    // When many requests end at once, some are dropped from `#pending`. They still get the local interruptions.
     this.#noteOwnInterruptions(kept.flatMap(withStages).filter(({ interruptions }) => interruptions.size === 0));
     const again = kept
       .filter((request) => request.endMs >= sinceMs && isUnexplained(request, memberCount))
@@ -125,7 +122,7 @@ export class RequestTraces {
     await this.#gather(requests);
   }
 
-  /** All that are kept here. */
+  /** All requests that this member retains. */
   list(): readonly KeptRequest[] {
     return this.#shelves.list(this.#clock.monotonicMs());
   }
@@ -137,8 +134,8 @@ export class RequestTraces {
   }
 
   /**
-   * Asks the members whose part of a request is missing or was not over. A follower applies an entry
-   * when it next hears of the leader, so those of a request that has just ended are asked once more.
+   * Collects the spans of a request that are missing or still open. A follower applies an entry only after the leader's
+   * next message, so for a request that has just ended the collection is repeated once.
    */
   async complete(request: KeptRequest): Promise<void> {
     const staged = withStages(request);
@@ -298,7 +295,7 @@ export class RequestTraces {
     const question = EntryPartsRequest.encode({ indexes: [...wanted.keys()].map((index) => BigInt(index)) });
     const answers = await this.#parts.others.ask(PeerQuestion.entryParts, question, EntryPartsResponse);
     for (const { member: from, answer, roundTripMs } of answers) {
-      // The answer was made on half of its way.
+      // Assume that the peer responded half a round trip ago.
       const answeredMs = this.#clock.monotonicMs() - roundTripMs / 2;
       const interruptions = receivedInterruptions(answer.interruptions, answeredMs);
       for (const request of requests) {
@@ -333,7 +330,7 @@ export class RequestTraces {
     return EntryPartsResponse.encode({ parts, interruptions, handOvers });
   }
 
-  /** One line says where the time of the slowest request went. */
+  /** Logs where the time of the slowest request went, at a limited rate. */
   #explainSlowest(requests: readonly KeptRequest[]): void {
     const slow = requests.filter(({ tookMs }) => tookMs > this.#slowMs);
     const nowMs = this.#clock.monotonicMs();
@@ -362,14 +359,14 @@ function isUnexplained({ work, tookMs, interruptions }: KeptRequest, memberCount
   return work.kind !== "none" && tookMs >= interruptedMs && interruptions.size < memberCount;
 }
 
-/** Every member has applied the entry and has said what it did; nothing of it goes on. */
+/** True if every member has applied the entry and reported its spans, and none of them is open. */
 function isComplete({ parts }: KeptRequest, members: readonly MemberId[]): boolean {
   const isOver = (part: MemberPart): boolean =>
     pieceNamed(part, "core.apply") !== undefined && part.pieces.every(({ endMs }) => endMs !== undefined);
   return members.every((id) => parts.some((part) => part.member === id && isOver(part)));
 }
 
-/** Keeps those that overlap the request, unless the member has forgotten some since it last reported them. */
+/** Stores the interruptions that overlap the request, unless an earlier report of that member was more complete. */
 function noteInterruptions(request: KeptRequest, member: MemberId, recent: readonly Interruption[]): void {
   const during = recent.filter(({ startMs, endMs }) => startMs < request.endMs && endMs > request.startMs);
   const known = request.interruptions.get(member);
@@ -377,7 +374,7 @@ function noteInterruptions(request: KeptRequest, member: MemberId, recent: reado
   if (hasRestarted !== true && during.length >= (known?.length ?? 0)) request.interruptions.set(member, during);
 }
 
-/** Adds what another member knows of the hand-overs. The old leader's reason replaces the new leader's "transfer". */
+/** Adds a peer's reasons for leadership transfers. The old leader's reason replaces the new leader's "transfer". */
 function withReasons(leaders: readonly KnownLeader[], handOvers: readonly LeaderChange[]): readonly KnownLeader[] {
   if (handOvers.length === 0) return leaders;
   return leaders.map((known) => {
@@ -397,7 +394,7 @@ function receivedInterruptions(spans: readonly TraceSpan[], answeredMs: number):
   });
 }
 
-/** A later word of the same member counts, unless it has forgotten some of it. */
+/** Replaces a member's spans with a newer report, unless some of its timestamps have been overwritten since. */
 function withPart(parts: readonly MemberPart[], part: MemberPart): readonly MemberPart[] {
   const before = parts.find(({ member }) => member === part.member);
   if (before !== undefined && before.pieces.length > part.pieces.length) return parts;

@@ -4,13 +4,12 @@ import { microseconds } from "../../core/tracing/microseconds.js";
 import { type MemberPart, type Piece, pieceNamed } from "./entry-part.js";
 import type { KeptRequest } from "./kept-request.js";
 
-/** Gives a member's name to people. */
+/** Returns a member's display name. */
 export type NameOf = (member: MemberId) => string;
 
 /**
- * The spans of a request at all members, in the tree of a verbose trace:
- * what a leader did for a follower's client is below that follower's `core.propose`, and what
- * followers did is below the leader's `core.replicate`.
+ * The spans of a request at all members, arranged as in a verbose trace. For a forwarded write, the leader's spans are
+ * children of the follower's `core.propose`. The followers' spans are children of the leader's `core.replicate`.
  */
 export function spansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
@@ -82,7 +81,7 @@ export class SpanTree {
     this.#nameOf = nameOf;
   }
 
-  /** Parents before their children, and these in the order of their starts. */
+  /** The spans in depth-first order, with siblings ordered by their start. */
   get spans(): TraceSpan[] {
     const below = Map.groupBy(this.#spans, ({ parentId }) => parentId);
     const inOrder = (parent: string): TraceSpan[] =>

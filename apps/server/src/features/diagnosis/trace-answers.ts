@@ -14,12 +14,12 @@ import type { RequestTraces } from "./request-traces.js";
 
 const limitDefault = 100;
 const limitMax = 1000;
-/** A member that is asked for traces asks the others for their parts of them first. */
+/** Allows for the peer to collect spans from the other members before it responds. */
 const showMs = 3000;
 
 const unknown = { fault: { code: "server/unknown-trace" } } as const;
 
-/** Lists the requests that the members of the cluster remember, and shows each with all its spans. */
+/** Serves `Traces` and `Trace`: lists the requests that all members retain, and shows one with all its spans. */
 export class TraceAnswers {
   readonly #traces: RequestTraces;
   readonly #others: OtherMembers;
@@ -39,7 +39,7 @@ export class TraceAnswers {
   async list(request: TracesRequest): Promise<Told<TracesResponse>> {
     const others = this.#others;
     const asked = request.local ? [] : others.ids;
-    // Others send all they have up to the limit of a list: which of them are wanted is decided here.
+    // Peers return everything up to `limitMax`, since pagination applies to the merged list.
     const question = TracesRequest.encode({ ...request, local: true, after: "", limit: BigInt(limitMax) });
     const [own, answers] = await Promise.all([
       this.#own(request),
@@ -61,7 +61,9 @@ export class TraceAnswers {
     };
   }
 
-  /** One request, wherever it is remembered. For a client's trace it is the slowest, with a list of the others. */
+  /**
+   * Finds a request at any member. For the ID of a client's trace, returns its slowest request and lists the others.
+   */
   async show(asked: TraceRequest, trace?: SpanContext): Promise<Told<TraceResponse>> {
     const own = await this.#find(asked);
     if (own?.trace?.id === asked.id) return { answer: own };
@@ -79,7 +81,7 @@ export class TraceAnswers {
   }
 
   async #own({ method, failed, minDurationUs, order }: TracesRequest): Promise<TraceSummary[]> {
-    // Nothing would be known yet of the requests that end during the wait.
+    // Take the list first: requests that end during the collection would have no peer spans yet.
     const kept = this.#traces.list();
     await this.#traces.settle();
     return kept

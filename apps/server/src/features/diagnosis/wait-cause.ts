@@ -1,3 +1,6 @@
+// Finds out why a slow request was waiting at a given moment. Each member records interruptions: periods in which it
+// was stalled or starved of CPU time, had no leader, had a slow disk, or found a peer silent or late. A wait is blamed
+// on an interruption of a member that the request needed, or else on the stage's normal cause.
 import type { MemberId } from "@quorate/common";
 import { isQuorumWithout, type Voters } from "../../core/contract/quorum.js";
 import type { Interruption, InterruptionKind, KnownLeader } from "../../core/tracing/interruptions.js";
@@ -17,15 +20,15 @@ export type WaitKind =
   | "work"
   | "other";
 
-/** What a request has waited for, as the end of a sentence, and the members that have caused that. */
+/** What a request waited for, as the end of a sentence, and the members responsible. */
 export type WaitCause = Readonly<{ kind: WaitKind; what: string; culprits: readonly MemberId[] }>;
 
 /** What a stage of a request normally waits for, and what else can hold it up. */
 export type Stage = WaitCause &
   Readonly<{
-    /** The members that must run for it to end. */
+    /** The members that must be running for the stage to end. */
     members: readonly MemberId[];
-    /** It needs a leader with a quorum, and the link to that leader. */
+    /** The stage needs a leader with a quorum, and the link to that leader. */
     needsLeader?: boolean;
     disks?: readonly MemberId[];
   }>;
@@ -33,7 +36,7 @@ export type Stage = WaitCause &
 /** The cluster, as seen from the member that has served a request. */
 export type Viewpoint = Readonly<{ self: MemberId; voters: Voters; nameOf: NameOf }>;
 
-/** What the members have recorded while a request lasted. A member that has not been heard has no entry. */
+/** The interruptions and leaders during a request. A member that has not reported has no entry. */
 export type Circumstances = Viewpoint &
   Readonly<{
     interruptions: ReadonlyMap<MemberId, readonly Interruption[]>;
@@ -42,7 +45,7 @@ export type Circumstances = Viewpoint &
     endMs: number;
   }>;
 
-/** A disk or a process that makes no progress for this long can cost a leader its office. */
+/** A disk or a process that makes no progress for this long can cause a leader change. */
 const stalledMs = 500;
 /** A member that is starved for this share of a request is blamed for the delays of its links and its disk too. */
 const starvedShare = 1 / 3;
@@ -50,8 +53,8 @@ const silentKinds: readonly InterruptionKind[] = ["link-cut", "peer-stopped"];
 const lateKinds: readonly InterruptionKind[] = ["peer-starved", "link-slow", "link-late"];
 
 /**
- * Why a stage was still waiting at a moment. A stage only measures elapsed time, so whatever has held
- * up its members comes before its normal cause. The most direct evidence comes first.
+ * Finds why a stage was still waiting at `atMs`. A stage only measures elapsed time, so an interruption of its members
+ * takes precedence over its normal cause. The most direct evidence is checked first.
  */
 export function findWaitCause(stage: Stage, atMs: number, given: Circumstances): WaitCause {
   const moment = new Moment(atMs, given);
@@ -85,7 +88,7 @@ class Moment {
     this.#given = given;
   }
 
-  /** The last one that was known, also if it had been lost by then. */
+  /** The last known leader at this moment, even if it had been lost by then. */
   get lastLeader(): MemberId | undefined {
     return this.#given.leaders.findLast(({ sinceMs }) => sinceMs <= this.#atMs)?.leader;
   }
@@ -94,7 +97,7 @@ class Moment {
     return this.#current(member).some((one) => one.kind === kind);
   }
 
-  /** At any time during the request. */
+  /** Whether the member had such an interruption at any time during the request. */
   had(member: MemberId, kind: InterruptionKind, peer?: MemberId): boolean {
     return this.#all(member).some((one) => one.kind === kind && (peer === undefined || one.peer === peer));
   }
@@ -111,7 +114,7 @@ class Moment {
   pauseOf(members: readonly MemberId[]): WaitCause | undefined {
     for (const member of members) {
       const [name, culprits] = [this.#given.nameOf(member), [member]];
-      // A member does not know what it did before its start, so this one must have seen it down.
+      // A member reports all time before its start as "down", so the local member must also have seen it stopped.
       if (this.has(member, "down") && this.#peers(this.#given.self, ["peer-stopped"]).includes(member))
         return { kind: "down", what: `waiting for member ${name} to start`, culprits };
       const isStalled = this.has(member, "stalled");
@@ -121,7 +124,7 @@ class Moment {
     return undefined;
   }
 
-  /** This member is cut off, or its leader is about to be replaced. */
+  /** The cause if this member cannot reach a quorum, has no leader, or has one that is about to be replaced. */
   missingLeader(): WaitCause | undefined {
     const { self, leaders, endMs, nameOf } = this.#given;
     if (this.#isPausedFor(self, stalledMs)) return undefined;
@@ -131,8 +134,8 @@ class Moment {
     const next = leaders.find(({ sinceMs }) => sinceMs > this.#atMs);
     const isLeaderless = this.has(self, "leaderless");
     if (old !== undefined && next !== undefined) {
-      // It takes a while to notice that a leader has fallen silent. The limit is longer for one that
-      // is often paused, so it can be replaced while it only counts as late.
+      // A silent leader is detected only after a delay. The delay is longer for a leader that often pauses, so such a
+      // leader can be replaced while it still only counts as late.
       const isGone = !this.#hasRecord(old) && next.sinceMs <= endMs;
       const kinds = isGone ? [...silentKinds, ...lateKinds] : silentKinds;
       const fallsSilent = this.#all(self).some(
@@ -157,7 +160,7 @@ class Moment {
     return member === undefined ? undefined : diskOf(member, this.#given.nameOf);
   }
 
-  /** What a tick finds after a long pause says nothing about the time within it. */
+  /** Link states that are observed after a long pause say nothing about the time during the pause. */
   #isPausedFor(member: MemberId, ms: number): boolean {
     return this.#current(member).some((one) => one.kind === "stalled" && one.endMs - one.startMs >= ms);
   }
@@ -186,7 +189,7 @@ class Moment {
     return hasHandedOver ? `responded late to member ${nameOf(self)}` : "did not respond";
   }
 
-  /** By its own record, the peer was never paused for long, and could not reach this member either. */
+  /** True if the peer itself reports that it never paused for long, and could not reach this member either. */
   #ranWithoutLink(peer: MemberId): boolean {
     return this.had(peer, "link-cut", this.#given.self) && this.#totalMs(peer, "stalled") < stalledMs;
   }
@@ -235,12 +238,14 @@ class Moment {
     return { kind: "link", what, culprits };
   }
 
-  /** The peer's own record, or else its reports on that link, rule out that it was late because of a pause. */
+  /** True if the peer's own report, or else the link's grade, rules out that the peer was late because of a pause. */
   #blamesLink(member: MemberId, peer: MemberId): boolean {
     return this.#hasRecord(peer) || this.had(member, "link-slow", peer);
   }
 
-  /** The member has told what it recorded at this moment. One that is slow or hard to reach often has not. */
+  /**
+   * True if the member's interruptions at this moment are known. A slow or unreachable member often has not reported.
+   */
   #hasRecord(member: MemberId): boolean {
     return this.#given.interruptions.has(member) && !this.has(member, "down");
   }
@@ -259,7 +264,7 @@ class Moment {
     return `${members.length === 1 ? "member" : "members"} ${members.map(this.#given.nameOf).sort().join(" and ")}`;
   }
 
-  /** Within the request. */
+  /** The total time of these interruptions within the request. */
   #totalMs(member: MemberId, kind: InterruptionKind): number {
     const { startMs, endMs } = this.#given;
     const periods = this.#all(member).filter((one) => one.kind === kind);

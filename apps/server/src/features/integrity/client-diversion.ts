@@ -9,8 +9,9 @@ type Kernel = KernelView<"state" | "others" | "progress">;
 export type DivertClients = (isDiverted: boolean) => void;
 
 /**
- * Sends the clients of a member that applies no entries to the other members. The Go client does not repeat a write
- * after `Unavailable`, and a watch would stay silent. While no other member is better, clients get what this one has.
+ * Disconnects the clients of a member that has stopped applying entries, so that they move to another member. An error
+ * response would not be enough: the Go client does not retry a write after `Unavailable`, and a watch would stay
+ * silent. Clients are diverted only while another voter applies entries.
  */
 export class ClientDiversion {
   readonly #kernel: Kernel;
@@ -24,7 +25,7 @@ export class ClientDiversion {
     this.#divert = divert;
   }
 
-  /** The first look comes after a pause, in which the client that has asked for a scrub gets its result. */
+  /** Starts the periodic check. The first one is delayed, so that a client that requested a scrub gets its result. */
   halted(): void {
     if (this.#timer === undefined) this.#lookLater();
   }

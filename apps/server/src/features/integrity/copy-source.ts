@@ -22,7 +22,7 @@ export class CopySource {
   readonly #kernel: Kernel;
   readonly #damage: DamageResponse;
   readonly #stopping = new AbortController();
-  /** At most one for each member. A failure is kept until that member has heard of it. */
+  /** At most one transfer for each member. A failed one is kept until the failure has been reported to that member. */
   readonly #transfers = new Map<MemberId, { failure?: string }>();
 
   constructor(kernel: Kernel, damage: DamageResponse) {
@@ -40,7 +40,7 @@ export class CopySource {
     this.#stopping.abort();
   }
 
-  /** @throws why this member is no source. */
+  /** @throws Error with the reason why this member cannot provide a copy. */
   #offer(to: MemberId): void {
     const { member, membership, alarms, compatibility } = this.#kernel.state;
     if (this.#damage.isCorrupt) throw new Error("its database is corrupt");
@@ -78,11 +78,13 @@ export class CopySource {
   async #send(to: MemberId): Promise<void> {
     const { copies } = this.#kernel;
     const { signal } = this.#stopping;
-    // The receiver may delete its own database to make room, as soon as the transfer begins. So a copy must be possible too.
+    // The receiver may delete its own database to free space as soon as the transfer begins. So check first that there
+    // is space for the fallback below, which copies the database file.
     await copies.checkSpaceForPeer();
     const copy = await copies.forPeer(signal, { isVerifiedFirst: true });
     let outcome = await this.#transfer(to, copy);
-    // Under load every source may need its file back, and the receiver may ask each of them only once.
+    // Sending the live database file fails if the store needs the file back, which under load can happen at every
+    // source. The receiver may try each source only once, so fall back to a separate copy.
     if (outcome === "unreadable" && "verified" in copy)
       outcome = await this.#transfer(to, await copies.backup(signal, { purpose: "peer" }));
     if (outcome !== "delivered") throw new Error("the transfer of its copy failed");

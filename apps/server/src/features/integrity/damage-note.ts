@@ -2,23 +2,26 @@ import type { MemberId, PeerAddress } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 
-/** What a member leaves for its next start when its database cannot be trusted. The damage may lie where a start does not read. */
+/**
+ * The contents of the marker file `suspect`, which tells the member's next start that the database cannot be trusted. A
+ * start reads little of the database, so it might not find the corruption itself.
+ */
 export type DamageNote = Readonly<{
   reason: string;
   /** The other members, if the member has restarted itself to be repaired. */
   peers?: readonly PeerAddress[] | undefined;
   /** An operator has asked for the repair. No checksum has failed. */
   isRequested?: boolean | undefined;
-  /** The version that wrote the note. Absent up to 0.2.0. */
+  /** The version that wrote the marker. Absent up to 0.2.0. */
   version?: string | undefined;
 }>;
 
 type StoredNote = Omit<DamageNote, "peers"> & { peers?: { member: string; urls: string[] }[] };
 
 /**
- * On a full disk it gives up the reserved space. Failing that, it leaves an empty note, which takes no space and
- * has the next start check the database.
- * @returns false when the disk takes no note.
+ * Writes the marker file. On a full disk it deletes the file that reserves space, and tries again. Failing that, it
+ * writes an empty marker, which takes no space and makes the next start check the database.
+ * @returns false if no marker could be written.
  */
 export async function writeDamageNote(files: MemberFiles, note: DamageNote): Promise<boolean> {
   const write = (): Promise<void> => files.write("suspect", encodeNote(note));
@@ -31,13 +34,13 @@ export async function writeDamageNote(files: MemberFiles, note: DamageNote): Pro
     );
 }
 
-/** For a member that is ending. If the disk takes no note, the next start meets the corruption as this one did. */
+/** For a process that is exiting. If the write fails, the next run has to detect the corruption again. */
 export function writeDamageNoteNow(files: MemberFiles, note: DamageNote): void {
   for (const text of [encodeNote(note), ""]) {
     try {
       return files.writeNow("suspect", text);
     } catch {
-      // An empty note takes no space.
+      // Try the empty marker next, which takes no space.
     }
   }
 }
@@ -57,6 +60,6 @@ export function readDamageNote(files: MemberFiles): DamageNote | undefined {
     const addresses = peers?.map(({ member, urls }) => ({ member: BigInt(`0x${member}`) as MemberId, urls }));
     return { reason, peers: addresses, isRequested, version };
   } catch {
-    return { reason: text }; // as version 0.1.0 writes it, or torn
+    return { reason: text }; // Plain text from version 0.1.0, or a torn write.
   }
 }

@@ -17,7 +17,10 @@ type Kernel = KernelView<
   "state" | "claims" | "progress" | "leadership" | "others" | "walDirectory" | "disk" | "files" | "pacing"
 >;
 
-/** Ends a member at once, as a kill would, and starts it again. Clients see their connections drop, and move on. Unless that is urgent, pending signals come first. */
+/**
+ * Ends a member at once, as a kill would, and starts it again. Clients see their connections drop and move to another
+ * member. Unless `isUrgent` is set, pending process signals are handled first.
+ */
 export type Restart = (cause: Error, options?: Readonly<{ isUrgent: boolean }>) => void;
 
 /** Without `restart` the member is never repaired while it runs. */
@@ -26,7 +29,7 @@ export type DamagePorts = Readonly<{ restart: Restart | undefined; divertClients
 export const restoreAdvice =
   'If no other member has intact data, restore a backup with "quorateutl snapshot restore" or "quorateutl backup restore".';
 
-/** In the file `forced`: the next start is the member's own restart, and must not force another new cluster. */
+/** Written to the file `forced`: the next start is an automatic restart, and must ignore --force-new-cluster. */
 export const restartingMark = "restarting\n";
 
 const bugAdvice =
@@ -40,12 +43,12 @@ export function reasonOfDamage(error: Error): string {
 }
 
 /**
- * Decides what a running member does about a corrupt database. It keeps voting until a repair can succeed and the
- * quorum can spare it. Then it leaves a note, hands over leadership and restarts, and the start does the repair.
- * Nothing in memory is used again, so it does not matter where the corruption has interrupted the member.
+ * Decides what a running member does about a corrupt database. The member keeps voting until a repair can succeed and
+ * the quorum can spare it. Then it writes a marker file, transfers leadership and restarts, and the startup code does
+ * the repair. No in-memory state survives, so it does not matter which operation the corruption interrupted.
  */
 export class DamageResponse {
-  /** How often `found` was told of corruption. */
+  /** The number of times that corruption has been detected. */
   findings = 0;
   readonly #kernel: Kernel;
   readonly #file: IntegrityFile;
@@ -58,7 +61,7 @@ export class DamageResponse {
   #bug: string | undefined;
   #restartCause: Error | undefined;
   #failure: Error | undefined;
-  /** The others are told that this member is leaving, while it makes sure that none of them does. */
+  /** While this is positive, the member reports to its peers that it is restarting, and checks that they are not. */
   #announcements = 0;
   #isConsidering = false;
   #retry: Timer | undefined;
@@ -81,7 +84,10 @@ export class DamageResponse {
     }
   }
 
-  /** A start leaves the note in place if it has kept a database that the other members contradict. */
+  /**
+   * Halts the member if the marker file still exists, which means that startup kept a database that differs from the
+   * other members'.
+   */
   start(): void {
     const { files, options } = this.#kernel;
     const reason = readDamageNote(files)?.reason;
@@ -109,9 +115,12 @@ export class DamageResponse {
     this.#diversion.stop();
   }
 
-  /** Work has met corruption, and has failed without other effects. `halts`: it was the applying of an entry. */
+  /**
+   * Handles corruption that made an operation fail without side effects. `halts` is set if the operation was applying
+   * an entry.
+   */
   found(error: Error, { halts } = { halts: false }): void {
-    // Requests that a halted member refuses carry its fault.
+    // A halted member rejects requests with the error that halted it, which is not a new detection.
     if (error instanceof MvccError && error.fault === this.#kernel.progress.halt?.fault) return;
     this.findings++;
     const isBug = isProbableBug(error) || this.#hasSurvivedRepair(error);
@@ -123,8 +132,8 @@ export class DamageResponse {
   }
 
   /**
-   * A whole scrub has found nothing, so a compaction or a snapshot has removed the cause.
-   * @param findings as they were counted when it began.
+   * Clears the corruption after a complete scrub has found none: a compaction or a snapshot has removed the cause.
+   * @param findings the number of detections when the scrub began.
    */
   scrubPassed(findings: number): void {
     if (findings !== this.findings || this.#kernel.progress.halt !== undefined || this.#restartCause !== undefined)
@@ -133,7 +142,10 @@ export class DamageResponse {
     if (this.#file.contents.isUnrepaired === true) void this.#file.update({ isUnrepaired: undefined });
   }
 
-  /** The store writes nothing any more. Voting needs only the WAL. @returns false when `failed` has to follow. */
+  /**
+   * Handles a store that can no longer write. The member can still vote, which needs only the WAL.
+   * @returns false if the member cannot continue, and the caller must call `failed`.
+   */
   storeFailed(error: Error): boolean {
     const isLeaving = this.#restartCause !== undefined || this.#stopping.signal.aborted;
     if (!isDamage(error) || isProbableBug(error) || isLeaving) return false;
@@ -142,12 +154,14 @@ export class DamageResponse {
     return true;
   }
 
-  /** The member cannot continue, not even as a voter. @returns false when its process has to end. */
+  /** Handles an error after which the member cannot even vote. @returns false if its process has to exit. */
   failed(error: Error): boolean {
-    if (this.#failure === error && this.#restartCause === undefined) return false; // The disk has taken no note.
+    // The marker file could not be written.
+    if (this.#failure === error && this.#restartCause === undefined) return false;
     this.#failure = error;
     if (this.#restartCause !== undefined) {
-      // A failed store fails its other users as well. Any other error leaves no time to hand over.
+      // Further corruption errors are expected from the failed store's other users. Any other error leaves no time for
+      // the leadership transfer.
       if (!isDamage(error)) this.#restart?.(this.#restartCause, { isUrgent: true });
       return true;
     }
@@ -162,7 +176,7 @@ export class DamageResponse {
     return true;
   }
 
-  /** Carries out an operator's request. @throws why it is refused. */
+  /** Starts a repair that an operator has requested. @throws Error with the reason for rejecting it. */
   async request(): Promise<void> {
     const obstacle = this.#obstacle();
     if (obstacle !== undefined) throw new Error(obstacle);
@@ -178,11 +192,14 @@ export class DamageResponse {
     }
     const cause = new Error("an operator has requested the repair");
     if (!(await this.#leaveNote(cause, { isRequested: true }))) throw new Error("its data directory cannot be written");
-    // The response has to leave first.
+    // Delay the restart, so that the response is sent first.
     this.#kernel.ports.clock.after(this.#kernel.options.raft.heartbeatMs, () => this.#handOverAndRestart(cause));
   }
 
-  /** The gate of every voluntary departure. The caller must leave its note before it awaits anything else. */
+  /**
+   * Checks that the cluster can spare this member, before every voluntary restart. The caller must call `#leaveNote`
+   * before it awaits anything else, so that peers see this member as restarting without a gap.
+   */
   async #mayLeave(departure: Departure): Promise<boolean> {
     this.#announcements++;
     const isKept = await isNeeded(this.#kernel, departure);
@@ -190,7 +207,10 @@ export class DamageResponse {
     return !isKept;
   }
 
-  /** An operator may accept the loss of the quorum for a corrupt member, and two members have no choice. */
+  /**
+   * Whether a requested repair may cost the quorum: if the member is corrupt, if the strict reconfiguration check is
+   * off, or if the cluster is too small to tolerate any failure.
+   */
   #acceptsOutage(): boolean {
     const { state, options } = this.#kernel;
     const isCorrupt =
@@ -240,11 +260,11 @@ export class DamageResponse {
     const fields = { error: reason, "applied-index": progress.applied.index, "serves-reads": !refusesReads };
     ports.logger.error("stopped applying entries, which could depend on corrupt data; this member still votes", fields);
     this.#diversion.halted();
-    // A restart must not forget it, because reads do not notice it.
+    // Persist the finding: reads do not detect this kind of corruption, so a restarted member would serve them.
     if (refusesReads && this.#restartCause === undefined) void writeDamageNote(files, { reason });
   }
 
-  /** Leaves for a repair now, or looks again later. */
+  /** Restarts for a repair if that is possible now, and otherwise tries again later. */
   #considerRepair(): void {
     if (this.#isConsidering || this.#stopping.signal.aborted) return;
     this.#isConsidering = true;
@@ -253,7 +273,7 @@ export class DamageResponse {
       if (this.#stopping.signal.aborted) return;
       if (obstacle !== undefined) this.#logObstacle(obstacle);
       const pauseMs = electionTimeoutMs(options.raft);
-      // Members that have found corruption together should not ask together again.
+      // The delay is random, so that members that found corruption at the same time do not block each other again.
       this.#retry = ports.clock.after(ports.random.integer(pauseMs, 3 * pauseMs), () => {
         this.#isConsidering = false;
         if (this.#corruption !== undefined) this.#considerRepair();
@@ -261,12 +281,12 @@ export class DamageResponse {
     });
   }
 
-  /** @returns why the member stays, if that is worth a line in the log. */
+  /** @returns the reason why the member does not restart for a repair, if it is worth logging. */
   async #tryRepair(): Promise<string | undefined> {
     if (this.#restartCause !== undefined) return undefined;
     const obstacle = this.#automaticObstacle();
     if (obstacle !== undefined) return obstacle;
-    // The only voter is the whole cluster. It returns for certain only if it needs nobody else.
+    // A restart of the only voter stops the cluster. That is acceptable only if its own WAL suffices for the repair.
     const isAlone = isSoleVoter(this.#kernel);
     if (isAlone && this.#file.isAtRepairLimit(this.#kernel.options)) return "it has been repaired too often";
     const needsNobody = isAlone && (await this.#hasWholeLog());
@@ -308,11 +328,11 @@ export class DamageResponse {
     return this.#kernel.options.integrity?.isAutoRepairOn === true ? this.#obstacle() : "--auto-repair is off";
   }
 
-  /** @returns false when the disk takes no note. */
+  /** @returns false if the marker file could not be written. */
   async #leave(cause: Error): Promise<boolean> {
     if (!(await this.#leaveNote(cause, { isRequested: false }))) return false;
     await this.#file.update({ isUnrepaired: true });
-    // Not inside the call that has met the corruption, which may still have to send its error.
+    // Restart in a later event loop iteration: the call that hit the corruption may still have to send its error.
     this.#kernel.ports.turn(() => this.#handOverAndRestart(cause));
     return true;
   }
@@ -348,7 +368,7 @@ export class DamageResponse {
     void leadership.handOver().then(() => this.#restart?.(cause));
   }
 
-  /** A WAL that has lost its beginning never gets it back, so it is not read again. */
+  /** True if the WAL is intact from its first entry. A negative result is permanent, so it is cached. */
   async #hasWholeLog(): Promise<boolean> {
     this.#lacksEntries ||= !(await checkWal(this.#kernel, this.#stopping.signal).catch(() => false));
     return !this.#lacksEntries;

@@ -37,10 +37,10 @@ export type IntegrityParts = DamagePorts & Readonly<{ checkpointLog(): Promise<v
 export type Integrity = Readonly<{ damage: DamageResponse; condition(): IntegrityCondition }>;
 
 const empty = new Uint8Array(0);
-/** The member that is to be repaired asks the others first, which takes up to a second. */
+/** Allows for the member that is to be repaired to query its peers first, which takes up to a second. */
 const requestMs = 3000;
 
-/** Scrubs, the response to corruption, and copies for members that repair themselves. */
+/** The integrity feature: scrubs, the handling of corruption, and database copies for peers that repair themselves. */
 export function openIntegrity(
   kernel: Kernel,
   { restart, divertClients, checkpointLog }: IntegrityParts,

@@ -19,7 +19,7 @@ type Contents = Readonly<{
   /** The next scrub is due one interval after this time. */
   scheduledFromMs?: number | undefined;
   scrubbedAtMs?: number | undefined;
-  /** The member has restarted for a repair. Neither that nor a successful scrub has followed. */
+  /** The member has restarted for a repair, but neither a repair nor a successful scrub has completed since. */
   isUnrepaired?: boolean | undefined;
   repairCount: number;
   /** The latest repairs, oldest first. */
@@ -96,7 +96,7 @@ export class IntegrityFile {
   }
 }
 
-/** The file lies on a disk that corrupts data, so whatever is not as it was written counts as absent. */
+/** The disk may be corrupting data, so a file that fails validation is treated as absent. */
 function read(files: MemberFiles): Contents {
   try {
     const found = JSON.parse(files.read("integrity") ?? "") as Contents;

@@ -14,24 +14,24 @@ type Kernel = KernelView<"state" | "questions" | "others">;
 /** A part of the state has had this digest after each entry from `since` to the member's applied index. */
 type Digest = Readonly<{ since: number; digest: number }>;
 type Digests = Readonly<{ applied: number; revision: number; parts: Readonly<Record<string, Digest | undefined>> }>;
-/** `peers` are those that can be compared. */
+/** The digests of one part of the state. `peers` lists only members whose digest is comparable with `own`. */
 type Comparison = Readonly<{ what: string; own: number; peers: readonly { member: MemberId; digest: number }[] }>;
 type Difference = Readonly<{ reason: string; isOutvoted: boolean }>;
 
-/** How the reason begins when a majority has other data. */
+/** The start of the corruption reason when a majority agrees on data that differs from this member's. */
 export const outvoted = "a majority of the members has different";
 
 /** Up to version 3.4 each member of etcd salted a password itself, so a difference in this part proves nothing. */
 const passwords = "password hashes";
 
-/** A peer has this long to answer, and for a hash also the time to read its database at this speed. */
+/** The timeout for a peer's response. A hash request also gets the time to read the database at `hashedBytesPerMs`. */
 const answerMs = 3000;
 const hashedBytesPerMs = 10_000;
 
 /**
- * The replicated state beside the keys, as the rows of each part. Digests cover its meaning and not
- * its bytes, which depend on whether etcd, a restore or this member has written them. Other releases compare
- * the digests by name, so a part that changes its rows needs a new name.
+ * The replicated state other than the keys, divided into named parts, each with a function that lists its rows. Digests
+ * cover decoded rows, since the stored bytes depend on whether etcd, a restore or this member wrote them. Other
+ * releases match digests by name, so a part whose rows change needs a new name.
  */
 const parts: Readonly<Record<ComparedPart, (state: MemberState) => readonly unknown[]>> = {
   // Without the TTL: each member raises a short one to a minimum that depends on its election timeout.
@@ -44,8 +44,8 @@ const parts: Readonly<Record<ComparedPart, (state: MemberState) => readonly unkn
 };
 
 /**
- * Compares this member's state with that of the others. A side table whose last write was lost is consistent in
- * itself, and so are changes that were computed from an outdated page.
+ * Compares this member's state with that of its peers, to find corruption that checksums cannot. A side table whose
+ * last write was lost is internally consistent, and so are changes that were computed from a stale page.
  */
 export class PeerComparison {
   readonly #kernel: Kernel;
@@ -58,11 +58,12 @@ export class PeerComparison {
   }
 
   /**
-   * Members that are silent, or of a release without this comparison, are left out.
-   * @throws MvccError "mvcc/corrupt" when a majority agrees on other data; Error when no majority says who is right.
+   * Members that do not respond, or whose release lacks this comparison, are ignored.
+   * @throws MvccError "mvcc/corrupt" if a majority agrees on different data; Error if members differ without a
+   * majority.
    */
   async verify(): Promise<void> {
-    // A hash that a compaction has taken can differ from one of a member that has not applied the compaction yet.
+    // A difference must appear twice, since hashes can differ while only some members have applied a compaction.
     if ((await this.#findDifference()) === undefined) return;
     const difference = await this.#findDifference();
     if (difference === undefined) return;
@@ -123,7 +124,7 @@ export class PeerComparison {
     const revision = Math.min(own.revision, ...current.map(({ answer }) => answer.revision)) as Revision;
     const timeoutMs = answerMs + Math.ceil(state.mvcc.size().inUseBytes / hashedBytesPerMs);
     const [hash, hashes] = await Promise.all([
-      // A compaction may have come first. Corruption is reported by the store.
+      // The revision may have been compacted meanwhile. The store reports corruption itself.
       ownHash(state.mvcc, revision).catch(() => undefined),
       peerHashes(others, revision, { members: current.map(({ member }) => member), timeoutMs }),
     ]);

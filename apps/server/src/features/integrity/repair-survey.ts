@@ -1,4 +1,5 @@
-// What a running member finds out before it leaves for a repair.
+// The checks that a running member makes before it restarts for a repair: whether a peer can provide a copy of the
+// database, and whether the cluster can do without the member meanwhile.
 import type { MemberId } from "@quorate/common";
 import { type IntegrityCondition, MemberCondition } from "@quorate/proto";
 import { isQuorum, listedVoters } from "../../core/contract/quorum.js";
@@ -24,25 +25,26 @@ export function isSoleVoter({ state }: Kernel): boolean {
   return state.membership.voters().every(({ id }) => id === state.member);
 }
 
-/** What a member may cost the cluster by leaving. */
+/** Whether the member's restart must preserve the quorum, or may cause an outage. */
 export type Departure = "keeps-quorum" | "outage-accepted";
 
 /**
- * True when the cluster cannot spare this member. A member that is about to leave for a repair counts as absent, so
- * of two that announce it and then ask, at least one sees the other.
+ * True if the cluster cannot spare this member. A peer that reports an upcoming repair counts as absent. Each member
+ * reports its own before it queries the others, so of two that try at once, at least one sees the other.
  */
 export async function isNeeded(kernel: Kernel & KernelView<"claims">, departure: Departure): Promise<boolean> {
   const { state, progress } = kernel;
   const voters = listedVoters(state.membership.list());
-  // Only a repair lets a full member store entries again, which a quorum that needs it is waiting for.
+  // A halted member whose log is full stores no entries until it is repaired, so staying cannot help the quorum.
   if (!voters.ids.includes(state.member) || progress.isHaltedAndFull) return false;
-  // Its peer may lack committed entries, so it could neither continue nor provide a copy that is recent enough.
+  // The witness names only this member. Its peer may lack committed entries, and so could neither continue alone nor
+  // provide a recent enough copy.
   if (voters.ids.length > 1 && kernel.claims.standing?.namesOnlySelf === true) return true;
   const present = await presentVoters(kernel);
   if (isQuorum(voters, [...present.keys()])) return false;
-  // Somebody must stay to provide the copy.
+  // At least one other voter must be available to provide the copy.
   if (departure === "outage-accepted") return present.size === 0 && voters.ids.length > 1;
-  // A quorum in which nobody applies entries serves nobody.
+  // If no available voter applies entries, this one included, the quorum serves no client and need not be kept.
   return progress.halt === undefined || [...present.values()].some(isApplying);
 }
 

@@ -20,10 +20,10 @@ type Parts = Readonly<{
   checkpointLog(): Promise<void>;
 }>;
 
-/** How often the schedule is looked at. An overdue scrub begins this long after a start. */
+/** The interval between checks of the schedule. An overdue scrub begins this long after startup. */
 const lookMs = 60_000;
 const scrubAttempts = 10;
-/** A corrupt WAL segment is needed until its entries are applied. That is awaited so often, for a second each time. */
+/** A corrupt WAL segment cannot be deleted until its entries are applied. Each attempt waits one second for that. */
 const retireAttempts = 60;
 
 /** Verifies the retained WAL and the whole database, and compares the state with the other members, on a schedule and on request. */
@@ -38,7 +38,7 @@ export class Scrubber {
   #result = { records: 0, uncheckedRecords: 0 };
   #error = "";
   #walCorruption: string | undefined;
-  /** After a failure the schedule on disk stays overdue, so that the next start repeats the scrub. This run waits. */
+  /** Delays the retry of a failed scrub. The schedule on disk stays overdue, so a restart repeats the scrub sooner. */
   #retryAtMs = 0;
 
   constructor(kernel: Kernel, parts: Parts) {
@@ -116,7 +116,7 @@ export class Scrubber {
       if (signal.aborted) return;
       this.#error = reasonOfDamage(error as Error);
       span?.setAttribute("error.type", isDamage(error) ? "mvcc/corrupt" : "scrub/failed");
-      // A snapshot that replaces the database also ends a scrub.
+      // A scrub can also fail without corruption, as when a snapshot replaces the database. Then it is retried sooner.
       const isFinding = isDamage(error) || this.#walCorruption !== undefined;
       this.#retryAtMs = clock.monotonicMs() + (isFinding ? this.#intervalMs : this.#intervalMs / 24);
       if (isDamage(error)) this.#parts.damage.found(error as Error);
@@ -126,7 +126,9 @@ export class Scrubber {
     }
   }
 
-  /** A scrub that has given its thread to a peer's copy starts again behind that. */
+  /**
+   * Restarts a scrub that was cancelled because a copy for a peer needed the copy thread. It queues behind that copy.
+   */
   async #scrubDatabase(signal: AbortSignal): Promise<ScrubResult> {
     const onProgress = (fraction: number): void => {
       this.#progress = fraction;
@@ -157,7 +159,10 @@ export class Scrubber {
     }
   }
 
-  /** A running member has its term, vote and unapplied entries in memory, so it can outgrow a corrupt segment. */
+  /**
+   * Deletes a corrupt WAL segment once it is no longer needed. A running member has its term, vote and unapplied
+   * entries in memory, so it never has to read the segment. @returns whether the segment is gone.
+   */
   async #retire(segment: string): Promise<boolean> {
     const { wal, disk, ports } = this.#kernel;
     wal.retireSegments();

@@ -16,8 +16,9 @@ export function identityOf(key: string): ClientIdentity {
 }
 
 /**
- * A connection has no user agent before its first request, and no user before its login. This finds the
- * client that such rows belong to: the one at their address that most of the new connections became.
+ * A connection has no user agent before its first request, and no user before its login, so one client's load is spread
+ * over several keys. This maps each partial key to the key of the fully identified client at the same address that
+ * accounts for most of the new connections.
  */
 export function findOwners(clients: CountsByKey): ReadonlyMap<string, string> {
   const rows = ranked(clients)
@@ -28,10 +29,10 @@ export function findOwners(clients: CountsByKey): ReadonlyMap<string, string> {
   const isSilent = ({ userAgent, counts }: Client): boolean => userAgent === "" && counts.requests === 0;
   const assign = (partial: Client, matches: (other: Client) => boolean): void => {
     const candidates = rows.filter((row) => row.address === partial.address && !owners.has(row.key) && matches(row));
-    // Work on a connection of the JSON gateway stays anonymous, also when the connection is old.
+    // Some work on a JSON gateway connection stays anonymous even after its first request, so compare by time.
     const measure = isSilent(partial) && partial.counts.connections === 0 ? "timeMs" : "connections";
     const all = candidates.reduce((sum, { counts }) => sum + counts[measure], 0);
-    // Connections that never identify themselves must not count toward a bystander.
+    // The second bound keeps many unidentified connections from being attributed to a small, unrelated client.
     const needed = Math.max((2 / 3) * all, partial.counts[measure] / 8);
     const owner = candidates.find(({ counts }) => counts[measure] > needed);
     if (owner !== undefined) owners.set(partial.key, owner.key);

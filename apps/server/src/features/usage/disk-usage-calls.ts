@@ -8,7 +8,7 @@ import { startChildSpan } from "../../core/tracing/child-span.js";
 
 type Kernel = KernelView<"state" | "requests" | "headers">;
 
-/** Further calls are refused, since each scan takes a few megabytes. */
+/** The limit on concurrent calls. Each scan takes a few megabytes of memory. */
 const callsMax = 4;
 const maxima = { depth: 16, limit: 1000, largestKeys: 1000 } as const;
 const limitDefault = 20;

@@ -4,9 +4,9 @@ import { type Counts, countsAt, workMsOf } from "./load-table.js";
 
 export type DominantClient = Readonly<{
   key: string;
-  /** Of the whole minute. */
+  /** The client's totals for the last minute. */
   counts: Counts;
-  /** Its share of the clients' time from its first busy second to its last, and when that was. */
+  /** Its share of all client work between its first and last busy second. The next two fields are their ages. */
   share: number;
   firstAgoSeconds: number;
   agoSeconds: number;
@@ -15,11 +15,14 @@ export type DominantClient = Readonly<{
 
 type Second = Readonly<{ agoSeconds: number; period: Period }>;
 
-/** A second is busy if clients took this much of it. */
+/** A second is busy if the work for clients took at least this much of it. */
 const busyMs = 150;
-/** A client takes part in a busy second if it has this share of that. */
+/** A client is active in a busy second if it caused at least this share of that second's work. */
 const partShare = 0.02;
-/** It dominates if it has this share of the busy seconds from its first to its last, and this much time in all. */
+/**
+ * A client dominates if it caused this share of the work in the busy seconds from its first active one to its last, and
+ * at least `dominantMsMin` of work in total.
+ */
 const dominantShare = 2 / 3;
 const dominantMsMin = 250;
 

@@ -21,7 +21,7 @@ type Usage = Readonly<{
   addLoad(period: Period): void;
 }>;
 
-/** Reports what uses the cluster's resources. Nothing of it is replicated or stored. */
+/** The usage feature reports which clients and key prefixes use time, traffic and disk space. It stores nothing. */
 export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usage {
   const diskUsage = new DiskUsageCalls(kernel);
   const quota = new QuotaFindings(kernel);
@@ -32,7 +32,7 @@ export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usa
   kernel.flows.observer = meter;
   kernel.scheduler.onWork = meter.worked;
   return {
-    // These findings name key prefixes, which a member keeps to itself until it has caught up.
+    // These findings reveal key prefixes, so they are withheld until the member has caught up.
     findings: async (members) =>
       kernel.gate.hasCaughtUp ? (await Promise.all([quota.find(members), load.find(members)])).flat() : [],
     addLoad: (period) => history.add(period),

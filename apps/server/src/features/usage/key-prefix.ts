@@ -1,4 +1,5 @@
-// Prefixes are strings with one character for each byte.
+// Derives the key prefix to which a request's load is attributed. Prefixes are Latin-1 strings: one character for each
+// byte.
 import type { KeyRange } from "@quorate/mvcc";
 import { EntryField, fieldOf } from "@quorate/state-machine";
 import type { ToCore } from "../../core/contract/core-link.js";
@@ -12,11 +13,12 @@ const firstWord = /^\/?_*[a-z]*[-:_.|#]?/i;
 
 /**
  * The prefix that a key counts toward: its first two directories, as in `/registry/pods/` and Patroni's
- * `/service/cluster/`. A domain is no level, so custom resources have `/registry/cilium.io/ciliumnodes/`,
- * and an identifier ends the prefix. A key without directories counts toward its first word, such as `user:`.
+ * `/service/cluster/`. A directory with a dot in its name is not counted, so Kubernetes custom resources get
+ * `/registry/cilium.io/ciliumnodes/`. An `identifier` ends the prefix. A key without directories counts toward its
+ * first word, such as `user:`.
  */
 export function prefixOf(key: Uint8Array): string {
-  // Asking a small array for its buffer would make V8 allocate one.
+  // `Buffer` is avoided, because reading `key.buffer` would make V8 allocate an ArrayBuffer for a small array.
   const text: string = Reflect.apply(
     String.fromCharCode,
     undefined,
@@ -67,7 +69,7 @@ const txnField = { compare: 1, success: 2, failure: 3 } as const;
 const operationField = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
 const compareKeyField = 3;
 
-/** An operation's key comes first, because a comparison is often of a lock elsewhere. */
+/** Prefers the key of an operation to that of a comparison, which often tests a lock under an unrelated prefix. */
 function keyOfTxn(outermost: Uint8Array | undefined): Uint8Array | undefined {
   for (let txn = outermost; txn !== undefined; ) {
     const operation = bytesField(txn, txnField.success) ?? bytesField(txn, txnField.failure);

@@ -5,26 +5,33 @@ import { firstKeyOf, parentOfPrefix, prefixOf } from "./key-prefix.js";
 import { type Period, pairKey, parentOfPair } from "./load-period.js";
 import { LoadTable, type Row } from "./load-table.js";
 
-/** A request, or the prefix itself. */
+/** The request from which an event's key prefix is derived, or the prefix itself. */
 type Subject = ToCore | string | undefined;
 
 export const rowsMax = 512;
-/** In each period, this many events of a client, and of all clients, count exactly. A request has up to three. */
+/**
+ * An event is one call of `add`, and a request causes up to three. In each period, this many events of one client, and
+ * of all clients, are attributed to prefixes without sampling.
+ */
 const exactEvents = { client: 300, all: 1200 } as const;
-/** Beyond those, an event is sampled with its share of the period's requests, bytes and time so far, times this. */
+/**
+ * A further event is sampled with a probability of this factor times its share of the period's requests, bytes and time
+ * so far.
+ */
 const samplingFactor = 24;
 
 /**
- * Counts the load of the current period. Clients are counted exactly, on a row that their flow points to.
- * Finding a prefix costs a tenth of a get, so under load only a sample has one. The sample grows with the
- * logarithm of the load, and includes every expensive event.
+ * Counts the load of the current period by client and by key prefix. Clients are counted exactly, in a row that is
+ * cached on their flow (the requests of one user on one connection). Finding a prefix costs a tenth as much as a get,
+ * so under load prefixes are sampled. The sample grows with the logarithm of the load, and includes every expensive
+ * event.
  */
 export class LoadCounter {
   readonly #clients = new LoadTable(rowsMax);
   readonly #pairs = new LoadTable(rowsMax, parentOfPair);
   readonly #prefixes = new LoadTable(rowsMax, parentOfPrefix);
   #exactEvents = 0;
-  /** Sums of the events that have a subject. They start at 1, since they are divisors. */
+  /** Sums over the events that may have a prefix. They start at 1, since they are divisors. */
   #requests = 1;
   #bytes = 1;
   #timeMs = 1;
@@ -35,7 +42,7 @@ export class LoadCounter {
     return row !== undefined && !row.isClosed ? row : this.#openClient(flow, row);
   }
 
-  /** The figures are separate arguments, since this runs several times for each request. */
+  /** Takes separate numbers to avoid allocating an object, since it runs several times for each request. */
   add(flow: Flow, subject: Subject, requests: number, receivedBytes: number, sentBytes: number, timeMs: number): void {
     const client = this.clientOf(flow);
     client.requests += requests;
@@ -72,13 +79,13 @@ export class LoadCounter {
     return row;
   }
 
-  /** @returns for how many events this one counts; 0 if it is left out. */
+  /** @returns the number of events that this one stands for, or 0 if it is not sampled. */
   #sample(client: Row, requests: number, bytes: number, timeMs: number): number {
     this.#requests += requests;
     this.#bytes += bytes;
     this.#timeMs += timeMs;
     if (client.events++ < exactEvents.client && this.#exactEvents++ < exactEvents.all) return 1;
-    // A fixed stride would fall in step with a client's loop. This generator keeps simulations repeatable.
+    // Sampling every nth event could synchronize with a client's loop. A seeded generator keeps simulations repeatable.
     this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) & 0x3fff_ffff;
     const chance = samplingFactor * (requests / this.#requests + bytes / this.#bytes + timeMs / this.#timeMs);
     return this.#random < chance * 0x4000_0000 ? Math.max(1, 1 / chance) : 0;

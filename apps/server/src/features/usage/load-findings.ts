@@ -13,7 +13,9 @@ type Kernel = KernelView<"state" | "questions" | "others">;
 /** The scheduler protects the other clients, so only this much time in a minute is worth a warning. */
 const warningMs = 30_000;
 
-/** Names the clients that dominate busy members. Each member judges its own history. */
+/**
+ * Produces diagnosis findings about clients that dominate a busy member. Each member evaluates its own load history.
+ */
 export class LoadFindings {
   readonly #kernel: Kernel;
   readonly #history: LoadHistory;

@@ -2,7 +2,7 @@ import type { Clock, Timer } from "@quorate/common";
 import { keptRowsMax, type Period, sumOfPeriods, trimmed } from "./load-period.js";
 
 export const historySeconds = 900;
-/** The last minute is kept by the second, and the rest in steps. */
+/** The last minute is kept with one period per second, and older load with one per step of `stepSeconds`. */
 const recentSeconds = 60;
 const stepSeconds = 10;
 
@@ -11,10 +11,10 @@ export class LoadHistory {
   readonly #clock: Clock;
   readonly #take: () => Period;
   readonly #startMs: number;
-  /** By their first second. Idle periods are left out. */
+  /** The periods, keyed by their first second. Idle periods are left out. */
   readonly #periods = new Map<number, Period>();
   #second = 0;
-  /** Periods before this second are whole steps. */
+  /** Periods before this second have been merged into steps. */
   #mergedUntil = 0;
   #timer: Timer | undefined;
 

@@ -10,8 +10,8 @@ import type { Period } from "./load-period.js";
 import { countsAt, LoadTable, type Row } from "./load-table.js";
 
 /**
- * Only a write over a range is reported in one long piece. If anything else takes longer than this, the
- * process or its disk has stalled, which is not the fault of the client that happened to be served.
+ * The most time that one step of work is charged to a client. Only a write over a key range legitimately takes longer.
+ * Any other long step means that the process or its disk stalled, which is not the client's fault.
  */
 const stepMsMax = 80;
 const uncountedWatchersMax = 4096;
@@ -24,17 +24,17 @@ type OpenWatchers = {
   readonly uncounted: CountedWatcher[];
 };
 
-/** Turns the kernel's messages and work into counts. */
+/** Observes the requests, responses and scheduled work of the kernel, and counts them by client and key prefix. */
 export class LoadMeter implements FlowObserver {
   readonly #flows: Flows;
   readonly #counter = new LoadCounter();
   /** The calls that the API layer has open, except for writes. */
   readonly #calls = new IdMap<Call>();
-  /** The last response that belonged to none of those. The work of a write is reported right after its response. */
+  /** The last response whose call is not in `#calls`. The work of a write is reported right after its response. */
   readonly #writeResponse = { serial: 0, bytes: 0 };
   /**
-   * The latest call, which is not among `#calls`, and its load so far. Most gets end before the next call
-   * arrives, so they are counted in one piece and never looked up.
+   * The most recent call, which is not yet in `#calls`, and its load so far. Most gets finish before the next call
+   * arrives, so they are counted once and never enter the map.
    */
   #latest: Call | undefined;
   #latestFlow: Flow;

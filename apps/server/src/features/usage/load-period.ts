@@ -6,20 +6,20 @@ export type Period = Readonly<{
   total: Counts;
   clients: CountsByKey;
   prefixes: CountsByKey;
-  /** What each client did under each prefix. */
+  /** The load of each client under each prefix, keyed by `pairKey`. */
   pairs: CountsByKey;
 }>;
 
-/** Rows that the history keeps of each table. */
+/** The number of rows that the load history keeps of each table. */
 export const keptRowsMax = 64;
-/** A client's prefix is named if it has half of its work on keys, and this share of all its time. */
+/** A client's main prefix must account for half of its time on keys, and for this share of its total time. */
 const prefixShareMin = 0.1;
 
 export function emptyPeriod(): Period {
   return { total: noCounts(), clients: new Map(), prefixes: new Map(), pairs: new Map() };
 }
 
-/** @param prefixesMax lighter prefixes are merged into their parents. */
+/** @param prefixesMax the number of prefixes to keep. Lighter ones are merged into their parents. */
 export function sumOfPeriods(periods: readonly Period[], prefixesMax = Number.POSITIVE_INFINITY): Period {
   const sum = emptyPeriod();
   for (const period of periods) {
@@ -47,14 +47,14 @@ function recountWatchers(kept: CountsByKey, periods: readonly Period[]): void {
   }
 }
 
-/** The watchers of two periods are mostly the same ones. */
+/** Adds counts, but takes the maximum of the watchers, since two periods mostly have the same watchers. */
 function addOverTime(sum: Counts, counts: Counts): void {
   const watchers = Math.max(sum.watchers, counts.watchers);
   addCounts(sum, counts);
   sum.watchers = watchers;
 }
 
-/** Keeps the heaviest rows. It consumes its argument. */
+/** Keeps the heaviest rows of each table. The argument may be modified and must not be used afterwards. */
 export function trimmed({ total, clients, prefixes, pairs }: Period): Period {
   return {
     total,
@@ -64,7 +64,7 @@ export function trimmed({ total, clients, prefixes, pairs }: Period): Period {
   };
 }
 
-/** @param client has no line feed. */
+/** @param client must not contain a line feed. */
 export function pairKey(client: string, prefix: string): string {
   return `${client}\n${prefix}`;
 }

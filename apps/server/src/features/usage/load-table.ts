@@ -65,7 +65,7 @@ export function heaviest(table: CountsByKey, limit: number, parentOf?: ParentOf)
   return heaviest(kept, limit);
 }
 
-/** The counters of one key, which a user may hold on to until they are closed. */
+/** The counters of one key. A caller may cache the row and add to it until `isClosed` is set. */
 export class Row implements Counts {
   requests = 0;
   receivedBytes = 0;
@@ -73,13 +73,13 @@ export class Row implements Counts {
   timeMs = 0;
   watchers = 0;
   connections = 0;
-  /** How often it has been added to. */
+  /** The number of times that load was added to this row. */
   events = 0;
   isClosed = false;
   /** The row of its parent that took over its counts when it was dropped. */
   mergedInto: Row | undefined = undefined;
   readonly key: string;
-  /** The weight that this key may have had in rows that were dropped. */
+  /** An upper bound on the weight that this key had in rows that were dropped earlier. */
   readonly missedMax: number;
 
   constructor(key: string, missedMax: number) {
@@ -89,8 +89,9 @@ export class Row implements Counts {
 }
 
 /**
- * Counts by key in bounded memory. A full table drops its lighter half. New rows rank above all that
- * were dropped, so a heavy key that comes late still displaces the early ones. Counts are never too high.
+ * Counts load by key in bounded memory, with a variant of the Space-Saving algorithm. A full table drops its lighter
+ * half. New rows rank above all dropped ones, so a heavy key that appears late still displaces the early ones. Counts
+ * are never too high.
  * @see Metwally, Agrawal and El Abbadi, Efficient Computation of Frequent and Top-k Elements in Data Streams.
  */
 export class LoadTable {

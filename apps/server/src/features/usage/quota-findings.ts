@@ -7,16 +7,19 @@ import { prefixOf } from "./key-prefix.js";
 
 type Kernel = KernelView<"state">;
 
-/** At most one prefix of each level can dominate, and those are the largest of all. The others are a sample of the flat keys. */
+/**
+ * At most one prefix of each depth can dominate, and those are the largest rows of the report. The remaining rows serve
+ * as a sample of the keys without directories.
+ */
 const query = { prefix: new Uint8Array(0), depth: 4, limit: 1000, largestKeys: 0 } as const;
-/** A prefix is named if it has these shares of the data and of the quota. */
+/** A prefix is reported if it holds at least these shares of the data and of the quota. */
 const dataShareMin = 0.6;
 const quotaShareMin = 1 / 3;
-/** A diagnosis waits this long for a scan, which then continues for a later one. */
+/** A diagnosis waits this long for a scan. A slower scan continues, and a later diagnosis uses its result. */
 const waitMsMax = 1500;
 /** The console polls the diagnosis, so a scan is reused for this multiple of its duration. */
 const reuseFactor = 50;
-/** It is not reused once the size of the data has changed by this share. */
+/** A scan is not reused once the size of the data has changed by this share. */
 const driftMax = 0.1;
 
 /** `report` is undefined after a failure. */

@@ -91,7 +91,7 @@ function ppm(share: number): number {
   return Math.round(1e6 * Math.min(1, share));
 }
 
-/** Merges rows with equal keys, heaviest first. What cannot be added comes from the busiest member. */
+/** Merges rows with equal keys, heaviest first. Fields that cannot be summed come from the busiest member's row. */
 function sumOverMembers<Row extends { load?: Load | undefined }>(rows: Row[], keyOf: (row: Row) => string): Row[] {
   const complete = rows.map((row) => ({ ...row, load: row.load ?? Load.create({}) }));
   const sums = [...Map.groupBy(complete, keyOf).values()].map((group) => {

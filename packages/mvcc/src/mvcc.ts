@@ -1,6 +1,6 @@
 // The public interface of the store, a multi-version key-value store with etcd's semantics.
 //
-// Applying a log entry must not wait for the disk. Changes therefore go to an in-memory write buffer, which a store
+// Applying a log entry must not wait for a disk write. Changes therefore go to an in-memory write buffer, which a store
 // thread flushes to a SQLite backend in one transaction with the applied index. Reads merge the two. After a crash, the
 // caller replays its log from that index.
 //
@@ -34,7 +34,10 @@ export type MvccOptions = Readonly<{
   path: string;
   /** True (the default): SQLite is written by a thread of its own. False: in the calling thread, for simulation and small tools. */
   storeThread?: boolean;
-  /** The size of the write buffer at which `isHeadFull` becomes true. Default 64 MiB. */
+  /**
+   * The size of the write buffer ("head" in option and method names) at which `isHeadFull` becomes true. Default 64
+   * MiB.
+   */
   headBytesMax?: number;
   /**
    * Memory for the changes of one `write`. A larger write goes to the database in parts of this size. Default 2 MiB.
@@ -316,7 +319,7 @@ export interface Change {
   readonly previous: Uint8Array | undefined;
 }
 
-/** What a transaction did: the revision after it, and its changes in order (empty: nothing changed, same revision). */
+/** The result of a commit: the new revision and the changes in order. Without changes, the revision stays the same. */
 export type Committed = Readonly<{ revision: Revision; changes: readonly Change[] }>;
 
 /** A commit whose changes were too many to be kept in memory. They are in the history. */
@@ -628,7 +631,7 @@ export interface Mvcc {
   /** The bytes that would be in use without compression. */
   uncompressedBytes(): number;
   /**
-   * What a quota should count: the file, but records that shrink to less than 1/64 with their original size.
+   * The size that a quota should count: the file, with records that shrink to less than 1/64 at their original size.
    * Otherwise a small file could expand to terabytes in a response or a snapshot.
    */
   chargedBytes(): number;
@@ -668,7 +671,7 @@ export interface Mvcc {
   /** Like `backup` with `mayWait`, but `program` writes the copy in a format of its own: see `DatabaseReader`. */
   copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy>;
   /**
-   * As `copy`, but it resolves once the size is known, and the bytes are made while they are read: once, from the start.
+   * Like `copy`, but it resolves once the size is known. The bytes are produced on demand, and can be read only once.
    * A file is only written when a slow reader holds a compaction up.
    */
   stream(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy>;

@@ -13,7 +13,7 @@ export type FailureKind = "no-space" | "locked" | "damaged" | "other";
  *
  * - "again": the job is retried after a delay, and its waiters are rejected. Nothing is lost, because the caller's log
  * has the changes.
- * - "refuse": only this request fails.
+ * - "refuse": only this request is rejected.
  * - "stop": the file or disk cannot be trusted, or there is a bug. The process exits rather than serve wrong data.
  */
 export type Consequence = "again" | "refuse" | "stop";

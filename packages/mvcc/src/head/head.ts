@@ -21,8 +21,8 @@ const flushBytesMax = 24 * 1024 * 1024;
 const orderedPerStep = 1024;
 
 /**
- * The write buffer: all changes that have been applied but are not in the backend yet. It lets apply run without I/O,
- * and lets one SQLite transaction cover many entries.
+ * The write buffer: all changes that have been applied but are not in the backend yet. It keeps apply from waiting for
+ * disk writes, and lets one SQLite transaction cover many entries.
  *
  * As in an LSM tree, it is a list of memtables, newest last. Only the last one takes writes. A memtable stays readable
  * during its flush and is dropped when the backend has committed it, so every change is always in one of the two.

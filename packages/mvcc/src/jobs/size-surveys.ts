@@ -60,7 +60,7 @@ export class SizeSurveys {
     });
   }
 
-  /** Resolves when no survey runs. After one that has failed, the estimate stays as it was. */
+  /** Resolves when no measurement is running. A failed one leaves the estimate unchanged. */
   async whenIdle(): Promise<void> {
     if (this.#isRunning) await new Promise<void>((resolve) => this.#waiters.push(resolve));
   }

@@ -17,7 +17,7 @@ export type DecodedEvent = Readonly<{ key: Uint8Array; revision: Revision; previ
   (Readonly<{ kind: "put"; entry: KeyValue }> | Readonly<{ kind: "delete" }>);
 
 /**
- * Reads a range of a store, an open transaction or a mirror.
+ * Reads a range of a store, an open transaction or a `Mirror` (read replica).
  * @throws MvccError "mvcc/compacted", "mvcc/future-revision".
  */
 export function readRange(source: Pick<Mvcc, "range">, query: RangeQuery): DecodedRange {

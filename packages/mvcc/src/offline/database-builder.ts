@@ -26,8 +26,8 @@ export type BuiltState = Readonly<{
 }>;
 
 /**
- * Makes a database file from records that exist already, as they come from a backup or from another
- * store. They keep their revisions. Memory is bounded, whatever their number.
+ * Builds a database file from existing records, such as those of a backup or another store. They keep their revisions.
+ * Memory use is bounded regardless of their number.
  */
 export class DatabaseBuilder {
   readonly #path: string;

@@ -116,7 +116,7 @@ export function collectBatch(changes: Iterable<Change>, last: Revision, limits: 
   return batch.finish(last);
 }
 
-/** Gathers changes up to the limits. */
+/** Collects changes up to the limits. */
 class BatchBuilder {
   readonly #limits: HistoryLimits;
   readonly #changes: Change[] = [];

@@ -77,7 +77,7 @@ export class ReadPool {
     this.#limits = limits;
   }
 
-  /** Reading ahead may use half of the memory. The rest is for pieces that are needed now. */
+  /** Reading ahead may use half of the memory. The rest is for chunks that are needed now. */
   get mayReadAhead(): boolean {
     return !this.isInline && this.#makeRoom(this.#limits.bytes / 2);
   }

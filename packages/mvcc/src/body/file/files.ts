@@ -175,7 +175,7 @@ export function removeStaleBackups(path: string, logger: Logger): void {
   }
 }
 
-/** A temporary copy has a checksum for each piece of this size. */
+/** A temporary copy has a checksum for each chunk of this size. */
 export const checkedPieceBytes = 1024 * 1024;
 
 /** Reads a temporary copy to its end, in chunks of at most `bytes`. With `checksums`, it is verified. */
@@ -228,7 +228,7 @@ export class ScratchFile {
     this.#file = new SharedFile(files, openScratch(files, path));
   }
 
-  /** Writes pieces one after the other. They must not change until `done` runs. */
+  /** Writes the buffers consecutively. They must not change until `done` runs. */
   write(pieces: readonly Uint8Array[], position: number, done: (isWritten: boolean) => void): void {
     const writing = this.#file.use(async (files, file) => {
       this.#descriptor = file;

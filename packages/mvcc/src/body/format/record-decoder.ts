@@ -141,7 +141,7 @@ export class RecordDecoder {
   }
 
   #corrupt(stored: Uint8Array): Error {
-    // The statements of `joinedRecord` put a zero in the place of a record whose row is wrong.
+    // The SQL of `joinedRecord` returns a zero byte instead of a record whose row fails its check.
     if (stored[0] !== keyTag) return corruption(this.#path, "a record, its row or its index entry is corrupt");
     return corruption(this.#path, "a record does not match its checksum", keyOf(stored));
   }

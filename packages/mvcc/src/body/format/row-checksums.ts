@@ -9,10 +9,10 @@ const two32 = 0x1_0000_0000;
 const seqModulus = 251;
 const leaseHalves = new DataView(new ArrayBuffer(8));
 
-/** The numbers of a row of `history`. `previous` and `size` are 0 where the row has NULL. */
+/** The integer columns of a row of `history`. `previous` and `size` are 0 where the row has NULL. */
 type HistoryNumbers = Readonly<{ main: number; sub: number; kind: number; previous: number }>;
 
-/** The numbers of a row of `latest`. */
+/** The integer columns of a row of `latest`. */
 export type LatestNumbers = Readonly<{
   seq: number;
   modRevision: number;

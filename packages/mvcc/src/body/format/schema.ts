@@ -24,10 +24,10 @@ const formatVersion = 2;
  * The tables of the backend. They separate the latest state from the history, so that a put appends its value to one
  * table and changes only a few bytes at a random position in a small one.
  *
- * - `history` holds every record once, with one row per change, in revision order. `seq` is the row ID, and `main` and
- * `sub` are etcd's revision. `previous` is the row of the same key that this one supersedes, and is NULL if the key did
- * not exist. A compaction to R therefore scans the rows in (last, R] and removes the rows that they supersede. `kind`
- * is 0 for a put, 1 for a deletion, and 2 for a put with a row in `versions`.
+ * - `history` holds every record once, with one row per change, in revision order. The column "seq" is the row ID, and
+ * `main` and `sub` are etcd's revision. `previous` is the row of the same key that this one supersedes, and is NULL if
+ * the key did not exist. A compaction to R therefore scans the rows in (last, R] and removes the rows that they
+ * supersede. `kind` is 0 for a put, 1 for a deletion, and 2 for a put with a row in `versions`.
  * - `latest` maps each live key to its row in `history` and its metadata.
  * - `versions` is a sparse index for reads at old revisions: it has all deletions, and every eighth version of a key.
  * Such a read finds the first entry after its revision, or else the latest row, and follows `previous` at most eight
@@ -62,10 +62,12 @@ export function formatOf(db: Connection): DataFormat {
   return db.pragma("user_version", { simple: true }) === 1 ? 1 : 2;
 }
 
-/** Kinds of history rows. */
+/**
+ * The values of the column `kind` in `history`. The third is a put that also has an entry in the sparse version index.
+ */
 export const rowKind = { put: 0, deletion: 1, signpost: 2 } as const;
 
-/** True for a row of `history` with a blank record. That has no key, and takes at most 7 bytes with its trailer. */
+/** SQL that is true for a row with a `blankRecord`, which has no key and takes at most 7 bytes with its trailer. */
 export const isBlankSql = "iif(octet_length(record) > 7, 0, substr(record, 2, 1) = x'00')";
 
 /**

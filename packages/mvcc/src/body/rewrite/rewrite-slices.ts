@@ -1,6 +1,6 @@
 import { noteGarbage } from "../threads/garbage.js";
 
-/** What a rewrite copies between two flushes. */
+/** The limits of one slice of a rewrite, which runs between two flushes. */
 export const sliceBytes = 4 * 1024 * 1024;
 export const sliceRows = 8192;
 

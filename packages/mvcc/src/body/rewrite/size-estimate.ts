@@ -44,7 +44,7 @@ export class SizeEstimate {
     return this.#surveyedSeq;
   }
 
-  /** Takes the rows that follow `surveyedSeq`. */
+  /** Adds the measurement of the rows after `surveyedSeq`. */
   add({ bytes, pages, lastSeq }: SurveyedRows): void {
     this.#surplusPages += pages - bytes * this.#pagesPerByte;
     this.#surveyedSeq = lastSeq;

@@ -11,11 +11,11 @@ export type EntryBatch = Readonly<{ entries: readonly Entry[]; marks: readonly P
 
 const batchBytes = 4_194_304;
 /**
- * Entries from before the member's start have no points, so they must fit into one segment. A
- * longer backlog becomes a gap.
+ * The most bytes in one read of the WAL. Entries from before the member's start have no journal points at which a
+ * segment could end, so they must fit into one segment. A longer backlog becomes a gap in the archive.
  */
 const readBytesMax = 33_554_432;
-/** How far a new log looks back for an entry with data. */
+/** The most entries that `latest` goes back to find one with data. */
 const lookBackEntries = 256;
 
 /** Reads applied entries from memory, or else from the WAL. It never delays the deletion of a WAL file. */
@@ -24,7 +24,7 @@ export class AppliedLog {
   readonly #departures: DepartureLog;
   readonly #directory: string;
   readonly #ports: Readonly<{ clock: Clock; disk: Disk }>;
-  /** The batch in which the last read ended, with its last entry. */
+  /** The last entry of the previous WAL read and the position of its batch, from which the next read can continue. */
   #cursor: Readonly<{ index: number; place: ScanPlace }> | undefined;
 
   constructor(
@@ -43,7 +43,10 @@ export class AppliedLog {
     return end && (this.#journal.at(index) ?? (await this.#readWal(index, index, end, signal))?.[0]);
   }
 
-  /** The next entries after `index`, which must be before the last. Undefined: they are gone, or cannot be replayed. */
+  /**
+   * The next entries after `index`, which must precede the last applied one. Undefined if they have been deleted or
+   * cannot be replayed.
+   */
   async after(index: number, signal: AbortSignal): Promise<EntryBatch | undefined> {
     const journal = this.#journal;
     const marks = journal.pointsAfter(index, batchBytes);
@@ -64,7 +67,7 @@ export class AppliedLog {
     return older && this.#replayable(batchOf(older.concat(recent.reverse().slice(1)), marks));
   }
 
-  /** The last entries, back to one with data, by which the next uploader recognizes this history. */
+  /** The last entries, back to one with data, by which the next uploader recognizes this history in the archive. */
   async latest(signal: AbortSignal): Promise<EntryBatch> {
     const { last } = this.#journal;
     const entries: Entry[] = [];
@@ -80,7 +83,10 @@ export class AppliedLog {
     return batch;
   }
 
-  /** Removes credentials, and adds what a restore needs to apply the entries as this member did. Undefined: that is not known. */
+  /**
+   * Removes credentials, and adds the departures: the cases in which a migrating member applied an entry as an older
+   * etcd does, which a restore must repeat. Undefined if those are unknown for these entries.
+   */
   #replayable(batch: EntryBatch): EntryBatch | undefined {
     const [first, last] = [batch.entries[0]?.index ?? 0, batch.entries.at(-1)?.index ?? 0];
     if (first <= this.#departures.unknownThrough) return undefined;
@@ -103,7 +109,7 @@ export class AppliedLog {
   }
 }
 
-/** An unknown time matters only for entries that change something. The late time of the others says nothing. */
+/** Clears `isUntimed` on points whose entries change nothing, since an unreliable time does not matter for them. */
 function batchOf(entries: readonly Entry[], points: readonly Point[]): EntryBatch {
   const first = entries[0]?.index ?? 0;
   const marks = points.map((point, n) => {

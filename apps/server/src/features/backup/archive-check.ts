@@ -4,12 +4,21 @@ import { type BackupContext, reporter } from "./backup-context.js";
 import { RetriedJob } from "./retried-job.js";
 
 const checkEveryMs = 5000;
-/** A read takes up to 1 MiB, which a base nearly always has. */
+/**
+ * How often the newest segment and base snapshot are read again. A read takes up to 1 MiB, as a base nearly always
+ * does.
+ */
 const readEveryMs = { tail: 60_000, base: 900_000 };
-/** A volume that is unmounted for less than this gets no new timeline in its mount point. */
+/**
+ * Objects count as lost only after this long, so that a briefly unmounted volume gets no new timeline in its mount
+ * point.
+ */
 const missingMsMax = 10_000;
 
-/** Watches for what others do to the uploader's archive: objects that disappear or become unreadable, other timelines, and verifications. */
+/**
+ * Periodically checks the archive for changes that the uploader did not make: objects that have disappeared or become
+ * unreadable, timelines of other clusters, and results of `backup verify`.
+ */
 export class ArchiveCheck {
   verification: VerificationRecord | undefined;
   readonly #context: BackupContext;
@@ -29,12 +38,15 @@ export class ArchiveCheck {
     this.#job = new RetriedJob({ timeoutMs: 30_000, retryMs: [500, checkEveryMs], report }, context.ports);
   }
 
-  /** Why the archive is not what it should be. */
+  /** Why the last check failed. */
   get error(): string | undefined {
     return this.#job.error;
   }
 
-  /** True once objects have been missing for so long that the uploader should find its position again, or are corrupt. */
+  /**
+   * True if objects are corrupt or have long been missing. The uploader must then find its position in the archive
+   * again.
+   */
   get isLost(): boolean {
     if (this.#isDamaged) return true;
     return this.#missingSinceMs !== undefined && this.#nowMs() - this.#missingSinceMs >= missingMsMax;
@@ -52,7 +64,8 @@ export class ArchiveCheck {
       if (competitor !== undefined && competitor !== this.#loggedCompetitor)
         ports.logger.warn(competitorMessage(options.url, writer.timeline, competitor));
       this.#loggedCompetitor = competitor;
-      // No restore needs the record, and its writer may have used another key or other permissions.
+      // Failing to read the verification record is no error: no restore needs it, and it may have been written with
+      // another key or other permissions.
       const archive = { store: ports.store, key: options.key, signal };
       this.verification = await readVerification(archive).catch(() => this.verification);
       for (const name of this.verification?.basesToReplace ?? []) writer.discardBase(name);
@@ -67,12 +80,12 @@ export class ArchiveCheck {
     const last = this.#lastRead[kind];
     if (name === undefined || (name === last.name && this.#nowMs() < last.dueMs)) return;
     try {
-      // The writer has just read an object that is new here.
+      // An object with a new name has just been read by the writer.
       if (name === last.name) await readHead({ store: ports.store, key: options.key, signal }, name);
     } catch (error) {
       const code = error instanceof ArchiveError ? error.fault.code : undefined;
       if (code === "archive/corrupt") this.#isDamaged = true;
-      // Retention may have deleted it. `requireEnd` finds a loss.
+      // Retention may have deleted the object. A real loss is detected by `requireEnd`.
       if (code !== "archive/missing") throw error;
     }
     this.#lastRead[kind] = { name, dueMs: this.#nowMs() + readEveryMs[kind] };
@@ -83,7 +96,9 @@ export class ArchiveCheck {
     this.#require(await writer.findMissing(signal));
   }
 
-  /** @throws until a timeline that a new uploader has not found has been missing for long enough to replace it. */
+  /**
+   * For a new uploader that has not found its timeline. @throws until the timeline has been missing for `missingMsMax`.
+   */
   awaitReturn(lastObject: string): void {
     if (!this.isLost) this.#require(lastObject);
   }
@@ -93,7 +108,7 @@ export class ArchiveCheck {
     if (missing !== undefined) throw new Error(`object ${missing} has disappeared from the backup target`);
   }
 
-  /** The uploader has found its position again. */
+  /** Clears the loss, once the uploader has found its position again. */
   restart(): void {
     this.#missingSinceMs = undefined;
     this.#isDamaged = false;

@@ -12,24 +12,27 @@ export type BackupOptions = Pick<BackupSettings, "url" | "lagMaxMs" | "baseEvery
     files: Pick<MemberFiles, "read" | "write">;
     walDirectory: string;
     minLeaseTtlSeconds: number;
-    /** After `--force-new-cluster` or on copied data: the old cluster may still exist, so its timeline is left to it. */
+    /**
+     * Set after `--force-new-cluster` or on copied data. The old cluster may still exist, so this one needs a new
+     * timeline.
+     */
     startsTimeline: boolean;
     /** This data directory has been part of a timeline before this start. */
     isEstablished?: boolean;
     /** Called once the cluster has its first timeline, or the one that `startsTimeline` asked for. */
     onOwnTimeline?(): void;
-    /** Entries that the uploader holds in memory. Beyond this it reads the WAL. */
+    /** The most bytes of entries that the uploader retains in memory. Beyond this it reads the WAL. */
     heldBytesMax: number;
   }>;
 
 export type BackupPorts = Readonly<{ clock: Clock; logger: Logger; disk: Disk; store: ObjectStore }>;
 
-/** What a member remembers of the archive, from its own uploads or from the leader. */
+/** What a member knows about the archive, from its own uploads or from the leader. */
 export type Knowledge = {
   checkpoint: WriterCheckpoint | undefined;
   /** When the checkpoint was current, on the monotonic clock. */
   checkpointMs: number;
-  /** The segment that `RecordedEnd` has written, in this run or an earlier one. */
+  /** The segment name that `RecordedEnd` has saved on disk, possibly before a restart. */
   recordedEnd: string | undefined;
   /** The last entry that can be restored; 0 if that is unknown. */
   restorable: number;
@@ -38,7 +41,7 @@ export type Knowledge = {
   gap: { afterRevision: number; beforeRevision: number } | undefined;
 };
 
-/** What the parts of continuous backup share. */
+/** The state and dependencies that the classes of continuous backup share. */
 export type BackupContext = Readonly<{
   source: BackupSource;
   options: BackupOptions;
@@ -49,7 +52,7 @@ export type BackupContext = Readonly<{
   totals: { bytes: number; segments: number; bases: number; failures: number; gaps: number };
 }>;
 
-/** Takes note of where the uploader, this member or another, stood at `atMs`. */
+/** Records the position in the archive that the uploader, whichever member that is, had at `atMs`. */
 export function learn({ known, journal, options }: BackupContext, checkpoint: WriterCheckpoint, atMs: number): void {
   known.checkpoint = checkpoint;
   known.checkpointMs = atMs;

@@ -6,7 +6,7 @@ import type { MemoryLog } from "@quorate/raft";
 import type { DepartureLog, MemberState } from "@quorate/state-machine";
 import type { Copies } from "@quorate/mvcc/internal";
 
-/** What continuous backup may use of a core. */
+/** The parts of the core that continuous backup may use. */
 export type BackupSource = Readonly<{
   state: MemberState;
   log: MemoryLog;
@@ -16,16 +16,16 @@ export type BackupSource = Readonly<{
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;
   /** Resolves to true once everything committed by now is applied, to false without a quorum. */
   catchUp(): Promise<boolean>;
-  /** A copy has found the database corrupt. */
+  /** Called when making a copy finds the database corrupt. */
   damaged?: ((error: Error) => void) | undefined;
-  /** Calls `MemberBackup.answer` at another member. Undefined: it is silent, or has no backup. */
+  /** Calls `MemberBackup.answer` at another member. Undefined if it does not respond, or has no backup configured. */
   ask(member: MemberId, question: Uint8Array): Promise<Uint8Array | undefined>;
 }>;
 
 /** Continuous backup, as a core drives it. The implementation is loaded only with `--backup-url`. */
 export interface MemberBackup {
   start(): void;
-  /** A run of entries has been applied, and is still in the log in memory. */
+  /** Called after a batch of entries has been applied, while they are still in the in-memory log. */
   applied(): void;
   answer(question: Uint8Array): Uint8Array;
   /** Asks the uploader, whichever member that is, for a base snapshot. False: there is no uploader. */

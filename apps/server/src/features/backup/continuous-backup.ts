@@ -10,7 +10,7 @@ import { RecordedEnd } from "./recorded-end.js";
 import { RetriedJob } from "./retried-job.js";
 import { Uploader } from "./uploader.js";
 
-/** The first byte of a question to the leader. */
+/** The first byte of a request to the leader. */
 const Question = { checkpoint: 0, base: 1 } as const;
 type Answer = Readonly<{
   isUploader: boolean;
@@ -24,12 +24,17 @@ const askEveryMs = 1000;
 const probeEveryMs = 30_000;
 /** Each trial write leaves a version in a versioned bucket. */
 const probeWriteEveryMs = 900_000;
-/** A stop waits this long for the rest to be uploaded, and again as long as segments reach the target. */
+/**
+ * A stop waits this long for the remaining entries to be uploaded, and extends the wait while uploads make progress.
+ */
 const stopWaitMs = 5000;
 
 /**
- * Continuous backup at one member. The leader uploads. A follower keeps the leader's position in
- * the archive, so that it can take over without listing it, and checks that it sees the same archive.
+ * Continuous backup at one member. The archive holds base snapshots (copies of the database) and segments of the log. A
+ * timeline is the history of one cluster in it.
+ *
+ * The leader uploads. A follower polls the leader's checkpoint, its position in the archive, so that it can take over
+ * without listing the archive. It also checks that it sees the same archive.
  */
 export class ContinuousBackup implements MemberBackup {
   readonly totals = { bytes: 0, segments: 0, bases: 0, failures: 0, gaps: 0 };
@@ -40,7 +45,7 @@ export class ContinuousBackup implements MemberBackup {
   #timer: Timer | undefined;
   #askDueMs = 0;
   #probeDueMs = 0;
-  /** The base with which the key and the permissions were last tried. */
+  /** The base snapshot with which the encryption key and the permissions were last tested. */
   #probedBase: string | undefined;
   #probeWriteDueMs = 0;
   #isStopping = false;

@@ -2,7 +2,7 @@ import { statSync } from "node:fs";
 import type { Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 
-/** Tells a member from one that runs on a copy of its data directory, which has the same IDs and log. */
+/** Distinguishes a member from one that runs on a copy of its data directory, which has the same IDs and log. */
 export type DataLocation = Readonly<{
   /** True if the data was copied or moved, or the member has other peer URLs, since `confirm`. */
   hasChanged: boolean;

@@ -4,24 +4,24 @@ import type { Entry } from "@quorate/raft";
 import type { BackupSource } from "./backup-port.js";
 import { isChange } from "./is-change.js";
 
-/** The state after a run of applied entries. */
+/** The index, revision and time after a batch of entries was applied. */
 export type Point = Mark &
   Readonly<{
     term: number;
     /** Size of all entries since the member started. */
     bytes: number;
-    /** The last entry up to here that is worth an upload, or may be. */
+    /** The index of the last entry so far that is, or may be, worth an upload (see `isChange`). */
     changed: number;
     monotonicMs: number;
-    /** The entries since the point before may have been acknowledged much earlier than `timeMs`. */
+    /** The entries since the previous point may have been acknowledged much earlier than `timeMs`. */
     isUntimed: boolean;
   }>;
 
 /** What an entry takes in memory besides its data. */
 export const entryOverheadBytes = 160;
-/** At this many points the older half is thinned out: times get coarser, and no entry is lost. */
+/** At this many points the older half is downsampled: times get coarser, and no entry is lost. */
 const pointsMax = 16_384;
-/** Thinning keeps a point after this many bytes, because a segment can end only at a point. */
+/** Downsampling keeps a point after this many bytes, because a segment can end only at a point. */
 const pointEveryBytes = 1_048_576;
 /** A point's time is trusted if it is known to be late by no more than this. */
 const lateMsMax = 2500;
@@ -29,8 +29,9 @@ const lateMsMax = 2500;
 const jumpMsMin = 1000;
 
 /**
- * Records the revision and time of what a member applies. Every member does so, to be able to take
- * over. The uploader also holds the entries themselves, up to a limit.
+ * Records the revision and time after each batch of applied entries, which a restore to a given revision or time needs
+ * and the Raft log lacks. Every member does so, to be able to take over as the uploader. The uploader also retains the
+ * entries themselves, up to a limit.
  */
 export class Journal {
   /** Entries up to here are known to need no upload, although `changed` may say so. */
@@ -38,7 +39,7 @@ export class Journal {
   readonly #source: Pick<BackupSource, "state" | "log" | "leadership">;
   readonly #clock: Clock;
   #points: Point[];
-  /** The last two positions of the leader that this member has heard of. */
+  /** The last two applied indexes that the leader has reported, with their times. */
   #heard: Readonly<{ index: number; monotonicMs: number }>[] = [];
   #held: Entry[] = [];
   #heldBytes = 0;
@@ -60,7 +61,7 @@ export class Journal {
     const { index } = state.mvcc.applied;
     if (index <= last.index) return;
     const first = Math.max(last.index + 1, log.firstIndex);
-    // A snapshot has taken the place of the entries before the first.
+    // Entries before `first` were replaced by a snapshot, so assume that they held a change.
     let changed = first > last.index + 1 ? first - 1 : last.changed;
     let bytes = 0;
     const isHeld = this.#heldBytes < this.#heldBytesMax && (this.#held.at(-1)?.index ?? first - 1) === first - 1;
@@ -88,7 +89,7 @@ export class Journal {
     this.#heard = [...this.#heard.slice(-1), { index, monotonicMs }];
   }
 
-  /** Holds entries from now on, up to this size. With 0 it drops them. */
+  /** Retains applied entries from now on, up to this size. With 0 it drops them. */
   hold(bytesMax: number): void {
     this.#heldBytesMax = bytesMax;
     if (bytesMax === 0) this.release(Number.POSITIVE_INFINITY);

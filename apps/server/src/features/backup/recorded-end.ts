@@ -3,9 +3,9 @@ import type { BackupContext } from "./backup-context.js";
 const writeEveryMs = 30_000;
 
 /**
- * Keeps on disk the name of the last segment whose entries this member is known to have applied. If the
- * archive still ends there, the name identifies the member's timeline after a restart. The log cannot do that
- * once a snapshot has replaced it, or once an outage of the target has outlasted it.
+ * Saves the name of the last archive segment whose entries this member is known to have applied. If the archive still
+ * ends there, the name identifies the member's timeline after a restart. The log cannot identify it once a snapshot has
+ * replaced the log, or once the log has been truncated during an outage of the target.
  */
 export class RecordedEnd {
   readonly #context: BackupContext;

@@ -9,7 +9,7 @@ type JobOptions = Readonly<{
   timeoutMs: number;
   /** The delay after a failure doubles from the first value to the second. */
   retryMs: readonly [first: number, max: number];
-  /** Told of each failure, and with undefined of the first success after one. */
+  /** Called for each failure, and with undefined for the first success after one. */
   report(error: string | undefined, isRepeated: boolean): void;
 }>;
 
@@ -31,7 +31,9 @@ export class RetriedJob {
     this.#clock = ports.clock;
   }
 
-  /** Does nothing while an attempt runs or its delay lasts. @returns the end of the attempt that it starts. */
+  /**
+   * Does nothing during an attempt or a retry delay. @returns a promise for the end of the attempt, if it starts one.
+   */
   attempt(work: Work): Promise<void> | undefined {
     if (this.running !== undefined || this.#isStopped || this.#clock.monotonicMs() < this.#dueMs) return undefined;
     this.running = this.#run(work).finally(() => {
@@ -71,7 +73,7 @@ export class RetriedJob {
       this.skipDelay();
       if (before !== undefined) report(undefined, false);
     } catch (error) {
-      // No failure of a backup ends the member: it serves on, and reports it.
+      // A failed backup never stops the member, which keeps serving and reports the error.
       if (this.#isStopped) return;
       this.error = (error as Error).message;
       this.#delayMs = Math.min(Math.max(retryMs[0], this.#delayMs * 2), retryMs[1]);

@@ -1,13 +1,13 @@
 import { UnconfirmedUpload, type Written } from "@quorate/backup";
 import type { Clock } from "@quorate/common";
 
-/** The pause starts anew after this long without a failed upload. */
+/** The backoff is reset after this long without a failed upload. */
 const forgetAfterMs = 3_600_000;
-/** Some targets list a new object only after a few seconds. That is no failure, so the listing is repeated this often. */
+/** Some targets list a new object only after a few seconds, so the listing is tried this many times. */
 const listingsMax = 15;
 const listEveryMs = 1000;
 
-/** Spaces out the repetitions of an upload that the target takes but does not keep. The first is made at once. */
+/** Exponential backoff for uploads that the target accepts but does not keep. The first retry is immediate. */
 export class UploadPace {
   readonly #pauseMs: readonly [first: number, max: number];
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
@@ -26,7 +26,7 @@ export class UploadPace {
     return this.#clock.monotonicMs() < this.#dueMs;
   }
 
-  /** An upload has been in vain. */
+  /** Records an upload that the target has not kept. */
   failed(): void {
     const nowMs = this.#clock.monotonicMs();
     const [first, max] = this.#pauseMs;
@@ -64,7 +64,7 @@ export class UploadPace {
   }
 
   /**
-   * Looks again for an upload that the target has not confirmed, which is cheaper than repeating it.
+   * Checks again whether the target has an unconfirmed upload, which is cheaper than repeating the upload.
    * @returns true if it is confirmed now, and false if an upload may start.
    * @throws the reason while the pause lasts.
    */
@@ -82,13 +82,13 @@ export class UploadPace {
     return true;
   }
 
-  /** The writer of the unconfirmed upload is no longer used. */
+  /** Drops the unconfirmed upload, because its writer is no longer used. */
   forgetUpload(): void {
     this.#pending = undefined;
   }
 }
 
-/** Ends the message of each failure that is paced. */
+/** Appended to the message of each failure that causes a backoff. */
 export const pacedNote = "the upload is repeated after growing pauses";
 
 const explained = (error: Error): Error => new Error(`${error.message}; ${pacedNote}`);

@@ -13,14 +13,17 @@ import { RetriedJob } from "./retried-job.js";
 import { pacedNote, UploadPace } from "./upload-pace.js";
 import { withSpan } from "./with-span.js";
 
-/** A change waits for this share of the allowed lag, which saves requests. The rest is for an election and the upload. */
+/**
+ * A change is held back for this share of the allowed lag, to batch uploads. The rest of the lag allows for an election
+ * and the upload.
+ */
 const waitShare = 0.45;
 /** This many bytes are uploaded without waiting, even if they change nothing. */
 const flushBytes = 2_097_152;
 const chunkBytes = 262_144;
 /**
- * Compression and encryption leave several buffers for each MiB of a base, and V8 would let tens of megabytes of
- * them accumulate. One collection for each MiB frees them before any has survived two, and thus become old.
+ * Compression and encryption leave several dead buffers for each MiB of a base snapshot, and V8 would let tens of
+ * megabytes accumulate. A young-generation collection for each MiB frees them before they are promoted.
  */
 const collectEveryChunks = 4;
 /** An older checkpoint may be far behind the archive, so the archive is listed instead. */
@@ -30,11 +33,14 @@ const pruneEveryMs = 3_600_000;
 /** Retention also finds lost objects, so it runs sooner for a timeline that is cheap to list. */
 const pruneMsPerObject = 100;
 const pruneEveryMsMin = 10_000;
-/** A stop records a hash of a database up to this size, which takes a fraction of a second. */
+/** At a stop, the last segment includes a hash if the database is at most this large: a fraction of a second's work. */
 const quickHashBytesMax = 33_554_432;
 const lossMessage = `the backup target has lost objects, so a new base snapshot is needed; if that happens again, ${pacedNote}`;
 
-/** One member's time as the uploader: the log, bases and retention, each as a job of its own. */
+/**
+ * Exists while this member is the uploader. It runs three independent jobs: uploading log segments, uploading base
+ * snapshots, and deleting expired objects.
+ */
 export class Uploader {
   readonly #context: BackupContext;
   readonly #logJob: RetriedJob;
@@ -44,7 +50,7 @@ export class Uploader {
   readonly #logPace: UploadPace;
   readonly #basePace: UploadPace;
   #writer: ArchiveWriter | undefined;
-  /** From the loss of objects until the archive can be restored again. */
+  /** True from a loss of objects until the archive can be restored again. */
   #hasLost = false;
   #basesRequested = 0;
   #basesServed = 0;
@@ -66,7 +72,7 @@ export class Uploader {
     journal.hold(options.heldBytesMax);
   }
 
-  /** Starts what is due. */
+  /** Starts the jobs that are due. */
   tick(): void {
     const { tracer } = this.#context.source;
     const writer = this.#writer;
@@ -162,7 +168,10 @@ export class Uploader {
     return this.#drainIndex !== undefined;
   }
 
-  /** The segments of a backlog follow each other at once. One per tick would be slower than a bulk load. */
+  /**
+   * Uploads a segment, and the next ones at once if there is a backlog. One per tick would not keep up with a bulk
+   * load.
+   */
   #uploadLog(writer: ArchiveWriter): void {
     const attempt = this.#logJob.attempt((signal) =>
       withSpan(this.#context.source.tracer, "core.backup-log", (span) => this.#append(writer, signal, span)),
@@ -272,7 +281,10 @@ export class Uploader {
     this.#remember(writer);
   }
 
-  /** After a start it is not known whether the earlier entries hold a change, until they are read. */
+  /**
+   * Skips a batch that turns out to hold no change. That is unknown for entries from before the start until they are
+   * read.
+   */
   #isQuiet({ entries }: EntryBatch): boolean {
     const { journal } = this.#context;
     const [first, last] = [entries[0]?.index ?? 0, entries.at(-1)?.index ?? 0];
@@ -296,7 +308,7 @@ export class Uploader {
     const requested = this.#basesRequested;
     await this.#check.requireEnd(writer, signal);
     if (await this.#basePace.resume(signal)) return;
-    // Hashing and copying take as long as the database is large, and do not depend on the target.
+    // Keep the job from timing out: hashing and copying a large database is slow, but does not involve the target.
     const stayAlive = (): void => {
       progressed();
       timer = ports.clock.after(10_000, stayAlive);
@@ -354,7 +366,9 @@ export class Uploader {
     known.gap = beforeRevision === undefined ? undefined : { afterRevision: first.to.revision, beforeRevision };
   }
 
-  /** The archive no longer ends at the writer's position. The next tick lists it. */
+  /**
+   * Drops a writer at whose position the archive no longer ends. The next tick lists the archive and opens a new one.
+   */
   #leave({ isOvertaken }: ArchiveWriter): void {
     this.#writer = undefined;
     this.#context.known.checkpointMs = Number.NEGATIVE_INFINITY;
@@ -391,8 +405,8 @@ export class Uploader {
 }
 
 /**
- * The log must go on even without a change if it does not reach the base, which would look like a
- * gap, or has no request yet, by which a restarted member recognizes it.
+ * True if a segment is needed even without a change: if the archived log does not reach the base snapshot, which would
+ * look like a gap, or if it has no entry with data yet, by which a restarted member would recognize it.
  */
 function isIncomplete({ checkpoint, base }: ArchiveWriter): boolean {
   return checkpoint?.tail.link === undefined || (base?.index ?? 0) > checkpoint.tail.at.index;

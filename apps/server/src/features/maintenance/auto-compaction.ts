@@ -18,17 +18,17 @@ const samplesPerPeriod = 10;
 const revisionCheckMs = 5 * 60_000;
 
 /**
- * Compacts the history from time to time.
+ * Implements etcd's `periodic` and `revision` modes of automatic compaction.
  *
- * Whether a proposal was carried out shows in the compacted revision: one that was lost with its leader
- * is made again at the next look, by whoever leads then.
+ * The compacted revision shows whether a proposal took effect. A proposal that was lost with its leader is therefore
+ * repeated at the next check, by whichever member leads then.
  */
 export class AutoCompaction {
   readonly #parts: AutoCompactionParts;
   readonly #options: AutoCompactionOptions;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** Revisions as they were at past looks, the oldest first: at most one period back. */
+  /** The store's revision at each past check, oldest first, covering at most one retention period. */
   readonly #samples: Revision[] = [];
   /** When `periodic` mode may compact next. */
   #dueMs = 0;
@@ -65,7 +65,7 @@ export class AutoCompaction {
     this.#timer?.cancel();
   }
 
-  /** The last revision whose history was given up; 0 before the first compaction. */
+  /** The compacted revision, or 0 before the first compaction. */
   get #compacted(): number {
     return this.#parts.state.mvcc.compactedRevision ?? 0;
   }
@@ -87,7 +87,7 @@ export class AutoCompaction {
     const isDone = this.#finish({ "compact-period": `${retentionMs / 1000}s` });
     if (isDone) this.#dueMs = (this.#asked?.atMs ?? nowMs) + Math.min(retentionMs, hourMs);
     this.#asked = undefined;
-    // Timers ring no earlier than asked, so samples drift; half a sample early is early enough.
+    // Timers fire late, so the checks drift. Compacting up to half a sampling interval early compensates for that.
     if (nowMs + sampleMs / 2 < this.#dueMs) return;
     this.#compact(this.#samples[0] as Revision, { "compact-period": `${retentionMs / 1000}s` });
   }
@@ -108,7 +108,7 @@ export class AutoCompaction {
     this.#parts.proposals.proposeOwn(EntryField.compaction, request);
   }
 
-  /** Says what became of the last proposal. @returns true when it was carried out, by whomever. */
+  /** Logs the outcome of the last proposal. @returns true if that revision has been compacted, by any member. */
   #finish(fields: Readonly<Record<string, unknown>>): boolean {
     if (this.#asked === undefined) return false;
     const { revision } = this.#asked;

@@ -7,20 +7,21 @@ import type { Turn } from "../../ports/turn.js";
 
 const field = { remainingBytes: 2, blob: 3 } as const;
 
-/** etcd's size of a message. Those of a large snapshot are larger, since each costs both sides as much as 30 kB do. */
+/** etcd's chunk size. A large snapshot uses larger chunks, since each message costs as much as 30 kB of data. */
 const chunkBytes = 32_768;
 const large = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as const;
 /**
- * Other requests get the thread after `bytesMin`, because a fast client and a ready copy would never make it wait.
- * A busy thread has few iterations, so a turn goes on for a third of the time that it has waited: a quarter of the thread.
+ * Limits the data sent in one event loop iteration, since a fast client and a ready copy would never make the sender
+ * yield. It may yield after `bytesMin`. A busy thread has few iterations, so the sender runs for a third of the time
+ * that it last waited, which gives it a quarter of the thread.
  */
 const turn = { bytesMin: 262_144, bytesMax: 4_194_304, shareOfWait: 1 / 3, msMax: 16 } as const;
 
 type Ports = Readonly<{ logger: Logger; clock: Clock; turn: Turn }>;
 
 /**
- * A backup on its way to a client: the copy of the database in pieces, then the SHA-256 of all of
- * it. One message is made per `next`.
+ * Produces the messages of a `Snapshot` response: the copy of the database in chunks, then its SHA-256. Each call of
+ * `next` makes one message.
  */
 export class ClientSnapshot {
   readonly #backup: StoreCopy;

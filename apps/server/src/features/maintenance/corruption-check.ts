@@ -37,8 +37,8 @@ const answerMs = 300_000;
 
 /**
  * Finds members whose data differs. The leader asks all members for the hash of their history up to
- * one revision. Members that differ from a majority get the CORRUPT alarm, which stops all writes;
- * without a majority nobody can say who is wrong, and the alarm names no member.
+ * one revision. Members that differ from a majority get the CORRUPT alarm, which stops all writes. Without a majority
+ * the faulty member cannot be identified, and the alarm names no member.
  */
 export class CorruptionCheck {
   readonly #parts: CorruptionParts;
@@ -73,7 +73,7 @@ export class CorruptionCheck {
   }
 
   /**
-   * Compares this member's data with that of every member that can be asked, before it serves
+   * The initial corruption check: compares this member's data with that of every reachable peer, before it serves
    * clients.
    * @returns the members whose data differs.
    */
@@ -95,7 +95,7 @@ export class CorruptionCheck {
     return differing.map(({ member }) => member);
   }
 
-  /** One after the other: a comparison that takes longer than the interval delays the next. */
+  /** Repeats a check on the leader. Checks never overlap: the interval starts when the previous one has ended. */
   #every(intervalMs: number, run: () => Promise<unknown>): void {
     if (intervalMs === 0 || this.#isStopped) return;
     const timer = this.#clock.after(intervalMs, () => {
@@ -145,11 +145,11 @@ export class CorruptionCheck {
     return { peers: members - 1, peersChecked: comparable.length - 1, isConsistent: corrupt.length === 0 };
   }
 
-  /** This member's own hash first; members that cannot answer are left out. */
+  /** Returns this member's hash first, then those of the peers that could provide one. */
   async #gather(revision: Revision): Promise<readonly MemberHash[]> {
     const { state, others } = this.#parts;
     const { member, mvcc, compatibility } = state;
-    // etcd applies no entry while it scans its store, so only an operator's command asks it for that.
+    // An etcd member applies no entries while it computes a hash, so automatic checks skip it.
     const members = others.ids.filter((id) => !compatibility.isMigrating || compatibility.peer(id)?.kind !== "etcd");
     const failed = (id: MemberId, error: unknown): undefined => this.#notNow(id, error);
     const [own, heard] = await Promise.all([
@@ -159,7 +159,7 @@ export class CorruptionCheck {
     return own === undefined ? [] : [{ ...own, member }, ...heard];
   }
 
-  /** The revision is not there yet or not any more, or the member cannot be reached. */
+  /** The member has not reached the revision, has compacted it, or is unreachable. */
   #notNow(member: MemberId, error: unknown): undefined {
     this.#logger.debug("skipped a member in a corruption check", {
       "remote-member-id": member.toString(16),
@@ -197,10 +197,10 @@ export class CorruptionCheck {
 }
 
 /**
- * Who differs from the majority.
- * @param hashes of the same history.
- * @param members how many there are in the cluster, heard or not.
- * @returns `undefined` for a member that cannot be named: there is no majority for any hash.
+ * The members whose hash differs from the majority's.
+ * @param hashes comparable hashes of one revision.
+ * @param members the size of the cluster, including members that did not respond.
+ * @returns `[undefined]` if the hashes differ but none has a majority.
  */
 export function findCorrupt(hashes: readonly MemberHash[], members: number): readonly (MemberId | undefined)[] {
   const counts = new Map<number, number>();

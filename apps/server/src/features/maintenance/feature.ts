@@ -29,7 +29,7 @@ type Kernel = KernelView<
   | "gate"
 >;
 
-/** Status, hashes, snapshots and defragmentation on request; compaction and data checks by themselves. */
+/** etcd's Maintenance service (status, hashes, snapshots, defragmentation), automatic compaction and data checks. */
 export function openMaintenance(
   kernel: Kernel,
   origin: OriginRecord,

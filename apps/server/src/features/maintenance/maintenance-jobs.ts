@@ -16,9 +16,9 @@ import { ClientSnapshot } from "./client-snapshot.js";
 import { SnapshotCopies, type SnapshotFormat } from "./snapshot-copies.js";
 import { startChildSpan } from "../../core/tracing/child-span.js";
 
-/** CRC-32C of the three bytes "key": the HashKV of nothing. */
+/** The HashKV of an empty history: the CRC-32C of etcd's bucket name, "key". */
 const emptyHash = 1_084_519_789;
-/** A defragmentation waits this long for its member to catch up. It also works without a quorum. */
+/** A defragmentation waits this long for its member to catch up, and then proceeds, so that it needs no quorum. */
 const catchUpMsMax = 2000;
 
 type MaintenanceParts = Readonly<{
@@ -38,8 +38,8 @@ type Options = Readonly<{
 }>;
 
 /**
- * Answers what operators ask: status, hashes, backups and defragmentation. The store does the long
- * work beside its other duties; here it is only started and answered.
+ * Serves the Maintenance RPCs: status, hashes, snapshots and defragmentation. The store does the long work in the
+ * background. This class only starts it and sends the response.
  */
 export class MaintenanceJobs implements RequestOwner {
   readonly #parts: MaintenanceParts;
@@ -50,7 +50,7 @@ export class MaintenanceJobs implements RequestOwner {
   readonly #tracer: Tracer | undefined;
   readonly #observe: CoreObserver;
   readonly #fatal: (error: Error) => void;
-  /** Backups that are being sent, and what ends the making of a copy. */
+  /** The snapshots by request serial: one that is being sent, or the controller of one whose copy is being made. */
   readonly #snapshots = new Map<number, ClientSnapshot | AbortController>();
   readonly #copies: SnapshotCopies;
   #isStopped = false;
@@ -101,7 +101,7 @@ export class MaintenanceJobs implements RequestOwner {
     else this.#runSnapshot(serial, () => this.#openSnapshot(serial, format, client, trace));
   }
 
-  /** Sends the next piece of a backup. */
+  /** Sends the next chunk of a snapshot, when the client is ready for it. */
   pull(serial: number): void {
     this.#runSnapshot(serial, () => this.#sendSnapshot(serial));
   }
@@ -181,7 +181,7 @@ export class MaintenanceJobs implements RequestOwner {
     } catch (error) {
       if (this.#isStopped) return;
       this.#logger.warn("failed to defragment", { error: (error as Error).message });
-      report.tell(); // It may have freed a part.
+      report.tell(); // A failed defragmentation may still have freed some space.
       throw error;
     }
     const after = state.mvcc.size();
@@ -191,7 +191,8 @@ export class MaintenanceJobs implements RequestOwner {
       "current-db-size-in-use-bytes": after.inUseBytes,
       took: formatGoDuration(this.#clock.monotonicMs() - startMs),
     });
-    report.tell(); // first: the caller may go on writing at once, and the quota has room again
+    // Update the API layer's view of the quota before responding, since the caller may write again at once.
+    report.tell();
     requests.reply(serial, [new Uint8Array(0)]);
   }
 
@@ -261,9 +262,7 @@ export class MaintenanceJobs implements RequestOwner {
     this.#parts.requests.replyPiece(serial, message, { isLast });
   }
 
-  /**
-   * Starts work and answers a refusal. Any other failure is one of the store, and ends the member.
-   */
+  /** Runs `work`, and rejects the request if it throws an `MvccError`. Any other error is fatal to the member. */
   #run(serial: number, work: () => Promise<void>): void {
     work().catch((error: unknown) => {
       if (this.#isStopped) return;
@@ -273,8 +272,8 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   /**
-   * Makes or sends a backup. It is a file of its own, so whatever fails ends the request and not the
-   * member; once the caller has gone, a failure concerns nobody.
+   * Runs a step of making or sending a snapshot. The snapshot is a separate copy, so an error fails only the request
+   * and not the member. Errors after the caller has cancelled are ignored.
    */
   #runSnapshot(serial: number, work: () => Promise<void>): void {
     work().catch((error: unknown) => {

@@ -21,8 +21,8 @@ type OrphanParts = Readonly<{
  * that restored or imported data brought from another cluster. An alarm that a client raises under
  * an arbitrary ID stays, as in etcd.
  *
- * The leader proposes ordinary alarm requests. Changing apply or the restored files instead would
- * make members diverge that run, or were restored by, different releases.
+ * The leader proposes ordinary alarm requests. Changing apply or the restored files instead would make members diverge
+ * if they run different releases, or were restored by different ones.
  */
 export class OrphanedAlarms {
   readonly #parts: OrphanParts;

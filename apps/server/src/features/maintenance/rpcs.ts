@@ -20,7 +20,7 @@ export const maintenanceRpcs = {
     permission: "admin",
     revealsData: true,
     duration: "stream",
-    // Asks for another format than etcd's.
+    // A client sets this metadata to request a format other than etcd's.
     metadataKey: "quorate-snapshot-format",
   },
 } as const satisfies Rpcs;

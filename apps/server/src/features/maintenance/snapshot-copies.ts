@@ -5,7 +5,10 @@ import type { Copies } from "@quorate/mvcc/internal";
 /** What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database. */
 export type SnapshotFormat = "etcd" | "sqlite";
 
-/** A streamed copy holds a thread and about 30 MB for as long as its client takes. */
+/**
+ * One streamed copy is allowed per this much of the memory limit. Each holds a thread and about 30 MB until its client
+ * has read it.
+ */
 const limitBytesPerStream = 256 * 1024 * 1024;
 const streamsMax = 4;
 const waitingMax = 64;

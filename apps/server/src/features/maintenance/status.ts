@@ -3,7 +3,7 @@ import type { StoreSize } from "@quorate/mvcc";
 import { type AlarmMember, AlarmType, DowngradeInfo } from "@quorate/proto";
 import { MessageBuilder } from "@quorate/state-machine";
 
-/** What `Status` tells besides the store and the alarms. `header` is field 1 of the answer. */
+/** The fields of a `StatusResponse` other than the store's size and the alarms. `header` is the encoded field 1. */
 export type StatusFacts = Readonly<{
   header: Uint8Array;
   version: string;

@@ -31,11 +31,15 @@ import { findObstacle, surveyMembers } from "./migration-survey.js";
 import { screenEntry, screenMemberRequest } from "./screen-request.js";
 
 const lookMs = 1000;
-/** How long entries wait, in all, for a first answer about the etcd members' release. */
+/** The longest total time that apply waits to learn which release the etcd members run. */
 const releaseWaitMs = 5000;
 const releasePollMs = 50;
 
-/** What a member does only while it is migrating. Other members do not load this file. */
+/**
+ * The work of a member while its cluster migrates from etcd and may have members of both kinds. It keeps requests that
+ * etcd would apply differently out of the log, applies entries as the etcd members' release does, and compares hashes
+ * with them. Members that are not migrating do not load this file.
+ */
 export class ActiveMigration implements MigrationWork {
   readonly #parts: MigrationParts;
   readonly #options: CoreOptions;
@@ -86,7 +90,10 @@ export class ActiveMigration implements MigrationWork {
     this.#finishRequests.stop();
   }
 
-  /** etcd's directory does not name its release, and a swapped member gets entries before it has asked any peer. */
+  /**
+   * Delays an entry whose effect depends on the etcd release until that is known. etcd's data directory does not name
+   * the release, and a member that has replaced an etcd in place gets entries before it has asked any peer.
+   */
   delayOf(entry: Entry): Wait | undefined {
     const { state, others } = this.#parts;
     const { clock } = this.#ports;
@@ -148,7 +155,7 @@ export class ActiveMigration implements MigrationWork {
     work.catch(this.#ports.fatal);
   }
 
-  /** Served as a linearizable read, because its entry ends etcd 3.4. */
+  /** Served as a linearizable read, because etcd 3.4 exits on an `AuthStatus` entry. */
   async #authStatus(serial: number): Promise<void> {
     const { state, requests, headers } = this.#parts;
     const fault = await this.#catchUp();
@@ -182,7 +189,7 @@ export class ActiveMigration implements MigrationWork {
     return surveyMembers({ state, others, version: this.#options.version, leader: leadership.leader }, comparison);
   }
 
-  /** Waits until all that is committed now is applied. @returns why that cannot be known. */
+  /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
   #catchUp(): Promise<Fault | undefined> {
     const { gate } = this.#parts;
     return new Promise((resolve) => {
@@ -208,12 +215,12 @@ export class ActiveMigration implements MigrationWork {
   }
 
   /**
-   * Only the etcd members store v2 data. It is safe there, since they cannot be converted with it,
-   * so this member refuses to stay only if that does not cost the quorum.
+   * Stops this member if the cluster holds data of etcd's v2 API, which only the etcd members store. The data is safe
+   * there, since such a member cannot be converted. So if a stop would cost the quorum, this only logs an error.
    */
   #lookForV2Data(): void {
     const key = this.#entries.findV2Key();
-    // Not before it has caught up: a later entry may delete the key.
+    // Wait until this member has caught up, since a later entry may delete the key.
     if (key === undefined || !this.#isCaughtUp || !this.#hasEtcdMember()) return;
     const name = key.startsWith("/") ? `the key ${key}` : "users or roles";
     const reason = `the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`;
@@ -225,14 +232,14 @@ export class ActiveMigration implements MigrationWork {
   }
 
   /**
-   * The data can take more room here than in etcd, and the first write through a full member raises
-   * NOSPACE for the whole cluster. So a newcomer refuses what a conversion in place would refuse,
-   * unless the quorum needs it.
+   * The data can take more space here than in etcd, and the first write through a full member raises NOSPACE for the
+   * whole cluster. So a newly joined member stops if it exceeds the quota, as an in-place conversion would, unless the
+   * quorum needs it.
    */
   async #checkQuota(): Promise<void> {
     const { compatibility, membership, mvcc, member } = this.#parts.state;
     if (this.#isStopped || !compatibility.isQuotaUnchecked) return;
-    // Only the file shows the true size. A failure of the store ends the member by itself.
+    // Only the database file shows the true size. A failed flush stops the member elsewhere.
     await mvcc.flush().catch(() => {});
     if (this.#isStopped) return;
     const { quotaBytes } = this.#options.store;
@@ -245,7 +252,10 @@ export class ActiveMigration implements MigrationWork {
     this.#ports.fatal(new MigrationStop({ code: "migration/over-quota", bytes, quotaBytes }));
   }
 
-  /** All Quorate members must follow the same release, also when no etcd member is left. */
+  /**
+   * Adopts what the Quorate peers know of the etcd members, such as their release. All Quorate members must follow the
+   * same release, also when no etcd member is left.
+   */
   async #learnFacts(): Promise<void> {
     const { state, others } = this.#parts;
     const { compatibility, membership } = state;

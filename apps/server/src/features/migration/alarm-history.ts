@@ -1,7 +1,7 @@
 import { AlarmType } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
 
-/** Before 3.6, etcd's mode follows the last change of the alarms, not the alarms that are active. */
+/** Before 3.6, how etcd applies entries depends on the last change of the alarms, not on the alarms that are active. */
 export type AlarmOrder = Readonly<{
   /** NOSPACE and CORRUPT were both active, and one of them still is. */
   isAlarmHalfCleared: boolean;
@@ -11,7 +11,7 @@ export type AlarmOrder = Readonly<{
 
 type Active = Readonly<{ isFull: boolean; isCorrupt: boolean }>;
 
-/** Follows the order in which alarms change, and which members restart while one is active. */
+/** Tracks the order in which alarms change, and which members restart while one is active. */
 export class AlarmHistory {
   readonly #state: MemberState;
   #active: Active;
@@ -22,7 +22,7 @@ export class AlarmHistory {
     this.#active = this.#read();
   }
 
-  /** Takes note of the present alarms. It must be called between any two changes of them. */
+  /** Records the current alarms. It must be called between any two changes of them. */
   update(): AlarmOrder {
     const [before, now] = [this.#active, this.#read()];
     if (before.isFull === now.isFull && before.isCorrupt === now.isCorrupt) return this.#order;

@@ -5,7 +5,7 @@ import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-question
 import { type Hashes, type HashSources, hashesOfLeader, recordedHashes, scannedHashes } from "./gather-hashes.js";
 import { type Comparison, KnownComparisons, unchecked } from "./known-comparisons.js";
 
-/** The wait for a member that lags, and before a difference is confirmed. */
+/** The pause before a lagging member is queried again, and before a difference is checked a second time. */
 const pauseMs = 300;
 /** Stands for the hash of a member that has applied all entries and still lacks the revision. */
 const hashOfMissingRevision = -1;
@@ -16,15 +16,15 @@ const comparable = ({ hash, compacted }: HistoryHash): HistoryHash => ({ hash, c
 type CheckParts = Omit<HashSources, "pause"> &
   Readonly<{
     questions: PeerQuestions;
-    /** Resolves to true once all that is committed now is applied; to false if that cannot be known. */
+    /** Resolves to true once every entry that is committed now is applied, or to false if the ReadIndex fails. */
     caughtUp(): Promise<boolean>;
     halt(reason: string): void;
   }>;
 
 /**
- * Compares this member's revision and HashKV with the other members', whoever leads. A Quorate member stops if a majority
- * of the voters agrees on other data. That majority is a quorum, so a stop never costs it. etcd members count like any
- * other: they can disagree about an entry among themselves.
+ * Compares this member's revision and HashKV with the other members', regardless of which one leads. A Quorate member
+ * stops if a majority of the voters agrees on different data. That majority remains a quorum, so the stop never causes
+ * an outage. etcd members count like any other, since they too can disagree about an entry.
  */
 export class DivergenceCheck {
   readonly known: KnownComparisons;
@@ -119,7 +119,9 @@ export class DivergenceCheck {
     return comparison;
   }
 
-  /** Another member is told the result, because a comparison of its own would make etcd scan again. */
+  /**
+   * Stops an outvoted member. A peer is sent the result, because a comparison of its own would make etcd scan again.
+   */
   async #stopMember(member: MemberId, majority: readonly MemberId[], revision: number): Promise<void> {
     const { state, others, halt } = this.#parts;
     const reason = `its data differs from that of ${majority.map(others.nameOf).join(", ")} at revision ${revision}`;

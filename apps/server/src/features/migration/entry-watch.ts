@@ -16,13 +16,16 @@ import { AlarmHistory, type AlarmOrder } from "./alarm-history.js";
 import { findDifference, findWaivedChecks } from "./find-difference.js";
 import { readEntry } from "./read-entry.js";
 
-/** With more v2 keys than this, further v2 requests are not followed. */
+/** With more v2 keys than this, further v2 requests are not tracked. */
 const v2KeysMax = 100_000;
 
 /**
- * Examines each committed entry before it is applied, and rules as the etcd members' release does.
- * If that is unknown, or the members' releases disagree, the entry is applied as by 3.7.1, and the
- * comparison of hashes shows whether any data differs.
+ * etcd releases apply a few entries differently, and all members must agree. This class examines each committed entry
+ * before it is applied, and returns a ruling that makes apply behave as the etcd members' release does. If the release
+ * is unknown, or the members' releases disagree, the entry is applied as by 3.7.1, and the comparison of hashes shows
+ * whether any data differs.
+ *
+ * Such an entry is recorded as unreplayable: a member that joins later must get a snapshot instead of it.
  */
 export class EntryWatch {
   readonly #state: MemberState;
@@ -83,7 +86,7 @@ export class EntryWatch {
     const found = findDifference(state, request, { ...alarmOrder, isOlder: mayBeOlder });
     if (found === undefined) return undefined;
     compatibility.noteUnreplayable(index);
-    // An etcd that starts during an alarm checks permissions. Quorate follows the member whose client waits.
+    // An etcd that restarted during an alarm checks permissions again. Follow the member that proposed the request.
     const isChecked = this.#alarms.hasProposerRestarted(request.header?.ID ?? 0n, index);
     const isOlder = (difference: EtcdDifference): boolean =>
       compatibility.behaviourOf(difference) === "older" &&
@@ -114,7 +117,7 @@ export class EntryWatch {
     return isRefused ? { refusal: { code: "server/member-not-learner" } } : { extraLearners: mislisted.length };
   }
 
-  /** The comparison of hashes shows whether the entry has changed any keys in etcd. */
+  /** Skips an entry that cannot be decoded. The comparison of hashes shows whether it has changed any keys in etcd. */
   #skip(index: number): EtcdRuling {
     this.#logger.error("skipped a log entry that cannot be decoded", { index });
     this.#state.compatibility.noteUnreplayable(index);

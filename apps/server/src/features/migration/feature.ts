@@ -31,7 +31,7 @@ type Parts = KernelView<
   | "others"
 >;
 
-/** What the work of a migrating member is built on. */
+/** The dependencies of a `MigrationWork`. */
 export type MigrationParts = Parts & Readonly<{ dropUnreplayable(): void }>;
 
 /** The work of a migrating member. `Migration` describes the methods. */
@@ -43,7 +43,7 @@ export interface MigrationWork extends LogGuard {
   vouchesFor(revision: number): Promise<boolean>;
 }
 
-/** Builds that work. Its code is loaded only for a member that is migrating. */
+/** Creates a `MigrationWork`. Its code is loaded only for a member that is migrating. */
 export type OpenMigration = (parts: MigrationParts, options: CoreOptions, ports: CorePorts) => MigrationWork;
 
 /** The core's part in a migration from etcd. On other members it only reports that none is in progress. */
@@ -86,12 +86,12 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
     this.#work = undefined;
   }
 
-  /** @returns the message to carry out; undefined when it is answered here. */
+  /** Screens a client's request. @returns the message to execute, or undefined if it has been answered here. */
   admit(message: ToCore): ToCore | undefined {
     return this.#work === undefined ? message : this.#work.admit(message);
   }
 
-  /** What an entry has to wait for, because its effect depends on an etcd release that is not known yet. */
+  /** A wait that must precede the entry's apply, if its effect depends on an etcd release that is not known yet. */
   delayOf(entry: Entry): Wait | undefined {
     return this.#work?.delayOf(entry);
   }
@@ -104,8 +104,8 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
   }
 
   /**
-   * Whether etcd may be told this member's hash at a revision. An etcd leader that finds it different
-   * raises the CORRUPT alarm, so this member gives only the recorded hash of a compaction, and compares it first.
+   * Whether this member's hash at a revision may be sent to etcd. An etcd leader that finds it different raises the
+   * CORRUPT alarm, so this member reveals only the recorded hash of a compaction, and compares it first.
    */
   async vouchesFor(revision: number): Promise<boolean> {
     return (await this.#work?.vouchesFor(revision)) ?? false;

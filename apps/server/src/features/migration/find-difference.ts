@@ -1,3 +1,6 @@
+// Older etcd releases apply some requests differently from 3.7.1, mostly by skipping a permission or space check. Each
+// such case is an `EtcdDifference`. These functions detect whether a request hits one in the current state, both to
+// reject it before it is proposed and to imitate the older release if it is in the log anyway.
 import type { Identity } from "@quorate/auth";
 import { isGrantable } from "@quorate/auth/internal";
 import { type LeaseId, runSteps } from "@quorate/common";
@@ -20,13 +23,13 @@ import {
 } from "@quorate/state-machine";
 import type { AlarmOrder } from "./alarm-history.js";
 
-/** A request that an older etcd would apply differently, and the error of the side that refuses it. */
+/** A difference that a request hits, and the error of the releases that reject the request. */
 export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: Fault }>;
 
-/** What a request is judged by, besides the state. */
+/** What decides a request's effect, besides the replicated state. */
 export type Circumstances = AlarmOrder &
   Readonly<{
-    /** Whether the older behaviour has to be reckoned with. */
+    /** Whether the older releases' behaviour must be assumed for this difference. */
     isOlder(difference: EtcdDifference): boolean;
     /** The request is not logged yet, so keys and leases may change before it is applied. */
     isProposal?: boolean;
@@ -60,7 +63,7 @@ export function findDifference(
   return ofAuthChange(given, request);
 }
 
-/** The checks that the older releases pass a request through. The remaining ones may still refuse it. */
+/** The checks that the older releases skip for a request. The remaining checks may still reject it. */
 export function findWaivedChecks(
   state: MemberState,
   request: InternalRaftRequest,
@@ -76,7 +79,7 @@ export function findWaivedChecks(
   const isCapped = isOverridden || (isFull(state) && !isCleared && !state.alarms.isActive(AlarmType.CORRUPT));
   const isFree = txn !== undefined && isOlder(etcdDifference.nestedNoSpace) && hasOnlyNestedPuts(txn);
   const given = { ...circumstances, state, identity: identityOf(request) };
-  // The member whose client waits does check reads, and Quorate follows that member.
+  // The member that serves the client does check the permission to read, and Quorate follows that member.
   const unchecked = txn && findUncheckedPermission(given, txn);
   return {
     alarms: isCleared || (isCapped && isFree) || (isOverridden && !needsSpace),
@@ -121,7 +124,10 @@ function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
   return found(given, etcdDifference.txnRevision, taken);
 }
 
-/** Leaves out what the older releases do not check, until the transaction is permitted. */
+/**
+ * Finds the difference that lets an older release permit the transaction, by removing in turn the parts that it does
+ * not check.
+ */
 function findUncheckedPermission(given: Case, txn: TxnRequest): EtcdDifference | undefined {
   let checked = txn;
   for (const [difference, strip] of [

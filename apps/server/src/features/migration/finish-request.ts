@@ -7,13 +7,15 @@ import { findObstacle, findUnchecked } from "./migration-survey.js";
 
 type Parts = Pick<MigrationParts, "state" | "requests" | "headers" | "ids" | "proposals"> &
   Readonly<{
-    /** Waits until all that is committed now is applied. @returns why that cannot be known. */
+    /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
     catchUp(): Promise<Fault | undefined>;
     survey(comparison: Comparison): Promise<readonly MigrationMember[]>;
     compareAll(isWanted: () => boolean): Promise<Comparison>;
   }>;
 
-/** Enters a request that ends when its caller goes. @returns a function that says whether the caller is still there. */
+/**
+ * Registers a request that ends when its caller cancels. @returns a function that says whether the caller still waits.
+ */
 export function enterAbandonable(requests: Parts["requests"], serial: number): () => boolean {
   let isWanted = true;
   const cancel = (): void => {
@@ -55,7 +57,10 @@ export class FinishRequests {
     for (const timer of this.#timers) timer.cancel();
   }
 
-  /** Compares the data only when nothing else is in the way, so etcd never scans for it. @returns all members. */
+  /**
+   * Compares the data only if there is no other obstacle, so that no etcd member scans. @returns the IDs of all
+   * members.
+   */
   async #check(isWanted: () => boolean): Promise<readonly MemberId[] | Fault> {
     const { catchUp, survey, compareAll } = this.#parts;
     const fault = await catchUp();

@@ -1,4 +1,5 @@
-// The ways to get the members' hashes during a migration. etcd applies no entry while it scans its store for a hash.
+// Collects the members' hashes during a migration. An etcd member applies no entries while it scans its store for a
+// hash, so automatic checks use only the hashes that compactions have recorded.
 import type { MemberId, Revision } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
@@ -27,7 +28,7 @@ export type HashSources = Readonly<{
   pause(): Promise<void>;
 }>;
 
-/** For requests that need no scan. */
+/** The timeout of requests that need no scan. */
 const shortMs = 5000;
 /** A member has this long to scan its store, plus the time to read it at this speed. */
 const [scanMs, scannedBytesPerMs] = [300_000, 10_000];
@@ -53,8 +54,8 @@ export async function recordedHashes(sources: HashSources, revision: Revision): 
 }
 
 /**
- * The hashes that this member and an etcd leader have recorded for a compaction about which etcd has asked. That is the
- * leader's own check of compaction hashes, which asks only about hashes that the leader has.
+ * The hashes that this member and an etcd leader have recorded for a compaction that etcd has asked about. The request
+ * comes from the leader's compaction hash check, so the leader is certain to have the hash without a scan.
  */
 export async function hashesOfLeader(sources: HashSources, revision: Revision): Promise<Hashes | undefined> {
   const { state, others } = sources;
@@ -71,7 +72,7 @@ export async function hashesOfLeader(sources: HashSources, revision: Revision): 
  * The hashes of the newest revision, for which every member scans its store.
  *
  * etcd members scan one after the other, the leader last. Quorate members go on applying entries during a scan, so they
- * all begin at once: a compaction between two of their turns would make the hashes incomparable.
+ * all begin at once: a compaction between two of their scans would make the hashes incomparable.
  */
 export async function scannedHashes(sources: HashSources, goesOn: () => boolean): Promise<Hashes | undefined> {
   const { state, others } = sources;

@@ -10,7 +10,9 @@ export const unchecked: Comparison = { revision: 0, members: new Map() };
 
 type Result = Readonly<{ hash: number; isEqual: boolean; revision: number; wallMs: number }>;
 
-/** The newest result for each other member. A comparison in which a member takes no part does not hide its difference. */
+/**
+ * The latest result for each peer. A known difference persists through comparisons in which that peer takes no part.
+ */
 export class KnownComparisons {
   readonly #results = new Map<MemberId, Result>();
   readonly #others: Readonly<{ ids: readonly MemberId[] }>;

@@ -8,7 +8,8 @@ export type LoadedMigration = StoredMigration & Readonly<{ saving(): Promise<voi
 
 /**
  * Reads the record of a member that takes part in a migration from etcd, or once did.
- * A change is written in the background. The store waits for it, because a restart does not apply its entry again.
+ * A change is written in the background. The store's flush waits for that write, because a restart does not apply
+ * flushed entries again and so could not repeat the change.
  * @throws MigrationStop when the member has stopped itself; DatadirError.
  */
 export function loadMigration(files: MemberFiles, ports: { fatal(error: Error): void }): LoadedMigration | undefined {
@@ -18,7 +19,7 @@ export function loadMigration(files: MemberFiles, ports: { fatal(error: Error): 
   }
   let saving: Promise<void> | undefined;
   const save: StoredMigration["save"] = (next) => {
-    // The member ends in this turn.
+    // The process exits in this event loop iteration, so the write is synchronous.
     if (next.stoppedBecause !== undefined) return files.writeNow("migration", encodeMigration(next));
     const earlier = saving;
     // After a failure it never settles, so the store writes nothing more.

@@ -14,7 +14,7 @@ type SurveyParts = Readonly<{
 
 const text = { decode: (bytes: Uint8Array): string => Buffer.from(bytes).toString() };
 
-/** Finds out what each member runs. A member counts as Quorate only if it says so now. */
+/** Finds out what each member runs. A member counts as Quorate only if it responds as such to this query. */
 export async function surveyMembers(parts: SurveyParts, comparison: Comparison): Promise<MigrationMember[]> {
   const { state, others, version, leader } = parts;
   const answers = await others.ask(PeerQuestion.migration, new Uint8Array(0), text);

@@ -1,7 +1,7 @@
 import { InternalRaftRequest, ProtoError } from "@quorate/proto";
 import { loggedDepthMax, normalizeMessage } from "@quorate/state-machine";
 
-/** The depth that the decoder of every request accepts. */
+/** The nesting depth that the ordinary request decoder accepts. */
 const plainDepthMax = 300;
 
 /** `normalized` is set if apply cannot decode the entry's own bytes. */

@@ -22,7 +22,7 @@ import { type Circumstances, findDifference, revisionFaultOf } from "./find-diff
 const unsupported = (reason: string): Fault => ({ code: "server/migrating", reason });
 
 /**
- * Keeps a client's request out of the log if it would end an etcd member, or if a release of the
+ * Keeps a client's request out of the log if it would crash an etcd member, or if a release of the
  * cluster's version would apply it differently.
  * @returns the entry to propose. It is encoded again, since etcd's decoders reject or merge some
  *   encodings that Quorate's accept.
@@ -47,7 +47,7 @@ export function screenEntry(
   return fatal === undefined ? { entry: encoded } : { fault: unsupported(fatal) };
 }
 
-/** Why a change of the members is kept out of the log. */
+/** @returns the error with which a membership change must be rejected during a migration, if any. */
 export function screenMemberRequest(state: MemberState, request: MemberRequest): Fault | undefined {
   const { membership, compatibility } = state;
   // Each etcd member judges a second learner by its own flag, which is not known here.
@@ -64,7 +64,7 @@ export function screenMemberRequest(state: MemberState, request: MemberRequest):
   return undefined;
 }
 
-/** Whether etcd releases would disagree if an auth change overtook the request. */
+/** Whether etcd releases would disagree about the request if an auth change were applied before it. */
 function dependsOnAuthRevision({ compatibility }: MemberState, { leaseRevoke, txn }: InternalRaftRequest): boolean {
   if (leaseRevoke !== undefined) return compatibility.mayMeet(etcdDifference.rootRevoke);
   if (txn === undefined || txn.compare.length > 0) return false;
@@ -101,7 +101,10 @@ function findUnsafe(state: MemberState, { alarm, txn, authRoleGrantPermission }:
   return revisionFaultOf(state, branch) ?? unsupported("a transaction that both writes and reads at a given revision");
 }
 
-/** etcd's check for overlapping operations misses a deletion without an end, and its apply then exits. */
+/**
+ * Detects a put with ignore_value or ignore_lease after an open-ended deletion that covers its key. etcd's check for
+ * overlapping operations misses this, and its apply then exits.
+ */
 function keepsDeletedKey({ success, failure }: TxnRequest): boolean {
   return [success, failure].some((branch) => {
     let from: Uint8Array | undefined;
@@ -118,7 +121,7 @@ function keepsDeletedKey({ success, failure }: TxnRequest): boolean {
   });
 }
 
-/** The operations of both branches of nested transactions, in their place. */
+/** Replaces each nested transaction with the operations of both its branches. */
 function flatten(operations: readonly RequestOp[]): RequestOp[] {
   return operations.flatMap((operation) =>
     operation.request?.kind === "requestTxn"

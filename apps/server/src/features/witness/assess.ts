@@ -1,3 +1,6 @@
+// A cluster of two voters can use a witness, an object store that holds a sequence of records. A voter whose peer has
+// failed may serve alone after a claim: a new record that names only itself. This file explains what would prevent such
+// a claim.
 import { formatGoDuration } from "@quorate/common/internal";
 import {
   type Finding,
@@ -17,8 +20,8 @@ const replace = "replace the witness while both members run: witness remove, the
 
 /**
  * Says whether a cluster with a witness would survive the loss of either voter, and if not, why.
- * @param members the one that was asked first.
- * @param hasLeader whether that one knows a leader.
+ * @param members beginning with the member that serves the request.
+ * @param hasLeader whether that member knows a leader.
  */
 export function assessWitness(members: Members, { hasLeader }: { hasLeader: boolean }): WitnessStatusResponse {
   const witness = reportedWitness(members);
@@ -30,7 +33,7 @@ export function assessWitness(members: Members, { hasLeader }: { hasLeader: bool
     waiting.length > 0
       ? waiting
       : [...voters.flatMap((voter) => findUnusable(voter, witness.id)), ...findAlone(voters, record)];
-  // Any other fault also fails the check, and is its cause.
+  // Any other problem also makes the store's verification fail, so report that only if there is none.
   const findings = faults.length > 0 ? faults : voters.flatMap(findUnverified);
   return WitnessStatusResponse.create({
     url: witness.url,
@@ -117,7 +120,7 @@ function findUnverified(voter: MemberCondition): Finding[] {
   return about(voter, "witness-unusable", Severity.WARNING, sentence, advice);
 }
 
-/** Why the cluster depends on one voter. The finding is about the other, whose fault is usually the cause. */
+/** Why the cluster depends on one voter. The finding names the other voter, whose failure is usually the cause. */
 function findAlone(voters: Members, record: WitnessRecord | undefined): Finding[] {
   const isNamed = ({ memberId }: MemberCondition): boolean => record?.memberIds.includes(memberId) !== false;
   const rank = (one: MemberCondition): number => (one.witness?.alone ? 3 : !isNamed(one) ? 0 : isAbsent(one) ? 1 : 2);

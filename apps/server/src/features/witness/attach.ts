@@ -10,11 +10,11 @@ import { messageOf, WitnessClient } from "../../core/witness/witness-client.js";
 import { judgeProbes, type ProbeResult, probe } from "./probe.js";
 import type { WitnessStatus } from "./status.js";
 
-/** The first call loads the store's code, and no client waits for these. */
+/** The timeout of one call to the object store. It is long, since the first call loads the store's client code. */
 const callTimeoutMs = 5000;
 /** A probe makes four calls in a row. */
 const probeTimeoutMs = 5 * callTimeoutMs;
-/** A voter that is well applies an entry within this time. */
+/** A healthy voter applies an entry within this time. */
 const keepUpMs = 500;
 /** How long the response to an addition waits for the first check, and the pause before it repeats a failed one. */
 const firstCheck = { waitMs: 1500, pauseMs: 50 };
@@ -47,7 +47,7 @@ export class AttachWitness {
     kernel.questions.register(PeerQuestion.witnessProbe, async (body) => {
       const address = fromJson<WitnessAddress>(body);
       if (!/^[0-9a-f]{32}$/.test(address.id)) throw new Error("the witness's ID is malformed");
-      // The two can differ if one has run a release without witnesses meanwhile.
+      // The members can disagree about the witness if one of them has meanwhile run a release without witnesses.
       if ((await kernel.witness.catchUp()) && kernel.state.membership.witness !== undefined)
         return toJson({ error: "it still has another one; send the removal to that member" });
       return toJson(await this.#using(address, (client) => this.#probe(client)));
@@ -90,7 +90,10 @@ export class AttachWitness {
     });
   }
 
-  /** Neither member claims before its check has passed, and an operator may stop one right after the response. */
+  /**
+   * Delays the response until the witness is usable: a member cannot claim before its first check has passed, and an
+   * operator may stop the other one right after the response.
+   */
   async #awaitFirstCheck(): Promise<void> {
     const pause = (ms: number) => new Promise<void>((resolve) => this.#kernel.ports.clock.after(ms, resolve));
     let isWaiting = true;
@@ -123,7 +126,7 @@ export class AttachWitness {
       );
       const unfit = judgeProbes(results);
       if (unfit !== undefined) return refuse(unfit);
-      // A creation that the store's client has repeated finds its own record. Nobody else knows this ID yet.
+      // If the creation finds an existing record, that is from a retry of this call, since the ID is still unpublished.
       return client.append({ witness: address.id, number: 0, term: position.term, position, members }).then(
         () => ({ witness: address }),
         (error: unknown) => refuse(`cannot write its first record: ${messageOf(error)}`),
@@ -136,7 +139,7 @@ export class AttachWitness {
     if (!(await witness.catchUp())) return refuse("the cluster has no quorum");
     if (state.membership.witness === undefined) return refuse("the cluster has no witness");
     const [older] = capabilities.ofAll("witness").lacking;
-    // It would keep the witness, and find it again after its upgrade.
+    // A member of an older release would keep the witness, and use it again after its upgrade.
     if (older !== undefined) return refuse(this.#whyLacking(older));
     const { index } = progress.applied;
     await new Promise<void>((resolve) => ports.clock.after(keepUpMs, resolve));

@@ -5,7 +5,10 @@ import { type AttachKernel, AttachWitness } from "./attach.js";
 import { witnessRpcs } from "./rpcs.js";
 import { type StatusKernel, WitnessStatus } from "./status.js";
 
-/** What an operator does with a witness. The claims themselves are the kernel's, in `core/witness`. */
+/**
+ * The RPCs that add, remove and inspect a witness, the object store that lets one of two voters continue alone. The
+ * protocol itself is in `core/witness`.
+ */
 export function openWitnessFeature(
   kernel: AttachKernel & StatusKernel,
 ): Feature<keyof typeof witnessRpcs> & Readonly<{ status: WitnessStatus }> {

@@ -1,9 +1,10 @@
-// Checks that a store can be a witness. Both voters race to create the same names, and compare what they saw.
+// Checks that an object store can be a witness, which needs an atomic create-if-absent that both voters see. The voters
+// race to create the same objects, and then compare what they read.
 import { messageOf, type WitnessClient } from "../../core/witness/witness-client.js";
 
 const names = ["probe-1", "probe-2", "probe-3", "probe-4"];
 
-/** For each name: how many of one member's creations succeeded, and what it then read. */
+/** For each object: the contents of this member's successful creations, and the content that it then read. */
 export type ProbeResult = Readonly<
   { outcomes: readonly Readonly<{ created: readonly string[]; content: string }>[] } | { error: string }
 >;
@@ -14,7 +15,7 @@ export async function probe(client: WitnessClient, author: string): Promise<Prob
     const path = `${client.address.id}/${name}`;
     const create = async (text: string): Promise<string[]> =>
       (await client.create(path, Buffer.from(text))) ? [text] : [];
-    // A store may fail one of two concurrent creations, and the last one then shows any lasting error.
+    // A store may fail one of two concurrent creations. The third, separate attempt shows any persistent error.
     const racing = [1, 2].map((attempt) => create(`${author} ${attempt}`).catch(() => []));
     const created = [...(await Promise.all(racing)).flat(), ...(await create(`${author} 3`))];
     return { created, content: Buffer.from((await client.read(path)) ?? []).toString() };

@@ -11,7 +11,7 @@ const checkTimeoutMs = 3000;
 
 export type StatusKernel = KernelView<"state" | "claims" | "conditions" | "leadership" | "questions" | "others">;
 
-/** Says whether the cluster would survive the next failure: to `witness status`, `diagnose` and the metrics. */
+/** Reports whether the cluster would survive the next failure, for `witness status`, `diagnose` and the metrics. */
 export class WitnessStatus {
   readonly #kernel: StatusKernel;
 
@@ -28,7 +28,7 @@ export class WitnessStatus {
     });
   }
 
-  /** Has all voters check the witness first. A silent one is waited for only as long as in a diagnosis. */
+  /** Makes all voters check the witness, then assesses it. A silent voter is awaited only as long as in a diagnosis. */
   async check(): Promise<WitnessStatusResponse> {
     const { claims, conditions, others } = this.#kernel;
     const checking = claims.check();
@@ -47,7 +47,7 @@ export class WitnessStatus {
     return this.#assess(members).findings;
   }
 
-  /** For a scrape: it reads no witness, and asks the other voter only if this one is well. */
+  /** For a metrics scrape. It does not read the witness, and queries the other voter only if this one could claim. */
   async isRedundant(): Promise<boolean> {
     const { state, conditions, others } = this.#kernel;
     const own = conditions.own();

@@ -1,7 +1,7 @@
 // The types that applications see. The build publishes this file, so it imports nothing but the settings.
 import type { SettingOptions } from "./setting-options.js";
 
-/** The server's flags in camel case, and what only an embedded member has. */
+/** The server's flags in camel case, and the options that only an embedded member has. */
 export interface MemberOptions extends SettingOptions {
   /**
    * Creates the user `root` and enables authentication before the first client is served.

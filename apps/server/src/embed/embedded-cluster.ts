@@ -56,7 +56,7 @@ export class EmbeddedCluster implements Cluster {
 
   stop(): Promise<void> {
     this.#stopped ??= (async () => {
-      // A leader that is cut off first does not wait to hand over to members that are stopping too.
+      // Isolate all members first, so that the leader does not wait to transfer leadership to one that is stopping too.
       for (const member of this.members) this.#isolated.add(member);
       await this.#partition();
       await Promise.all(this.members.map((member) => member.stop()));

@@ -9,7 +9,7 @@ const defaultStartTimeoutMs = 60_000;
 
 type OwnOptions = Pick<MemberOptions, "rootPassword" | "startTimeoutMs" | "onError">;
 
-/** A member as the application sees it: one place, and one run after the other. */
+/** A member as the application sees it. It keeps its ports and directory across restarts, each a new worker thread. */
 export class EmbeddedMember implements ClusterMember {
   readonly index: number;
   readonly name: string;

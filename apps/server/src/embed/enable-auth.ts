@@ -31,7 +31,7 @@ export async function enableAuth(member: Member, password: string, ports: LocalC
     let status = await ask("UserAdd", AuthUserAddRequest.encode(root));
     if (status.code !== Code.OK) status = await ask("UserChangePassword", AuthUserChangePasswordRequest.encode(root));
     if (status.code !== Code.OK) return status;
-    // If one of these two fails for another reason than that it is done, AuthEnable says so.
+    // The next two calls fail harmlessly if already done. After any other failure, AuthEnable fails and reports it.
     await ask("RoleAdd", AuthRoleAddRequest.encode({ name: "root" }));
     await ask("UserGrantRole", AuthUserGrantRoleRequest.encode({ user: "root", role: "root" }));
     return ask("AuthEnable", new Uint8Array());

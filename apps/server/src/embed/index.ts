@@ -1,4 +1,4 @@
-// What `import "quorate"` gives. This side loads nothing of the server: that runs in each member's thread.
+// The entry point of `import "quorate"`. It loads none of the server's code, which runs in each member's thread.
 import { join } from "node:path";
 import { checkNodeVersion } from "@quorate/common";
 import { withCode } from "@quorate/common/internal";

@@ -10,15 +10,15 @@ const threadFile = new URL(
 );
 
 /**
- * One run of a member: a worker thread from its start to its end. Ending the thread closes all that it has opened.
- * A repair replaces the thread within the run.
+ * One incarnation of a member, from a start to a stop or kill, in a worker thread. Terminating the thread closes
+ * everything that it has opened. A repair replaces the thread without ending this object.
  */
 export class MemberRun {
   readonly #serving = Promise.withResolvers<bigint>();
   readonly #ended = Promise.withResolvers<MemberError | undefined>();
   /** Resolves with the member's ID when it serves clients. Rejects, once the thread is gone, when it never does. */
   readonly serving: Promise<bigint> = this.#serving.promise;
-  /** Resolves when the thread is gone, with the failure unless the end was asked for. */
+  /** Resolves when the thread has exited, with the failure unless the end was requested. */
   readonly ended: Promise<MemberError | undefined> = this.#ended.promise;
   readonly #name: string;
   readonly #startTimer: ReturnType<typeof setTimeout>;
@@ -94,7 +94,7 @@ export class MemberRun {
     await this.ended;
   }
 
-  /** @returns undefined from a member that does not serve. */
+  /** @returns the member's view of Raft, or undefined if it is not serving. */
   ask(message: Exclude<ToThread, { kind: "stop" }>): Promise<RaftView | undefined> {
     if (this.#isGone) return Promise.resolve(undefined);
     if (message.kind === "partition") this.#data = { ...this.#data, unreachable: message.unreachable };

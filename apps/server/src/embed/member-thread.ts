@@ -1,4 +1,5 @@
-// The thread of an embedded member: the daemon, with this thread in the place of its process.
+// The entry point of an embedded member's worker thread. It runs the same daemon as the server binary, and emulates the
+// process around it: arguments, signals, exit and restart.
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { RealClock, RealRandom } from "@quorate/common";
 import { withCode } from "@quorate/common/internal";
@@ -98,7 +99,7 @@ function starter(keepCode: () => Promise<void>): StartMember {
       beforeServing: async (serving) => {
         if (member !== undefined) return;
         if (rootPassword !== undefined) await enableAuth(serving, rootPassword, { ...ports, logger: context.logger });
-        // Not later, as the daemon does: many members of tests live only for milliseconds.
+        // The daemon writes the code cache later, but many members in tests live only for milliseconds.
         await keepCode();
         member = serving;
         tell({ kind: "serving", id: serving.id });

@@ -11,17 +11,17 @@ export type ThreadData = Readonly<{
 /** A member's view of its cluster. */
 export type RaftView = Readonly<{ leader: bigint | undefined; voters: number }>;
 
-/** From the application's thread. Each but `stop` gets one `view` in response, in order. */
+/** Messages from the application's thread. Each one except `stop` gets one `view` in response, in order. */
 export type ToThread =
   | Readonly<{ kind: "stop" }>
   | Readonly<{ kind: "view" }>
   | Readonly<{ kind: "partition"; unreachable: readonly string[] }>;
 
-/** From the member's thread. After `ended` or `restart` it runs no more code, and waits to be terminated. */
+/** Messages from the member's thread. After `ended` or `restart` it runs no more code, and waits to be terminated. */
 export type FromThread =
   | Readonly<{ kind: "serving"; id: bigint }>
   | Readonly<{ kind: "view"; view: RaftView | undefined }>
-  /** The member has to be repaired, which a new thread does. */
+  /** The member needs a new thread, whose start repairs its database. */
   | Readonly<{ kind: "restart" }>
   | Readonly<{ kind: "ended"; failure: ThreadFailure | undefined }>;
 

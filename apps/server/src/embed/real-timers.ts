@@ -1,4 +1,4 @@
 import timers from "node:timers";
 
-/** Taken at load time, since the application's tests may replace them with fake ones later. */
+/** Captured at load time, since the application's tests may install fake timers later. */
 export const { setTimeout, clearTimeout } = timers;

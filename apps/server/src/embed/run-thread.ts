@@ -12,7 +12,7 @@ import type * as MemberThread from "./member-thread.js";
  */
 export function runMemberThread(file: string): void {
   const directory = import.meta.dirname;
-  // Apart from the daemon's code cache, which depends on its V8 flags. `process.env` is this thread's copy.
+  // Separate from the daemon's code cache, which depends on the daemon's V8 flags. `process.env` is this thread's copy.
   const caches = process.env.NODE_COMPILE_CACHE || join(directory, "../../../../node_modules/.cache");
   process.env.NODE_COMPILE_CACHE = join(caches, "quorate-embedded");
   const { code, outside } = openBundle(directory, holdInstalledFiles([directory, consoleDirectory]));

@@ -28,7 +28,10 @@ export function isDuration(name: SettingName): boolean {
   return settingOf(name).file.type === "time.Duration";
 }
 
-/** Writes options as a command line, so that the server's own parser checks them. @returns the mistake for an unknown option. */
+/**
+ * Converts options to command-line flags, so that the server's parser checks them. @returns an error message for an
+ * unknown option.
+ */
 export function flagsOf(options: SettingOptions): string[] | string {
   const flags: string[] = [];
   for (const [option, value] of Object.entries(options)) {

@@ -38,9 +38,9 @@ type Send = (
 const protobuf = { "content-type": "application/protobuf" };
 
 /**
- * `PeerNetwork.ask` towards an etcd member: translates a question to etcd's route, and the response
- * to what a Quorate member would answer.
- * @throws PeerError "peer/refused" for etcd's refusals, malformed responses and questions without a route.
+ * `PeerNetwork.ask` for an etcd member: translates a request of Quorate's peer protocol to etcd's HTTP route, and the
+ * response to what a Quorate member would send.
+ * @throws PeerError "peer/refused" for etcd's errors, malformed responses and requests that etcd has no route for.
  */
 export async function askEtcd(
   member: MemberId,
@@ -88,7 +88,7 @@ async function timeToLive(body: Uint8Array, send: Send): Promise<Uint8Array> {
   if (isLeaseUnknown(answer)) return LeaseTimeToLiveResponse.encode({ ID, TTL: -1n });
   const found = LeasepbLeaseInternalResponse.decode(successful(answer).body).LeaseTimeToLiveResponse;
   if (found?.ID !== ID) throw new Error("the response is about another lease");
-  // etcd 3.4 answers so when it does not lead. A new leader extends leases, but never by years.
+  // etcd 3.4 reports such a TTL when it is not the leader. A new leader extends leases, but never by years.
   if (found.TTL - found.grantedTTL > 100_000_000n) throw new Error("not a primary lessor");
   return LeaseTimeToLiveResponse.encode({ ...found, header: undefined });
 }

@@ -13,9 +13,12 @@ import {
 } from "@quorate/state-machine";
 import { readConfChange } from "../core/wire/conf-change-id.js";
 
-/** What a proposal has to fit. An entry that is in a leader's log already may be from an earlier time. */
+/**
+ * The cluster's state, against which a proposal is checked. An entry that is already in a leader's log is not checked
+ * against it, since it may be older.
+ */
 export type ClusterFacts = Readonly<{
-  /** The oldest etcd that must understand the log, 4 for 3.4. */
+  /** The minor version of the oldest etcd that must understand the log: 4 for 3.4. */
   etcdMinor: number | undefined;
   isMember(member: MemberId): boolean;
 }>;
@@ -25,7 +28,7 @@ const etcdFields: ReadonlySet<number> = new Set(
 );
 
 /**
- * Says why an entry from outside must not enter the log. Apply, here and in etcd, relies on the
+ * Returns the reason why an entry from a peer must not enter the log, if any. Apply, here and in etcd, relies on the
  * checks that a member makes before it proposes, so they are repeated.
  */
 export function whyRefused({ kind, data }: ProposedEntry, cluster?: ClusterFacts): string | undefined {
@@ -49,7 +52,7 @@ function viewOf(data: Uint8Array): EntryView | undefined {
   try {
     return viewEntry(data);
   } catch (error) {
-    // Its assertions are about the member's own log, which these bytes have not entered.
+    // `viewEntry` asserts that entries of the member's own log are well-formed. These bytes are merely bad input.
     if (error instanceof AssertionError) return undefined;
     throw error;
   }

@@ -7,10 +7,10 @@ import { type ClusterFacts, whyRefused } from "./check-entry.js";
 export type Standing = ClusterFacts & Readonly<{ raft: Pick<RaftStatus, "term" | "leader" | "lastIndex"> }>;
 
 /**
- * Refuses a well-formed message that would break an invariant of Raft or apply.
+ * Rejects a well-formed message that would break an invariant of Raft or apply.
  *
- * What a leader sends on the stream that this member has dialed is believed: if it shows that this
- * member has lost entries, or cannot apply one, the member has to stop. Anybody can send a POST.
+ * A leader's messages on the stream that this member has dialed are trusted: if they show that this member has lost
+ * entries, or cannot apply one, the member has to stop. A POST can come from anybody, so it is checked further.
  * @throws an Error that says what is wrong with it.
  */
 export function checkMessage(sender: MemberId, message: RaftMessage, way: MessageWay, standing: Standing): void {

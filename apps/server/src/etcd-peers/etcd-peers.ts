@@ -30,9 +30,9 @@ export type PeerRequest = Readonly<{
 export type PeerResponse = Readonly<{ status: number; header(name: string): string | undefined; body: Uint8Array }>;
 
 /**
- * Puts a question of Quorate's peer protocol to an etcd member.
- * @param body the question without its first byte.
- * @returns the answer that a Quorate member would give. A rejection reaches the core as a PeerError.
+ * Sends a request of Quorate's peer protocol to an etcd member.
+ * @param body the request without its first byte, which is its kind.
+ * @returns the response that a Quorate member would send. A rejection reaches the core as a PeerError.
  */
 export type QuestionTranslator = (
   to: MemberId,
@@ -48,12 +48,14 @@ export type SnapshotTranslator = Readonly<{
   receive(from: MemberId, message: RaftpbMessage, file: AsyncIterable<Uint8Array>): Promise<void>;
 }>;
 
-/** The etcd side of a migrating member, as its routes and translators use it. */
+/**
+ * A migrating member's connections to its etcd peers, with which HTTP routes and request translators are registered.
+ */
 export interface EtcdPeers {
   readonly member: Member;
   readonly config: Config;
   readonly ports: Readonly<{ clock: Clock; random: Random; logger: Logger }>;
-  /** The core's end of the peer network: it answers questions and takes snapshots in Quorate's formats. */
+  /** The core's end of the peer network, which handles requests and snapshots in Quorate's formats. */
   readonly receiver: PeerReceiver;
   /** Aborts when the migration is finished or the member stops. */
   readonly signal: AbortSignal;
@@ -65,7 +67,7 @@ export interface EtcdPeers {
   route(path: string, route: Route): void;
   /** Resolves with any status. @throws PeerError when there is no response. */
   call(to: MemberId, request: PeerRequest): Promise<PeerResponse>;
-  /** @param kind a number of `PeerQuestion`. Without a translator, a question to etcd fails at once. */
+  /** @param kind a value of `PeerQuestion`. Without a translator, a request of that kind to etcd fails at once. */
   translateQuestion(kind: number, translator: QuestionTranslator): void;
   translateSnapshots(translator: SnapshotTranslator): void;
   /** Posts a MsgSnap and a finished bbolt file. @throws unless etcd answers 204. */

@@ -4,7 +4,7 @@ import { PeerQuestion } from "../core/peers/peer-questions.js";
 import { methodNotAllowed, text } from "../api/http/answers.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 
-/** Translates the questions about a member's version and condition, and tells a joining etcd about downgrades. */
+/** Translates the requests for a member's version, condition and catch-up, and serves etcd's downgrade status route. */
 export function serveMemberFacts(peers: EtcdPeers): void {
   const { state, core } = peers.member;
   const askVersion = async (to: MemberId, timeoutMs: number): Promise<string> => {
@@ -16,7 +16,7 @@ export function serveMemberFacts(peers: EtcdPeers): void {
     Buffer.from(await askVersion(to, timeoutMs)),
   );
 
-  // etcd's peer port shows only that it is running. Its term stays 0, which marks the figures as unknown.
+  // etcd's peer port shows only that it is running. The term stays 0, which marks the measurements as unknown.
   peers.translateQuestion(PeerQuestion.condition, async (to, _, { timeoutMs }) => {
     await askVersion(to, timeoutMs);
     const record = state.membership.get(to);

@@ -31,7 +31,7 @@ import { RaftExchange } from "./raft-exchange.js";
 /** Requests about leases, promotions and hashes have a few bytes. */
 const routeBodyBytesMax = 65_536;
 
-/** A migrating member with its own peer network, and the options that this was made with. */
+/** A migrating member's state and settings, with its native (Quorate) peer network and that network's options. */
 export type MixedParts = Readonly<{
   own: GrpcPeerNetwork;
   options: PeerNetworkOptions;
@@ -39,7 +39,9 @@ export type MixedParts = Readonly<{
   config: Config;
 }>;
 
-/** Loads the transport's part of etcd's protocol. @returns what makes the network of a migrating member. */
+/**
+ * Loads the transport for etcd's peer protocol (rafthttp). @returns a factory for the network of a migrating member.
+ */
 export async function loadMixedNetwork(): Promise<(parts: MixedParts, ports: PeerNetworkPorts) => MixedNetwork> {
   const Wire = await loadRafthttp();
   return (parts, ports) => new MixedNetwork(parts, Wire, ports);
@@ -82,7 +84,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
       () => {
         this.#isReady = true;
       },
-      () => {}, // the start fails, and says why
+      () => {}, // A failed start is reported elsewhere.
     );
     installParts({
       member,
@@ -107,8 +109,8 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   }
 
   /**
-   * A higher claim than the cluster's version would let that rise, and a lower one makes etcd 3.5
-   * lower it. A member that replays the log passes through former versions, so it goes by its peers.
+   * The version that this member advertises to etcd. One above the cluster's version would let that rise, and a lower
+   * one makes etcd 3.5 lower it. A member that replays its log passes through former versions, so it follows its peers.
    */
   claimedVersion(): string {
     const { state, options } = this.#parts;

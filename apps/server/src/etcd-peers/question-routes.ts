@@ -17,7 +17,7 @@ import { type EtcdRefusal, hashRefusals, leaseNotFound, promoteRefusals, questio
 /** An HTTP request of an etcd member. `clusterId` is its `X-Etcd-Cluster-ID`, which older releases omit. */
 export type EtcdQuestion = Readonly<{ method: string; path: string; body: Uint8Array; clusterId?: string | undefined }>;
 
-/** This member. `answer` takes the questions that Quorate members ask each other. */
+/** This member. `answer` handles a request of Quorate's peer protocol, as if a Quorate member had sent it. */
 export type QuestionAnswerer = Readonly<{
   cluster: bigint;
   answer(question: Uint8Array): Promise<Uint8Array>;

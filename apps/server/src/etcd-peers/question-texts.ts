@@ -1,4 +1,4 @@
-/** The paths on which etcd members ask each other questions. */
+/** The paths of the requests that etcd members send to each other. */
 export const questionPaths = {
   renew: "/leases",
   timeToLive: "/leases/internal",
@@ -7,10 +7,10 @@ export const questionPaths = {
   promote: "/members/promote/",
 } as const;
 
-/** A fault as etcd's peer port reports it. etcd's members compare the text. */
+/** An error as etcd's peer port reports it. The text must be exact, since etcd's members compare it. */
 export type EtcdRefusal = Readonly<{ code: string; status: number; text: string }>;
 
-/** A text that contains another comes before it. */
+/** Matched by substring, so a text that contains another must come before it. */
 export const promoteRefusals: readonly EtcdRefusal[] = [
   {
     code: "server/learner-not-ready",

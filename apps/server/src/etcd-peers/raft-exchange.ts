@@ -46,12 +46,12 @@ export class RaftExchange implements DirectRoute {
     } catch (error) {
       if (!(error instanceof DatadirError)) throw error;
       this.#complain(envelope.to, error);
-      return true; // another attempt would fail alike
+      return true; // Report it as sent, since another attempt would fail in the same way.
     }
     return this.#parts.wire.send(envelope.to, bytes, { needsLink: envelope.message.kind === "propose" });
   }
 
-  /** @returns why the message is refused, or undefined when the core has got it. */
+  /** @returns the reason if the message is rejected. */
   receive(sender: MemberId, bytes: Uint8Array, way: MessageWay): string | undefined {
     const core = this.#core;
     if (core === undefined) return "the member is starting";
@@ -66,7 +66,7 @@ export class RaftExchange implements DirectRoute {
     return undefined;
   }
 
-  /** @returns undefined for the heartbeat of a stream. */
+  /** @returns undefined for rafthttp's link heartbeat, which is not a Raft message. */
   #open(
     { raft }: DirectReceiver,
     sender: MemberId,

@@ -1,7 +1,10 @@
 import type { Random } from "@quorate/common";
 import type { Contexts } from "./translate-message.js";
 
-/** Raft answers a heartbeat in the turn in which it arrives. A forgotten context is sent again by the leader. */
+/**
+ * Raft answers a heartbeat in the event loop iteration in which it arrives. If a context is evicted nevertheless, the
+ * leader sends it again.
+ */
 const rememberedMax = 4096;
 const heartbeatContextBytesMax = 256;
 /** etcd's own read contexts are request IDs. Quorate's never have this length. */
@@ -10,9 +13,9 @@ const lifeBytes = 8;
 const suffixBytes = lifeBytes + 8;
 
 /**
- * Bridges two differences in how reads are confirmed. etcd's heartbeats carry opaque bytes where
- * Quorate's carry a number. And etcd up to 3.6 needs each question to have a new context, even on a
- * retry: a late acknowledgement of a reused one confirms later reads, which may then be stale.
+ * Bridges two differences in ReadIndex. etcd's heartbeats carry an opaque context where Quorate's carry a number. And
+ * etcd up to 3.6 needs each ReadIndex request to have a new context, even on a retry: a late acknowledgement of a
+ * reused one confirms later reads, which may then be stale.
  */
 export class ReadContexts implements Contexts {
   readonly #life: Uint8Array;
@@ -35,7 +38,10 @@ export class ReadContexts implements Contexts {
     return this.#remembered.get(read);
   }
 
-  /** A question of an etcd member is only forwarded, and its answer goes to that member directly. */
+  /**
+   * Appends a unique suffix. A request of an etcd member is forwarded unchanged, since the leader responds to it
+   * directly.
+   */
   unique(context: Uint8Array): Uint8Array {
     if (context.length === etcdContextBytes) return context;
     const unique = Buffer.concat([context, this.#life], context.length + suffixBytes);

@@ -28,7 +28,7 @@ export async function receiveSnapshot(
   const header = encodeSnapshotHeader({ token: ports.random.integer(0, 2 ** 47), message: own });
   if (index <= member.state.mvcc.applied.index) {
     for await (const _ of file);
-    // The core declines it, and tells the leader how far this member is.
+    // The core declines the outdated snapshot, and reports this member's progress to the leader.
     return peers.receiver.snapshot(from, header, 0)?.abort();
   }
   const [upload, converted] = [temporaryPath(config, "etcd-upload"), temporaryPath(config, "etcd-converted")];

@@ -9,7 +9,7 @@ export function serveSnapshots(peers: EtcdPeers): void {
   peers.translateSnapshots({
     send(to, source) {
       const sending = last.then(() => sendSnapshot(peers, to, source));
-      last = sending.catch(() => {}); // The caller is told.
+      last = sending.catch(() => {}); // The caller gets the error through `sending`.
       return sending;
     },
     receive: (from, message, file) => receiveSnapshot(peers, { from, message, file }),

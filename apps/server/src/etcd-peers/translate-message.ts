@@ -4,17 +4,17 @@ import { entryFromEtcd, entryToEtcd } from "@quorate/datadir";
 import { RaftpbEntry, type RaftpbMessage, RaftpbMessageType as Type } from "@quorate/proto";
 import type { Entry, EntryId, Envelope, ProposedEntry, RaftMessage } from "@quorate/raft";
 
-/** No cluster counts this far. The gap to 2^53 keeps the arithmetic on terms and indexes exact. */
+/** The largest accepted term or index. The gap to 2^53 keeps the arithmetic on them exact. */
 const counterMax = 2n ** 52n;
 const transferContext = "CampaignTransfer";
 const unplaced = { index: 0 as LogIndex, term: 0 as Term };
 
-/** Maps what Quorate's Raft puts into contexts to what travels, and back. */
+/** Translates ReadIndex contexts between Quorate's Raft and etcd's. */
 export interface Contexts {
-  /** A number for the context of a leader's heartbeat, which `echo` turns back. */
+  /** Returns a number for the context of a leader's heartbeat. `echo` returns the context for that number. */
   remember(context: Uint8Array): number;
   echo(read: number): Uint8Array | undefined;
-  /** The context under which etcd is asked for a read index, which `original` turns back. */
+  /** Returns the context with which to request a read index from etcd. `original` reverses it. */
   unique(context: Uint8Array): Uint8Array;
   original(context: Uint8Array): Uint8Array;
 }
@@ -161,7 +161,7 @@ function carrying(context: Uint8Array): RaftpbEntry {
   return RaftpbEntry.create({ Data: context });
 }
 
-/** Read contexts wait in queues that count only their number. */
+/** Read contexts wait in queues that are bounded by count, so each one's size needs a bound too. */
 const contextBytesMax = 256;
 
 function carried(entries: readonly RaftpbEntry[]): Uint8Array {

@@ -5,7 +5,7 @@ import { Code } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import type { ToCore } from "../core/contract/core-link.js";
 
-/** Methods whose latency is shown, and as what. */
+/** The methods whose latency is exported, with the value of their `type` label. */
 const requestTypes: Readonly<Record<string, string>> = {
   "/etcdserverpb.KV/Range": "Range",
   "/etcdserverpb.KV/Put": "Put",
@@ -17,14 +17,14 @@ const requestTypes: Readonly<Record<string, string>> = {
   "/etcdserverpb.Maintenance/Alarm": "Alarm",
 };
 
-/** The latency of these is shown from their first call on. */
+/** The Auth methods, whose latency series appear only at their first call. */
 const authTypes: ReadonlyMap<string, string> = new Map(
   services
     .get("etcdserverpb.Auth")
     ?.methods.map(({ path, name }) => [path, name.startsWith("Auth") ? name : `Auth${name}`]),
 );
 
-/** Streams whose failures are counted, and as what. */
+/** The streams whose failures are counted, with their label. */
 const streamApis: Readonly<Record<string, string>> = {
   "/etcdserverpb.Watch/Watch": "watch",
   "/etcdserverpb.Lease/LeaseKeepAlive": "lease-keepalive",
@@ -42,13 +42,10 @@ type RememberedRequest = Readonly<{
   tookMs: number;
 }>;
 
-/**
- * Counts the calls of clients: by kind and by what the client says of its own version, and how long
- * requests take.
- */
+/** Counts clients' calls by kind and client API version, and records the latency of requests. */
 export class CallMetrics {
   readonly #metrics: Metrics;
-  /** By what clients say of their version. */
+  /** Counters by the client's `client-api-version` metadata. */
   readonly #calls = { unary: new Map<string, { add(): void }>(), stream: new Map<string, { add(): void }>() };
   readonly #durations = { done: new Map<string, Duration>(), failed: new Map<string, Duration>() };
 
@@ -57,10 +54,7 @@ export class CallMetrics {
     for (const type of Object.values(requestTypes)) this.#duration(type, true);
   }
 
-  /**
-   * A call begins. A client may say anything of its version: only the first hundred different ones
-   * are told apart.
-   */
+  /** Clients choose the version string, so only the first `versionsMax` distinct ones get their own label. */
   begun(call: CallInfo): void {
     const type = call.kind === "unary" ? "unary" : "stream";
     const said = call.metadata.get("client-api-version") ?? "unknown";
@@ -91,7 +85,7 @@ export class CallMetrics {
     this.#metrics.etcd.etcd_server_proposals_failed_total.add();
   }
 
-  /** The member has read for a page about its health, as a client would. */
+  /** Records the read that an HTTP health check makes, as if it were a client's. */
   probed(isDone: boolean, seconds: number): void {
     this.#duration("Range", isDone).observe(seconds);
   }
@@ -110,8 +104,8 @@ export class CallMetrics {
 const versionsMax = 100;
 
 /**
- * The remembered requests as exemplars of the latency. `quoratectl trace` takes their ids.
- * A member that exports traces calls only those `trace_id` that its collector has.
+ * The retained request traces as exemplars of the latency histogram. `quoratectl trace` accepts their IDs. If the
+ * member exports traces, only IDs that the collector has received are labelled `trace_id`.
  */
 export function exemplarsOf(
   requests: readonly RememberedRequest[],

@@ -6,7 +6,7 @@ import { linkFaults } from "../core/contract/link-state.js";
 import { serviceCauses } from "../core/contract/service-level.js";
 import type { Member } from "../lifecycle/member/member.js";
 
-/** Ids in hex under the label that etcd's families about peers have, so that both can be joined. */
+/** `To` is the peer's hexadecimal ID, as in etcd's peer metrics, so that queries can join the two. */
 const peerLabels = ["To", "name"];
 
 const peerGauges: Readonly<Record<string, readonly [help: string, read: (peer: PeerLoad) => number | undefined]>> = {
@@ -33,8 +33,7 @@ const peerGauges: Readonly<Record<string, readonly [help: string, read: (peer: P
 };
 
 /**
- * What etcd has no families for: what waits in the member, and how it sees the others. All of it is
- * read when somebody asks for the metrics.
+ * Metrics that etcd lacks: the lengths of the member's queues, and the state of its peers. All are read at each scrape.
  */
 export function collectLoad(metrics: Metrics, member: Member): void {
   const gauge = (name: string, help: string, labels: readonly string[] = []): Family<GaugeCell> => {
@@ -94,7 +93,7 @@ export function collectLoad(metrics: Metrics, member: Member): void {
       for (const fault of linkFaults)
         linkFault.with(id.toString(16), name, fault).set(Number(member.core.linkState(id) === fault));
     for (const { family, read } of peers) {
-      family.reset(); // what is not known any more is not shown
+      family.reset(); // Drop the series whose values are no longer known.
       for (const peer of load.peers) {
         const value = read(peer);
         if (value !== undefined) family.with(peer.id.toString(16), peer.name).set(value);

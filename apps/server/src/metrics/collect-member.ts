@@ -7,7 +7,7 @@ import type { Member } from "../lifecycle/member/member.js";
 import { growing } from "./count-calls.js";
 
 /**
- * Values that are read only when somebody asks for the metrics, which is cheaper than to count
+ * etcd's metrics of the store, the cluster and watches. They are read at each scrape, which is cheaper than tracking
  * them.
  */
 export function collectMember(metrics: Metrics, parts: { member: Member; quotaBytes: number }): void {

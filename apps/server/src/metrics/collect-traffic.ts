@@ -3,7 +3,7 @@ import type { CounterCell, GaugeCell } from "@quorate/telemetry/internal";
 import type { GrpcServices, Listener } from "@quorate/transport";
 import { countCalls, growing } from "./count-calls.js";
 
-/** What is open on the side of the clients: `proposals` wait until they are applied. */
+/** The open client connections and streams, and the `proposals` that wait to be applied. */
 export type ClientLoad = Readonly<{ proposals: number; connections: number; streams: number }>;
 
 /** The load of several threads. */
@@ -12,7 +12,7 @@ export function sumOfLoads(loads: readonly ClientLoad[]): ClientLoad {
   return { proposals: sum("proposals"), connections: sum("connections"), streams: sum("streams") };
 }
 
-/** Shows what is open now. `find` is asked whenever somebody wants the metrics. */
+/** Exports the current `ClientLoad`. `find` is called at each scrape. */
 export function collectClientLoad(metrics: Metrics, find: () => ClientLoad): void {
   const gauge = (name: string, help: string): GaugeCell =>
     metrics.own(name, { type: "gauge", help, labels: [] }).with() as GaugeCell;
@@ -26,7 +26,7 @@ export function collectClientLoad(metrics: Metrics, find: () => ClientLoad): voi
   });
 }
 
-/** Carries what listeners and methods have counted over to the metrics whenever somebody asks for them. */
+/** Copies the counters of the listeners and gRPC methods to the metrics at each scrape. */
 export function collectTraffic(
   metrics: Metrics,
   { listeners, services }: { listeners: readonly Listener[]; services: GrpcServices },

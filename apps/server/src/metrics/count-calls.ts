@@ -1,10 +1,10 @@
 import type { Metrics } from "@quorate/telemetry";
 import type { GrpcServices } from "@quorate/transport";
 
-/** Adds to a counter what a running total has grown by. */
+/** Adds to a counter the increase of a running total since the last call with that name. */
 export type Grow = (name: string, cell: { add(amount: number): void }, value: number) => void;
 
-/** Remembers running totals, so that counters can be fed with them. */
+/** Creates a `Grow`, which remembers the last value of each running total. */
 export function growing(): Grow {
   const told = new Map<string, number>();
   return (name, cell, value) => {
@@ -13,14 +13,14 @@ export function growing(): Grow {
   };
 }
 
-/** @returns what carries the counts of all methods over to the metrics; to be run before they are read. */
+/** @returns a function that copies the counts of all gRPC methods to the metrics. Call it before each scrape. */
 export function countCalls(metrics: Metrics, services: GrpcServices, grow = growing()): () => void {
   return () => {
     for (const route of services.list()) {
       const method = route.started === 0 ? undefined : metrics.grpc.of(route.path);
       if (method === undefined) continue;
       grow(`${route.path} started`, method.started, route.started);
-      // etcd counts the end of a stream of requests as one of them.
+      // etcd counts the end of a request stream as a received message.
       grow(`${route.path} received`, method.received, route.received + route.requestsEnded);
       // etcd also counts the error of a unary call as a message.
       const sent = route.kind === "unary" ? route.handled.reduce((sum, count) => sum + count, 0) : route.sent;

@@ -9,7 +9,7 @@ import { collectBuild } from "./collect-build.js";
 const lazy: ReadonlySet<string> = new Set(["v3lockpb.Lock", "v3electionpb.Election"]);
 
 /**
- * The metrics of a process, with what is known before the member is.
+ * Creates the metrics of a process, with the values that are known before the member has started.
  * @param runtime the version of Node.
  */
 export function createDaemonMetrics(config: Config, runtime: string): Metrics {

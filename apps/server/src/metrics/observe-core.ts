@@ -38,8 +38,8 @@ const operationNames: Readonly<Record<number, string>> = {
 };
 
 /**
- * Counts what the core does under etcd's names. Series are looked up once, so that counting is
- * adding.
+ * Records the core's events in metrics with etcd's names. Series are looked up once, so that an event costs an
+ * addition.
  */
 export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreObserver {
   const { etcd } = metrics;

@@ -14,8 +14,8 @@ type Watched = Readonly<{
 }>;
 
 /**
- * Counts what is written below the prefixes that the settings name. They are named and not found:
- * whoever may read the metrics need not be somebody who may read keys.
+ * Counts keys and writes under the prefixes in the settings. Prefixes are configured and not discovered, since a reader
+ * of the metrics may have no permission to read keys.
  */
 export class WatchedPrefixes {
   readonly #watched: readonly Watched[];
@@ -47,7 +47,7 @@ export class WatchedPrefixes {
     });
   }
 
-  /** Keys were changed. Without prefixes it costs nothing. */
+  /** Counts committed changes. Without configured prefixes it costs nothing. */
   changed({ changes }: Pick<Committed, "changes">): void {
     if (this.#watched.length === 0) return;
     for (const { kind, keyLatin1, record } of changes) {

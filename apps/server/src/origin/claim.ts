@@ -1,33 +1,41 @@
+// Two members can have matching IDs and Raft logs and still hold different data: they may have been restored from
+// different snapshots, or one may have lost its disk and been bootstrapped again. Raft cannot detect this. So each
+// member states the origin of its data in every call to a peer, and the peer compares the statement with its own.
 import type { Fingerprint } from "@quorate/datadir";
 
-/** What a member states about its data in every call to a peer. */
+/** A member's statement about its data. It is sent as JSON, so its property names are part of the peer protocol. */
 export type OriginClaim = Readonly<{
-  /** "empty": a joining member without data. "log": no restore or import is on record. */
+  /**
+   * "empty": a joining member without data. "log": the data came through the log, with no restore or import on record.
+   */
   kind: "empty" | "log" | "imported" | "restored";
   snapshot?: Fingerprint | undefined;
-  /** Tells apart clusters with the same IDs: see `findGeneration` in `machine.ts`. */
+  /** Distinguishes clusters with the same IDs: a hash of the cluster's first request. See `findGeneration`. */
   generation?: string | undefined;
-  /** See `DataOrigin`. */
+  /** Some members of the cluster, such as etcd's, may have the same snapshot without a record of it. */
   isMixed?: boolean | undefined;
-  /** It has not served clients since the restore or import, and compares its data before it does. */
+  /** The member has not served clients since the restore or import, and compares its data before it does. */
   isNew?: boolean | undefined;
-  /** The hexadecimal IDs of the members that it has seen run. Absent up to version 0.2.1. */
+  /** The hexadecimal IDs of the members that it knows to have run. Absent up to version 0.2.1. */
   started?: readonly string[] | undefined;
-  /** The members that it lists and has not seen run. Absent while it replays its log. */
+  /** The members that it lists and that have not run yet. Absent while it replays its log. */
   unstarted?: readonly string[] | undefined;
   /** Its current and removed members. Absent up to version 0.4.0, and if there are too many for a header. */
   known?: readonly string[] | undefined;
-  /** Its log has no entry of a leader. Absent up to version 0.3.0. */
+  /** Its log has no entry that a leader appended. Absent up to version 0.3.0. */
   isFresh?: boolean | undefined;
 }>;
 
-/** What a member tells a starting peer that doubts its own log. IDs are hexadecimal. */
+/**
+ * A member's response to a starting peer that checks whether it has lost its own log. `claim` is the member's origin
+ * statement. IDs are hexadecimal.
+ */
 export type PeerHistory = Readonly<{
   cluster: string;
   claim: OriginClaim;
   members?: readonly string[] | undefined;
   removed?: readonly string[] | undefined;
-  /** Where its log ends, and where it ended when it was opened, `uptimeMs` ago. */
+  /** The last index of its log now, and when the log was opened, `uptimeMs` ago. */
   lastIndex: number;
   openedIndex: number;
   uptimeMs: number;
@@ -42,7 +50,7 @@ const isHex = (value: unknown): value is string => typeof value === "string" && 
 
 const idsOf = (value: unknown): string[] | undefined => (Array.isArray(value) ? value.filter(isHex) : undefined);
 
-/** @throws for anything but a history. */
+/** @throws if the text is not a valid `PeerHistory`. */
 export function decodeHistory(text: string): PeerHistory {
   const read = JSON.parse(text) as PeerHistory;
   const claim = decodeClaim(JSON.stringify(read.claim));
@@ -53,13 +61,13 @@ export function decodeHistory(text: string): PeerHistory {
 
 export const encodeClaim = (claim: OriginClaim): string => JSON.stringify(claim);
 
-/** @returns undefined for a member that states nothing, or nothing that this release understands. */
+/** @returns undefined if there is no statement, or none that this release understands. */
 export function decodeClaim(text: string | undefined): OriginClaim | undefined {
   let read: OriginClaim | null;
   try {
     read = JSON.parse(text ?? "null") as OriginClaim | null;
   } catch {
-    return undefined; // its data is compared by hash instead
+    return undefined; // The member's data is compared by hash instead.
   }
   if (read === null || !kinds.includes(read.kind)) return undefined;
   const flags = {
@@ -87,8 +95,8 @@ export function isConflict(a: OriginClaim, b: OriginClaim): boolean {
 }
 
 /**
- * A member publishes its URLs only when its log has an entry of a leader. So a peer that knows them proves that a
- * fresh log is not the one with which the member has voted and acknowledged.
+ * True if `member` has lost its log. A member publishes its client URLs only after its log has an entry from a leader.
+ * So if its log has none, but a peer lists it as started, this is not the log with which it has voted and acknowledged.
  */
 export function hasLostLog(member: bigint, its: OriginClaim, peer: OriginClaim): boolean {
   return its.isFresh === true && peer.started?.includes(member.toString(16)) === true;
@@ -107,7 +115,7 @@ export function predates(
   const id = member.toString(16);
   const isOld = its.isFresh === false && its.generation === undefined && its.started?.includes(id) === true;
   const isBegunHere = peer.kind === "log" || peer.kind === "restored";
-  // `hasLostLog` judges a peer with a fresh log.
+  // A peer with a fresh log is handled by `hasLostLog`.
   if (!isOld || !isBegunHere || peer.isFresh !== false || peer.started?.includes(id) !== false) return "no";
   // A new cluster has a generation as soon as any member has published its URLs.
   if (peer.generation === undefined && peer.started.length > 0) return "no";

@@ -1,12 +1,13 @@
-// Whether a data directory is a copy of another member's. Its log has the ID, so the copy would vote as its source.
+// Detects a data directory that was copied from another member. The member ID is stored in the log, so the copy would
+// vote under that member's ID.
 
 /** A member as its settings or the member list describe it. The list has no name before the member's first start. */
 export type Described = Readonly<{ name: string; peerURLs: readonly string[] }>;
 
 /**
- * An operator may rename a member or move it, so neither shows a copy by itself.
+ * An operator may rename a member or change its URLs, so neither change alone indicates a copy.
  * @param owner the member whose ID is in the log.
- * @param others the rest of its cluster. Without them, there is nobody whom a copy could mislead.
+ * @param others the rest of its cluster. Without other members a copy is harmless.
  */
 export function isCopy(settings: Described, owner: Described, others: readonly Described[]): boolean {
   const isAt = ({ peerURLs }: Described): boolean => peerURLs.some((url) => settings.peerURLs.includes(url));

@@ -1,5 +1,10 @@
-// Where a member's data came from. This file decides it, and has no effects: callers pass what they have found, and
-// carry out the writes that it returns. docs/decisions/0090-one-owner-of-the-origin.md has the states and the limits.
+// A pure state machine that tracks where a member's data came from: a bootstrap, a restored snapshot or an import from
+// etcd. Raft cannot tell apart members that began with different data, so each records its origin in marker files and
+// states it to its peers. A generation, the hash of the cluster's first request, distinguishes clusters that began with
+// the same data and IDs.
+//
+// Callers pass in what they have read, and perform the writes that are returned.
+// docs/decisions/0090-one-owner-of-the-origin.md has the states and the limits.
 import { createHash } from "node:crypto";
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { DataOrigin, Fingerprint } from "@quorate/datadir";
@@ -7,7 +12,7 @@ import { decodeOrigin, encodeOrigin } from "@quorate/datadir/internal";
 import type { MemoryLog } from "@quorate/raft";
 import type { OriginClaim } from "./claim.js";
 
-/** The marker files. `stateFiles` in the package `datadir` has their names and places. */
+/** The marker files. `stateFiles` in the package `datadir` has their paths. */
 export type Marker = "origin" | "logOrigin" | "generation" | "recovered" | "migration";
 export type Markers = Readonly<{ has(file: Marker): boolean; read(file: Marker): string | undefined }>;
 
@@ -43,7 +48,7 @@ export type Directory = Readonly<{
   fingerprint(): Fingerprint | undefined;
 }>;
 
-/** The first step of a start. Beside a new log, these markers can only be left over from deleted data. */
+/** The first step of a start: removes markers that, next to a new log, can only be left over from deleted data. */
 export function staleMarkers({ snapshot, hasEntries }: LogShape): readonly Write[] {
   if (hasEntries || !isBeforeElection(snapshot?.term ?? 0)) return [];
   return [
@@ -72,7 +77,7 @@ export function openDirectory(
   if (isMigrated && record?.snapshot !== undefined && !isVerified(record)) {
     record = { ...record, isMixed: true, restoredIndex: undefined, unverified: [] };
   }
-  // A record that has served, or has seen a request, is older than this restore.
+  // A record that is verified or has a generation has been in use, so it predates this restore and is replaced.
   if (looksRestored && (record?.snapshot === undefined || isVerified(record) || record.generation !== undefined)) {
     const snapshot = directory.fingerprint();
     // A migration compares the data itself, in a way that does not burden etcd members.
@@ -84,7 +89,7 @@ export function openDirectory(
   return { record, writes: [...writes, ...storeRecord(record)] };
 }
 
-/** A forced start writes this before it changes the log. */
+/** A start with --force-new-cluster writes this before it changes the log. */
 export const markRecovered: Write = { file: "recovered", text: "" };
 
 /** Whether an operator has made a new cluster of this data, so that members of the old one may still call. */
@@ -99,7 +104,7 @@ export function isUnusedRestore(database: Readonly<{ term: number; members: read
   return database.term === 1 && database.members.some(({ name }) => name !== "");
 }
 
-/** What a member compares with its peers' claims when it asks them, before its start, whether its ID has run. */
+/** The statement that a starting member compares with its peers' when it asks them whether its ID has run before. */
 export function claimBeforeStart(directory: Directory, lastIndex: number): OriginClaim {
   if (lastIndex === 0) return { kind: "empty" };
   const snapshot = storedRecord(directory)?.snapshot ?? directory.fingerprint();
@@ -111,7 +116,9 @@ export function claimDuringRepair(directory: Omit<Directory, "fingerprint">): Or
   return claimOfData(storedRecord(directory), storedGeneration(directory.markers));
 }
 
-/** Precedes the installation of a copy, because the record beside the log counts only while there is no database. */
+/**
+ * The writes before a copy of the database is installed. The log's copy of the record counts only without a database.
+ */
 export function beforeInstall(directory: Omit<Directory, "fingerprint">): readonly Write[] {
   return [{ file: "origin", text: encodeOrigin(storedRecord(directory)) }];
 }
@@ -125,9 +132,9 @@ export type OriginState = Readonly<{
   generation: string | undefined;
   /** The generation that an admitted peer has stated last. */
   heard: string | undefined;
-  /** No entry up to this index is a request. */
+  /** The search for the cluster's first request has found none up to this index. */
   searched: number;
-  /** How many transitions have writes that have not ended. */
+  /** The number of transitions whose writes have not completed. */
   unsaved: number;
   /** The commit index when the log was opened. */
   openedCommit: number;
@@ -138,7 +145,7 @@ export type OriginState = Readonly<{
   isStopped: boolean;
 }>;
 
-/** How far the member has come. */
+/** The member's log and its last applied entry. */
 export type Position = Readonly<{
   log: Pick<MemoryLog, "firstIndex" | "lastIndex" | "at" | "term">;
   applied: EntryId;
@@ -154,9 +161,9 @@ export type Members = Readonly<{
 }>;
 
 export type OriginEvent =
-  /** Entries were applied. It must come before the log drops them, and before each claim. */
+  /** Entries were applied. This event must come before the log drops them, and before each statement. */
   | Readonly<{ kind: "applied"; position: Position }>
-  /** `judgeCall` has admitted a peer. `own` is the claim that it was given. */
+  /** `judgeCall` has admitted a peer. `own` is the statement that was passed to it. */
   | Readonly<{ kind: "admitted"; self: string; own: OriginClaim; theirs: OriginClaim | undefined }>
   /** A member of this cluster runs etcd, or has run it. */
   | Readonly<{ kind: "met-etcd" }>
@@ -197,7 +204,7 @@ export function step(state: OriginState, event: OriginEvent): Transition {
     case "admitted":
       return learnFromPeer(state, event);
     case "met-etcd":
-      // Once that member is swapped, it has this snapshot without a record of it.
+      // Once Quorate replaces that etcd member, it has this snapshot without a record of it.
       return asMixed(state);
     case "verified":
       return withRecord(state, { ...state.record, unverified: event.unverified });
@@ -208,7 +215,7 @@ export function step(state: OriginState, event: OriginEvent): Transition {
   }
 }
 
-/** Keeps a claim below 2 KiB. */
+/** The most member IDs in `known`, which keeps a statement below 2 KiB. */
 const knownMax = 64;
 
 /** What the member states in every call to a peer. */
@@ -229,7 +236,7 @@ export function claimOf(state: OriginState, { log, applied }: Position, members:
 }
 
 /**
- * What the log must keep: whether it may get a snapshot record at this entry. A start reads only the later entries.
+ * Whether the log may get a snapshot record at this entry. A start reads only the entries after that record.
  * An "applied" event must come first.
  */
 export function mayRecordSnapshot(state: OriginState, { index, term }: EntryId): boolean {
@@ -242,8 +249,8 @@ export function mayRecordSnapshot(state: OriginState, { index, term }: EntryId):
 }
 
 /**
- * A generation tells apart clusters that began with the same data and IDs. It is the hash of the cluster's first
- * request, whose ID contains the start time of a member. A member whose log has dropped that entry takes a peer's word.
+ * A generation distinguishes clusters that began with the same data and IDs. It is the hash of the cluster's first
+ * request, whose ID contains the start time of a member. A member whose log has dropped that entry adopts a peer's.
  */
 function findGeneration(state: OriginState, position: Position): Transition {
   if (!lacksGeneration(state) || state.isStopped) return { state, writes: [] };
@@ -277,13 +284,13 @@ function hashFirstRequest({ log, applied }: Position, after: number): string | u
 }
 
 function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent & { kind: "admitted" }): Transition {
-  // A member that has run believes only a peer that has seen it run. Any other may belong to a second cluster.
+  // A member that has run trusts only a peer that has seen it run. Any other may belong to a second cluster.
   const isCredible = theirs?.started?.includes(self) === true || own.started?.includes(self) !== true;
   const isAlike = theirs?.kind === (own.kind === "restored" ? "restored" : "log");
   const heard = isCredible && isAlike ? theirs?.generation : undefined;
   const state = { ...before, heard: heard ?? before.heard };
   if (own.kind === "empty" && theirs?.snapshot !== undefined) {
-    // A joining member gets its data from its callers. That data must not reach the disk before its origin.
+    // A joining member gets its data from its callers, so it inherits their origin. The origin must be on disk first.
     const { snapshot, generation, isMixed } = theirs;
     return withRecord(state, { snapshot, generation, isMixed, unverified: [] }, { isBlocking: true });
   }

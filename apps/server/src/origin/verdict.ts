@@ -1,4 +1,6 @@
-// What a member does about a peer's call. `lifecycle/start/plan.ts` decides the other half of its identity, before it has peers.
+// Decides whether a member admits a peer's call, rejects it, or has to stop because the call proves that it has lost
+// its own log. The decision is a pure function of the two members' origin statements and member lists.
+// `lifecycle/start/plan.ts` makes the checks that need no peer.
 import { hasLostLog, isConflict, type OriginClaim, predates } from "./claim.js";
 
 /** The member that is called. IDs in lists are hexadecimal. */
@@ -11,13 +13,13 @@ export type Callee = Readonly<{
   removed: readonly string[];
   /** Nobody can have joined its cluster without its knowledge. */
   isSoleVoter: boolean;
-  /** An operator has made a new cluster of its data, and its claim does not show that. */
+  /** An operator has made a new cluster of its data, which its statement does not show. */
   isRecovered: boolean;
   /** Its data comes from etcd, which does not record how a cluster began. */
   isFromEtcd: boolean;
 }>;
 
-/** etcd and the first releases state no claim. */
+/** A peer's call. etcd and the first releases send no origin statement. */
 export type Call = Readonly<{ from: bigint; to: bigint; isSameCluster: boolean; claim: OriginClaim | undefined }>;
 
 export type Verdict =
@@ -26,13 +28,13 @@ export type Verdict =
   | "refuse-ids"
   /** The two began with different data. */
   | "refuse-data"
-  /** The caller has joined another branch of this cluster's history. */
+  /** The caller belongs to a cluster that split from this one at a restore or --force-new-cluster. */
   | "refuse-branch"
   | "refuse-lost-log"
-  /** One of them is still replaying its log. */
+  /** One of the two members is still replaying its log. */
   | "refuse-for-now"
   | "stop-lost-log"
-  /** This member serves a store of its own in the place of a member of the caller's cluster. */
+  /** This member runs a cluster of its own, although it should be a member of the caller's: it has lost that log. */
   | "stop-second-store";
 
 export function judgeCall(own: Callee, call: Call): Verdict {
@@ -47,11 +49,11 @@ export function judgeCall(own: Callee, call: Call): Verdict {
   if (isStranger && isSecondStore(own, call)) return "stop-second-store";
   if (!call.isSameCluster || call.to !== own.id || call.from === own.id) return "refuse-ids";
   if (isStranger && isOtherBranch(own, call)) return "refuse-branch";
-  // During its replay, a forced member still has the members of the cluster that it has left.
+  // While it replays its log after --force-new-cluster, a member still lists the members of the old cluster.
   if (isStranger && own.isRecovered && own.claim.unstarted === undefined) return "refuse-for-now";
   if (theirs === undefined) return "admit";
 
-  // Both sides judge these alike, because messages travel in both directions of a connection that either has opened.
+  // These checks are symmetric, because messages travel in both directions of a connection that either side has opened.
   const predating = [predates(own.id, own.claim, call.from, theirs), predates(call.from, theirs, own.id, own.claim)];
   if (isConflict(own.claim, theirs) || predating.includes("yes")) return "refuse-data";
   if (predating.includes("unknown")) return "refuse-for-now";
@@ -59,23 +61,28 @@ export function judgeCall(own: Callee, call: Call): Verdict {
   return hasLostLog(own.id, own.claim, theirs) ? "stop-lost-log" : "admit";
 }
 
-/** A sole voter has committed every addition itself. So a stranger that counts on it was added in a log that it has lost. */
+/**
+ * A sole voter has committed every addition itself. So an unknown caller that treats it as a member of its cluster was
+ * added in a log that this member has lost.
+ */
 function isSecondStore(own: Callee, { to, isSameCluster, claim: theirs }: Call): boolean {
   if (!own.isSoleVoter || own.isRecovered || own.isFromEtcd) return false;
-  // A caller that has seen nobody run may only have wrong settings.
+  // A caller that knows of no started member may merely be misconfigured.
   if (theirs?.started?.length === 0) return false;
-  // Up to version 0.4.0, the removals were the only trace of a forced start.
+  // Up to version 0.4.0, the removals were the only trace of --force-new-cluster.
   if (own.removed.some((id) => theirs?.started?.includes(id) ?? true)) return false;
   const { kind, generation } = own.claim;
   if (kind === "restored") return generation !== undefined && generation === theirs?.generation;
   if (isSameCluster && to === own.id) return true;
-  // Its first settings derive its first IDs. Since then, a replacement may have changed one, and a restore the other.
+  // A new bootstrap derives the original member and cluster IDs again. In the real cluster, a replacement may since
+  // have changed the member ID, and a restore the cluster ID.
   return own.removed.length === 0 && (isSameCluster || (to === own.id && theirs?.kind === "restored"));
 }
 
 /**
- * A stranger may be a new member that this one has yet to learn of. Then it knows all members that this one does, and
- * by its own first start it has applied all removals that this one has.
+ * Whether an unknown caller is from a cluster that has split from this one. It may instead be a new member whose
+ * addition is not applied here yet. Such a member knows all members that this one knows, and by its first start it has
+ * applied all removals that this one has.
  */
 function isOtherBranch(own: Callee, { from, claim: theirs }: Call): boolean {
   const started = theirs?.started ?? [];
@@ -87,10 +94,11 @@ function isOtherBranch(own: Callee, { from, claim: theirs }: Call): boolean {
 }
 
 /**
- * Whether a member exits when a peer says that it was removed. A leftover of an earlier cluster with the same IDs says
- * that too if it runs etcd or an earlier release. It never starts in this cluster, and so is not believed.
+ * Whether a member exits when a peer reports that it was removed. A leftover member of an earlier cluster with the same
+ * IDs reports that too, if it runs etcd or an earlier release. Such a peer has never started in this cluster, and so is
+ * not believed.
  */
 export function believesRemoval(self: bigint, own: OriginClaim, peer: bigint): boolean {
-  if (own.unstarted === undefined) return false; // The peer repeats it after the replay.
+  if (own.unstarted === undefined) return false; // The peer will report it again after this member's replay.
   return own.unstarted.includes(self.toString(16)) || !own.unstarted.includes(peer.toString(16));
 }

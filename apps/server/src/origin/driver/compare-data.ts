@@ -6,7 +6,7 @@ import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
 
-/** "unknown": the peer is away or lags, or a compaction came between. Try again later. */
+/** "unknown": the peer is unreachable or lags, or a compaction intervened. Try again later. */
 export type Verdict = "equal" | "different" | "unknown";
 
 type CompareParts = Readonly<{ mvcc: Mvcc; progress: Progress; others: OtherMembers; clock: Clock }>;
@@ -19,8 +19,8 @@ const pollMs = 50;
 /**
  * Compares the key history of this member with a peer's, while both apply entries. Equal hashes at
  * one revision are not enough: one history may be a prefix of the other. So each member must also
- * reach the other's revision by the time it has applied the same entry. Uses only questions that
- * every release answers.
+ * reach the other's revision by the time it has applied the same entry. Uses only peer requests that every release
+ * supports.
  */
 export async function compareData(peer: MemberId, parts: CompareParts): Promise<Verdict> {
   const { mvcc, progress } = parts;

@@ -25,10 +25,10 @@ import {
 import { believesRemoval, type Call, judgeCall } from "../verdict.js";
 import { additionsOfSoleVoter } from "./sole-voter.js";
 
-/** The origin of this member's data as the start found it. */
+/** The origin of this member's data, as read at startup. */
 export type OriginRecord = Readonly<{
   found: DataOrigin | undefined;
-  /** Ends the member, which must not vote. */
+  /** Stops the member, which must not vote. */
   abandon(code: "recover/log-lost" | "recover/second-store", reason: string): void;
 }>;
 
@@ -44,7 +44,7 @@ type OriginParts = Readonly<{
 }>;
 type OriginPorts = Readonly<{ clock: Clock; logger: Logger; fatal: (error: Error) => void }>;
 
-/** Pause between rounds of comparisons, while clients wait and afterwards, and for a peer that differs. */
+/** The pause between rounds of comparisons: before clients are served, afterwards, and for a peer that differs. */
 const retryMs = { starting: 100, serving: 1000, differing: 10_000 } as const;
 
 /** What an operator does about members with different data. */
@@ -69,8 +69,8 @@ const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id 
  * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
  * their ids and logs match. There are two checks.
  *
- * 1. Members state the origin of their data in the peer handshake. `origin/machine.ts` says what
- *    they state and record, and `origin/verdict.ts` what follows from a call.
+ * 1. Members state the origin of their data in the peer handshake. `origin/machine.ts` decides what they state and
+ * record, and `origin/verdict.ts` whether a call is admitted. This class performs their effects.
  * 2. Where origins prove nothing (imports, older releases), a restored or imported member compares
  *    its data with each peer once. It serves when a quorum has the same data, and raises the
  *    CORRUPT alarm for a peer that differs.
@@ -153,12 +153,12 @@ export class OriginCheck implements OriginJudge {
     return this.#outcome.promise;
   }
 
-  /** Whether this member is to exit, now that a peer says that it was removed. */
+  /** Whether this member should exit, now that the given peer reports that it was removed. */
   believesRemoval(by: MemberId): boolean {
     return believesRemoval(this.#parts.state.member, this.#own(), by);
   }
 
-  /** The applied entries may be dropped from the log after this call. */
+  /** Must be called for applied entries before they are dropped from the log. */
   applied(): void {
     if (this.#parts.state.compatibility.etcdReleases.length > 0) void this.#step({ kind: "met-etcd" });
     void this.#step({ kind: "applied", position: this.#position() });
@@ -174,11 +174,11 @@ export class OriginCheck implements OriginJudge {
     this.#timer?.cancel();
   }
 
-  /** Carries out the verdict. @returns why the caller's origin is refused. */
+  /** Gets the verdict on a peer's call and acts on it. @returns the reason if the caller's origin is rejected. */
   #objection(own: OriginClaim, call: Call): string | undefined {
     const { state, log, origin } = this.#parts;
     const members = idsOf(state.membership.known());
-    // A forced start has expelled members before it applies their removal.
+    // A start with --force-new-cluster excludes members before it has applied their removal.
     const removed = state.membership.isGone(call.from as MemberId) ? [call.from.toString(16)] : this.#removed();
     const additions = additionsOfSoleVoter(state, log);
     const added = [...idsOf(state.membership.list()), ...(additions ?? []).map((id) => id.toString(16))];
@@ -300,7 +300,10 @@ export class OriginCheck implements OriginJudge {
     this.#unalarmed.delete(peer);
   }
 
-  /** Fails the start when too few voters are left for a quorum. A member that serves goes on. */
+  /**
+   * Records a differing peer. Fails the start if too few voters are left for a quorum, but never stops a serving
+   * member.
+   */
   #differs(peer: MemberId, how: string, advice = differentDataAdvice): void {
     const voters = this.#voters();
     if (!this.#parts.state.membership.known().some(({ id }) => id === peer)) return;

@@ -4,7 +4,8 @@ import { decodeMemberChanges, type MemberState } from "@quorate/state-machine";
 import { readConfChange } from "../../core/wire/conf-change-id.js";
 
 /**
- * The members that the next unapplied change of a sole voter adds or promotes. It commits that change by itself.
+ * The members that a sole voter's next unapplied membership change adds or promotes. It needs no other member to commit
+ * that change, so these additions are certain.
  * @returns undefined if another member votes, or may do so.
  */
 export function additionsOfSoleVoter(

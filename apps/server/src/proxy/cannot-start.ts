@@ -1,9 +1,9 @@
-/** A program that cannot start. The message is all that its user sees. */
+/** A proxy or gateway cannot start. The message is all that the user sees. */
 export class CannotStart extends Error {
   override readonly name = "CannotStart";
 }
 
-/** Reads several settings, so that one start names all mistakes. @throws CannotStart */
+/** Runs several readers of settings, and reports all their errors together. @throws CannotStart */
 export function allOf<Values extends readonly unknown[]>(
   ...reads: { readonly [At in keyof Values]: () => Values[At] }
 ): Values {
@@ -21,7 +21,7 @@ export function allOf<Values extends readonly unknown[]>(
   return values as unknown as Values;
 }
 
-/** Turns a mistake in settings or files into one that its user sees. */
+/** Runs `read`, and converts any error into a `CannotStart`, which is shown to the user. */
 export function checked<T>(read: () => T): T {
   try {
     return read();

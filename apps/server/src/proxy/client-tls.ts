@@ -16,9 +16,9 @@ import type { grpcProxyFlags } from "./words/flags.js";
 type Flags = FlagValues<typeof grpcProxyFlags>;
 
 /**
- * How the members are connected to; undefined without a word about TLS.
- * @throws CannotStart for files that cannot be used, and for a certificate with a common name: members would take everybody who
- * comes through the proxy for that user.
+ * The TLS settings for connections to members; undefined if no TLS flag is set.
+ * @throws CannotStart for unusable files, and for a certificate with a common name, since members would authenticate
+ * all the proxy's clients as that user.
  */
 export function memberTls(flags: Flags, clock: Clock): MemberTls | undefined {
   const { cert, key, cacert } = flags;
@@ -44,7 +44,7 @@ function readMemberFiles({ cert, key, cacert }: Flags): MemberTls {
   };
 }
 
-/** The same for the members' pages. Addresses with `https` need it without a word about TLS, too. */
+/** The TLS settings for the members' HTTP endpoints. An `https` address needs them even if no TLS flag is set. */
 export function pagesTls(tls: MemberTls = {}): PeerTls {
   const { insecureSkipVerify, serverName } = tls;
   return {
@@ -58,7 +58,7 @@ export function pagesTls(tls: MemberTls = {}): PeerTls {
   };
 }
 
-/** TLS for the proxy's own clients; undefined: they are served without. @throws CannotStart */
+/** The TLS settings of the proxy's listener; undefined for plaintext. @throws CannotStart */
 export function listenerTls(flags: Flags, host: string): TlsSettings | undefined {
   const { "cert-file": certFile, "key-file": keyFile, "auto-tls": isAutomatic } = flags;
   const trustedCaFile = flags["trusted-ca-file"];

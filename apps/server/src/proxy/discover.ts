@@ -6,21 +6,21 @@ import { codeOf, reasonOf } from "../failure/system-error.js";
 import { CannotStart } from "./cannot-start.js";
 import type { Route } from "./tcp/routes.js";
 
-/** Where the members are written down. */
+/** The DNS domain whose SRV records list the members. */
 export type ServiceDomain = Readonly<{
   domain: string;
   /** Added to the service's name, so that a domain can have several clusters; may be empty. */
   suffix: string;
-  /** Takes members without TLS, too. */
+  /** Also accept members without TLS. */
   isInsecure: boolean;
 }>;
 
-/** A member as the domain name system has it. */
+/** A member as its SRV record describes it. */
 export type FoundMember = Route & Readonly<{ url: string }>;
 
 const handshakeMs = 5_000;
 
-/** Finds members by the SRV records for their clients. @throws CannotStart when there are none. */
+/** Finds members by the SRV records of their client ports. @throws CannotStart if there are none. */
 export async function discoverMembers(
   { domain, suffix, isInsecure }: ServiceDomain,
   resolveService: ResolveService,
@@ -47,8 +47,9 @@ function memberOf({ name, port, priority, weight = 0 }: ServiceRecord, scheme: s
 }
 
 /**
- * Leaves out members that cannot prove who they are: whoever connects through a TCP gateway sees the gateway's address, and often cannot
- * check the member's name himself. @throws CannotStart when none is left.
+ * Drops members whose certificate cannot be verified. A client of a TCP gateway sees only the gateway's address, and
+ * often cannot verify the member's name itself.
+ * @throws CannotStart if no member is left.
  */
 export async function provenMembers(
   members: readonly FoundMember[],
@@ -61,8 +62,9 @@ export async function provenMembers(
 }
 
 /**
- * Whoever answers for the domain could name any host, and any host can have a certificate of a public authority. So without an authority of
- * their own members have to show certificates for the domain; with one their own name will do, too.
+ * A spoofed DNS response could name any host, and any host can get a certificate from a public CA. So without a
+ * configured CA, a member's certificate must be valid for the domain. With one, the member's own host name suffices
+ * too.
  */
 async function whyUnproven({ host, port }: FoundMember, domain: string, tls: TlsMaterial): Promise<string | undefined> {
   const { ca = trustedBySystem() } = tls;
@@ -74,7 +76,7 @@ async function whyUnproven({ host, port }: FoundMember, domain: string, tls: Tls
       (await openSocket({ host, port }, { ...trust, verifiesServer: true, serverName }, late)).destroy();
       return undefined;
     } catch (error) {
-      // What is wrong with a certificate stands in the message; the code is for programs.
+      // For a certificate error the message is more informative than the code.
       const reason = /^E[A-Z]+$/.test(codeOf(error) ?? "") ? reasonOf(error) : (error as Error).message;
       problem = late.aborted ? "the handshake takes too long" : reason;
     }

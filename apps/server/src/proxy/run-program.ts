@@ -8,17 +8,17 @@ import { startGrpcProxy } from "./start-grpc-proxy.js";
 import { commandIndex, flagLines, type FlagTable, type FlagValues, readFlags } from "./words/flag-table.js";
 import { gatewayFlags, grpcProxyFlags } from "./words/flags.js";
 
-/** The programs that stand in front of members, by the first word of the command line. */
+/** The two proxy programs, named by the first argument of the command line. */
 export type ProgramName = "gateway" | "grpc-proxy";
 
 const abouts: Readonly<Record<ProgramName, string>> = {
   gateway: "start the gateway, a TCP proxy that forwards connections to available members",
   "grpc-proxy": "start the gRPC proxy, which caches reads and coalesces watches",
 };
-/** A stop may take so long. */
+/** The longest time that a graceful stop may take. */
 const deadlineMs = 5_000;
 
-/** Runs one of the programs. Returns when it serves, or has said why it does not. */
+/** Runs one of the programs. Returns once it is serving, or has printed help or an error. */
 export async function runProgram(name: ProgramName, ports: ProgramPorts): Promise<void> {
   if (name === "gateway") return run(name, { table: gatewayFlags, start: startGateway }, ports);
   return run(name, { table: grpcProxyFlags, start: startGrpcProxy }, ports);

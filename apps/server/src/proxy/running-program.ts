@@ -4,7 +4,7 @@ import type { ProcessView } from "../api/http/debug-pages.js";
 import type { Wait } from "../api/http/profiles.js";
 import type { ProcessWorld } from "../lifecycle/process/daemon.js";
 
-/** The world of a program that stands in front of members. */
+/** The injected environment of the gateway and the gRPC proxy. */
 export type ProgramPorts = Readonly<{
   world: ProcessWorld;
   clock: Clock;
@@ -14,9 +14,9 @@ export type ProgramPorts = Readonly<{
   hostname: string;
 }>;
 
-/** A program that serves. */
+/** A gateway or gRPC proxy that has started. */
 export interface RunningProgram {
   readonly logger: AppLogger;
-  /** Lets what runs finish, then closes everything. */
+  /** Stops the program and closes its connections. The gRPC proxy first lets running calls finish. */
   stop(): Promise<void>;
 }

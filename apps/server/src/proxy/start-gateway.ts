@@ -45,7 +45,7 @@ export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<R
   return { logger, stop: () => gateway.stop() };
 }
 
-/** A gateway that is its own member would connect to itself without end. @throws CannotStart */
+/** A gateway that lists itself as an endpoint would connect to itself endlessly. @throws CannotStart */
 async function refuseRing(routes: readonly Route[], listen: Address, { world }: ProgramPorts): Promise<void> {
   const resolve = async (host: string): Promise<string[]> => [await world.resolve(host).catch(() => host)].flat();
   const own = boundAddress(await resolve(listen.host));

@@ -35,13 +35,13 @@ import type { grpcProxyFlags } from "./words/flags.js";
 
 type Flags = FlagValues<typeof grpcProxyFlags>;
 
-/** Answers that wait for their readers; as a member has it. */
+/** The limit on responses that are queued for clients. It is the same as a member's. */
 const answerBytesMax = 1_073_741_824;
-/** Events that wait for one slow watcher before it is told to read them from the history. */
+/** The bytes queued for one stream, beyond which its watchers get no new events and catch up from history later. */
 const streamHighWaterBytes = 1_048_576;
-/** What gRPC puts around the largest request. */
+/** An allowance for gRPC's overhead on top of the largest request. */
 const overheadBytes = 524_288;
-/** Calls that run at a stop have so long to end. */
+/** How long running calls may take to finish at a stop. */
 const graceMs = 2_000;
 
 /** Starts a proxy for etcd's API. @throws CannotStart */
@@ -139,7 +139,7 @@ class GrpcProxy implements RunningProgram {
     this.#isStopped = true;
     this.#syncTimer?.cancel();
     await this.#roster.close();
-    // Streams of watchers end only when they are cut: their clients connect elsewhere then.
+    // Watch streams never finish, so they are closed after the grace period. Their clients then connect elsewhere.
     await Promise.all(this.#listeners.map((listener) => listener.stop({ graceMs })));
     this.#members.client.close();
   }
@@ -200,7 +200,7 @@ class GrpcProxy implements RunningProgram {
     this.logger.info("gRPC proxy listening for metrics", { address: url });
   }
 
-  /** @param isSecure undefined: as the settings for clients say. */
+  /** @param isSecure if undefined, TLS is used exactly when the client listener's flags enable it. */
   async #listen(address: { host: string; port: number }, options: ListenerOptions, isSecure?: boolean): Promise<void> {
     const { clock, random } = this.#ports;
     const { logger } = this;
@@ -215,7 +215,8 @@ class GrpcProxy implements RunningProgram {
     const { observeClient } = this.#certificates;
     const tls =
       settings === undefined ? {} : { tls: checked(() => tlsOptionsOf(settings, plan, { logger, observeClient })) };
-    this.#certificates.list(); // It must know the files that the listener loads, in case they become unusable.
+    // Read the certificates now, so that the inventory knows them even if the files later become unusable.
+    this.#certificates.list();
     const meter = createMeter(this.#metrics);
     const listener = createListener({ ...options, ...tls }, { clock, random, logger, meter });
     this.#listeners.push(listener);
@@ -249,9 +250,9 @@ class GrpcProxy implements RunningProgram {
   }
 }
 
-/** Members take pings for an attack that come more often than every five seconds. */
+/** Members reject keepalive pings that come more often than every five seconds. */
 const pingMsDefault = 10_000;
-/** Members are not asked for their addresses more often, whatever is wanted. */
+/** The lower bound on `--endpoints-auto-sync-interval`. */
 const syncMsMin = 1_000;
 const syncTimeoutMs = 5_000;
 
@@ -270,7 +271,7 @@ function refuseUnusable(flags: Flags): void {
   if (problems.length > 0) throw new CannotStart(problems.join("; "));
 }
 
-/** Reads where the further listener for pages is. @throws CannotStart */
+/** Parses `--metrics-addr`. @throws CannotStart */
 function readPagesUrl(url: string): { address: { host: string; port: number }; isSecure: boolean } {
   const [, scheme, rest = ""] = /^(https?):\/\/([^/?#]+)/i.exec(url) ?? [];
   if (scheme === undefined) {
@@ -279,22 +280,22 @@ function readPagesUrl(url: string): { address: { host: string; port: number }; i
   return { address: readAddress(rest.replace("%25", "%")), isSecure: scheme.toLowerCase() === "https" };
 }
 
-/** Where the members are, and how they are connected to there. */
+/** The members' endpoints, and the TLS settings for them. */
 type Places = Readonly<{ endpoints: readonly string[]; tls: MemberTls | undefined }>;
 
 async function findMembers(flags: Flags, tls: MemberTls | undefined, { world }: ProgramPorts): Promise<Places> {
   const domain = flags["discovery-srv"];
   if (domain === "") return { endpoints: flags.endpoints, tls };
-  // Whoever gives settings for TLS does not want to be served without.
+  // TLS flags mean that the user does not want plaintext members.
   const isInsecure = flags["insecure-discovery"] && tls === undefined;
   const where = { domain, suffix: flags["discovery-srv-name"], isInsecure };
   const endpoints = (await discoverMembers(where, world.resolveService)).map(({ url }) => url);
-  // As for a gateway: see `provenMembers`.
+  // Without a configured CA, certificates must be valid for the domain, as for the gateway: see `provenMembers`.
   return { endpoints, tls: isInsecure || tls?.ca !== undefined ? tls : { ...tls, serverName: domain } };
 }
 
 function membersOptions(flags: Flags, endpoints: readonly string[], tls: MemberTls | undefined) {
-  // A member that has lost its power says nothing more, not even that it is gone.
+  // Keepalive pings are always on, since a member that loses power does not close its connections.
   const everyMs = flags["dial-keepalive-time"] > 0 ? flags["dial-keepalive-time"] : pingMsDefault;
   const withoutCalls = flags["permit-without-stream"];
   const pings = { everyMs, timeoutMs: flags["dial-keepalive-timeout"], withoutCalls };

@@ -1,10 +1,10 @@
-/** Asks a member something that it answers to anybody while authorization is off. @returns the store's revision, undefined after a refusal. */
+/** Sends a member a read without credentials. @returns the store's revision, or undefined if the read fails. */
 export type AskAnonymously = () => Promise<bigint | undefined>;
 
 /**
- * Finds out whether members still answer without asking who somebody is. They are the only ones who know: authorization can be switched
- * on at any of them. One question serves all who want to know before it is sent, so however many reads there are, one question is on
- * its way at a time.
+ * Checks that authentication is still disabled, which only a member can confirm, since it can be enabled through any of
+ * them. Checks are batched: one request serves all callers that arrived before it was sent, and at most one is in
+ * flight.
  */
 export class OpenAccess {
   readonly #ask: AskAnonymously;
@@ -15,7 +15,10 @@ export class OpenAccess {
     this.#ask = ask;
   }
 
-  /** @returns the store's revision at some moment after this call; undefined when callers have to say who they are, or no member answers. */
+  /**
+   * @returns the store's revision at some time after this call; undefined if authentication is on, or no member
+   * responds.
+   */
   check(): Promise<bigint | undefined> {
     this.#next ??= this.#running.then(() => {
       this.#next = undefined;

@@ -1,13 +1,15 @@
-/** Revisions that wait for one before them. Beyond, somebody else must have written that one. */
+/**
+ * The most revisions that wait for an earlier one. Beyond this, the missing revision is assumed to be another writer's.
+ */
 const aheadMax = 1_000;
 
-/** Follows the store's revisions as long as all of them come from writes that were carried from here. */
+/** Tracks the latest range of consecutive revisions that were all created by writes through this proxy. */
 export class OwnRevisions {
   #from = 0n;
   #to = 0n;
   #ahead = new Set<bigint>();
 
-  /** A write from here has made this revision. Answers may overtake each other. */
+  /** Records a revision that a write through this proxy has created. Responses may arrive out of order. */
   note(revision: bigint): void {
     if (revision <= this.#to) return;
     this.#ahead.add(revision);
@@ -15,7 +17,9 @@ export class OwnRevisions {
     if (this.#ahead.size > aheadMax) this.#ahead = new Set();
   }
 
-  /** The store was at this revision. If it has got there by the writes of others, what was known before is worth nothing. */
+  /**
+   * Records a revision of the store. One beyond the tracked range may be another writer's, so a new range starts there.
+   */
   saw(revision: bigint): void {
     if (revision <= this.#to) return;
     this.#from = revision;
@@ -23,7 +27,7 @@ export class OwnRevisions {
     this.#catchUp();
   }
 
-  /** Whether all writes after the one revision, up to the other, are known. */
+  /** Whether all revisions in (`after`, `upTo`] were created through this proxy. */
   knows(after: bigint, upTo: bigint): boolean {
     return upTo <= after || (after >= this.#from && upTo <= this.#to);
   }

@@ -1,16 +1,16 @@
 import { type KeySpan, overlaps } from "../keys/key-span.js";
 import { OwnRevisions } from "./own-revisions.js";
 
-/** An answer that is kept, and the store's revision when it was given. */
+/** A cached response, with its key range and the store's revision when it was served. */
 export type KeptAnswer = Readonly<{ span: KeySpan; answer: Uint8Array; revision: bigint }>;
 
-/** Bounds of a cache. What was not asked for longest goes first. */
+/** The bounds of a cache. The least recently used response is evicted first. */
 export type CacheLimits = Readonly<{
   answersMax: number;
   bytesMax: number;
-  /** Larger answers are not kept. */
+  /** Larger responses are not cached. */
   answerBytesMax: number;
-  /** Writes that are remembered. An answer from before them is not kept. */
+  /** The number of recent writes that are remembered. A response from before them is not cached. */
   writesMax: number;
 }>;
 
@@ -24,12 +24,13 @@ export const defaultCacheLimits: CacheLimits = {
 type Write = Readonly<{ span: KeySpan; revision: bigint }>;
 
 /**
- * Answers to ranges, by the requests that they answer. One is good as long as every write since then was carried from here and touched
- * none of its keys. Of the writes of others only the revision is known, so after one of them nothing is good that is older.
+ * Caches range responses by their request. A response stays valid while every later write went through this proxy and
+ * touched none of its keys. The keys of other writers are unknown, so any revision of theirs invalidates all older
+ * responses.
  */
 export class RangeCache {
   readonly #limits: CacheLimits;
-  /** The one that was used last stands last. */
+  /** In order of use, the most recently used last. */
   readonly #answers = new Map<string, KeptAnswer>();
   readonly #revisions = new OwnRevisions();
   #bytes = 0;
@@ -49,7 +50,7 @@ export class RangeCache {
     return this.#answers.has(request);
   }
 
-  /** The answer that the store would give at this revision, if it is known. */
+  /** The response that the store would give at this revision, if it is cached. */
   find(request: string, revision: bigint): Uint8Array | undefined {
     const kept = this.#answers.get(request);
     if (kept === undefined) return undefined;
@@ -59,14 +60,14 @@ export class RangeCache {
     return kept.answer;
   }
 
-  /** Keeps an answer, unless the member that gave it did not know yet what was written to its keys from here. */
+  /** Caches a response, unless it predates a write to its keys through this proxy, as one from a lagging member may. */
   keep(request: string, kept: KeptAnswer): void {
     const { span, answer, revision } = kept;
     if (answer.length > this.#limits.answerBytesMax || revision < this.#forgotten) return;
     if (this.#writes.some((write) => write.revision > revision && overlaps(write.span, span))) return;
     this.#revisions.saw(revision);
     this.#drop(request);
-    // A copy of its own: what comes from a socket keeps everything alive that came with it.
+    // Copy the bytes, since a view would keep the socket's whole read buffer alive.
     this.#add(request, { ...kept, answer: new Uint8Array(answer) });
     for (const [oldest] of this.#answers) {
       if (this.#answers.size <= this.#limits.answersMax && this.#bytes <= this.#limits.bytesMax) break;
@@ -75,8 +76,8 @@ export class RangeCache {
   }
 
   /**
-   * Forgets all answers with one of these keys. To be called before the writer is told that it is done.
-   * @param revision the one that the write has made; undefined when it made none, or nobody knows.
+   * Drops all responses that overlap these keys. It must be called before the write is acknowledged to its client.
+   * @param revision the revision that the write created; undefined if it created none, or its outcome is unknown.
    */
   written(spans: readonly KeySpan[], revision: bigint | undefined): void {
     for (const [request, kept] of this.#answers) {
@@ -85,7 +86,7 @@ export class RangeCache {
     if (revision === undefined) return;
     this.#revisions.note(revision);
     for (const span of spans) this.#writes.push({ span, revision });
-    // Cut now and then, and not each time.
+    // Trim in batches, to amortize the cost.
     if (this.#writes.length < 2 * this.#limits.writesMax) return;
     const gone = this.#writes.splice(0, this.#writes.length - this.#limits.writesMax);
     for (const write of gone) if (write.revision > this.#forgotten) this.#forgotten = write.revision;

@@ -27,12 +27,12 @@ export function writtenBy(path: string, request: Uint8Array): readonly KeySpan[]
         return writesSomewhere.test(path) ? [allKeys] : [];
     }
   } catch (error) {
-    if (error instanceof ProtoError) return []; // the member refuses it
+    if (error instanceof ProtoError) return []; // The member will reject the request.
     throw error;
   }
 }
 
-/** Whether a write has made a revision: one that finds nothing to change has the revision of others in its answer. */
+/** Whether a write has created a revision. The response of one that changed nothing has another write's revision. */
 export function hasWritten(path: string, answer: Uint8Array): boolean {
   try {
     switch (path) {

@@ -5,10 +5,10 @@ import type { KeyChange } from "../keys/namespaced-calls.js";
 import { passedOn } from "../members/caller-identity.js";
 import { type Members, type Passage, statusOf } from "../members/members.js";
 
-/** What carrying a call needs. */
+/** `keys` maps a method's path to the rewriting of its keys for the proxy's namespace. */
 export type PassingPorts = Readonly<{ members: Members; clock: Clock; keys: ReadonlyMap<string, KeyChange> }>;
 
-/** Carries single calls and answers of many messages to a member and back. */
+/** Forwards unary and server-streaming calls to a member, and their responses to the client. */
 export class Passing {
   readonly #members: Members;
   readonly #clock: Clock;
@@ -20,23 +20,23 @@ export class Passing {
     this.#keys = keys;
   }
 
-  /** A client's request with its keys as the store has them, in bytes of its own. */
+  /** A copy of a client's request, with the namespace prefix added to its keys. */
   requestOf(call: CallEnd, message: Uint8Array): Uint8Array {
     const copy = new Uint8Array(message);
     return this.#keys.get(call.path)?.request(copy) ?? copy;
   }
 
-  /** Answers a call with a member's answer. */
+  /** Sends a member's response to the client, with the namespace prefix removed. */
   reply(call: UnaryCall, answer: Uint8Array): void {
     call.reply(this.#answerOf(call, answer));
   }
 
-  /** Asks a member. @throws ClientError */
+  /** Forwards a unary call to a member. @throws ClientError */
   ask(call: CallEnd, request: Uint8Array): Promise<Uint8Array> {
     return this.#members.call(call.path, request, this.#passageOf(call).passage);
   }
 
-  /** Carries an answer of many messages, as fast as the client takes them. */
+  /** Forwards a server-streaming call, with backpressure from the client. */
   async stream(call: StreamCall, request: Uint8Array): Promise<void> {
     const { passage, whenOver } = this.#passageOf(call);
     let go: (() => void) | undefined;

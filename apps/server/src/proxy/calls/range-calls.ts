@@ -11,18 +11,19 @@ import { decodeIfSound } from "../members/malformed.js";
 import type { Members } from "../members/members.js";
 import type { Passing } from "./passing.js";
 
-/** How often the cache has spared a member the work. */
+/** The cache's hits and misses, and its number of entries. */
 export type CacheStats = { hits: number; misses: number; readonly keys: number };
 
 const rangePath = "/etcdserverpb.KV/Range";
-/** A question that costs a member next to nothing. */
+/** A request that costs a member almost nothing. */
 const smallQuestion = { key: Uint8Array.of(0), serializable: true, countOnly: true };
-/** A member that does not answer this in time is no help. */
+/** After this time the access check fails, and the read is forwarded instead. */
 const questionMs = 2_000;
 
 /**
- * Answers serializable ranges from memory when a member would say the same. Callers who say who they are always ask a member: only
- * members know their rights. For the others a member has to confirm each time that nobody has to say it.
+ * Serves serializable ranges from a cache when a member would give the same response. Requests with credentials are
+ * always forwarded, since only members know the permissions. For each anonymous cache hit, a member must confirm that
+ * authentication is still disabled, which also reveals the current revision.
  */
 export class RangeCalls {
   readonly #passing: Passing;
@@ -33,7 +34,7 @@ export class RangeCalls {
   #hits = 0;
   #misses = 0;
 
-  /** @param options `isOrdered`: no serializable read goes back behind what was answered before. */
+  /** @param options `isOrdered`: a serializable read never returns an older revision than an earlier response did. */
   constructor(options: { isOrdered: boolean }, ports: { passing: Passing; members: Members }) {
     this.#isOrdered = options.isOrdered;
     this.#passing = ports.passing;
@@ -46,10 +47,10 @@ export class RangeCalls {
   }
 
   async range(call: UnaryCall, request: Uint8Array): Promise<Uint8Array> {
-    // What is no request is refused by the member, in its own words.
+    // A malformed request is forwarded, so that the client gets the member's own error.
     const range = decodeIfSound(RangeRequest, request);
     if (range?.serializable !== true) return this.#passing.ask(call, request);
-    // Old revisions can be compacted without a new revision, and nobody here would know.
+    // Reads at a past revision are not cached: a compaction creates no revision, so the proxy would not notice it.
     if (range.revision !== 0n || !isAnonymous(call.metadata)) return this.#ask(call, request);
     const name = textOf(request);
     const revision = this.#cache.has(name) ? await this.#access.check() : undefined;
@@ -65,7 +66,7 @@ export class RangeCalls {
     return answer;
   }
 
-  /** Carries a call that may write, and forgets what it has made wrong before its caller hears that it is done. */
+  /** Forwards a call that may write, and invalidates the affected cache entries before the client gets the response. */
   async write(call: UnaryCall, request: Uint8Array): Promise<Uint8Array> {
     const spans = writtenBy(call.path, request);
     if (spans.length === 0) return this.#passing.ask(call, request);
@@ -79,7 +80,7 @@ export class RangeCalls {
     }
   }
 
-  /** Asks until a member has what clients of this proxy have seen already, each member twice at most. */
+  /** With `isOrdered`, retries until a response has the newest revision seen so far, at most twice for each member. */
   async #ask(call: UnaryCall, request: Uint8Array): Promise<Uint8Array> {
     const { seen, client } = this.#members;
     const wanted = this.#isOrdered ? seen.revision : 0n;
@@ -97,13 +98,14 @@ export class RangeCalls {
       const answer = await this.#members.call(rangePath, RangeRequest.encode(smallQuestion), passage);
       return this.#members.seen.noteAnswer(answer);
     } catch (error) {
-      if (error instanceof ClientError) return undefined; // the read itself will be told why
+      // The read is then forwarded, and gets the member's error itself.
+      if (error instanceof ClientError) return undefined;
       throw error;
     }
   }
 }
 
-/** etcd's words. */
+/** The message is etcd's. */
 function notThereYet(): ClientError {
   const message = "etcdclient: no cluster members have a revision higher than the previously received revision";
   return new ClientError({ code: "etcd/unavailable", status: StatusCode.Unavailable, message });

@@ -7,10 +7,10 @@ import type { RangeCalls } from "./range-calls.js";
 const carried = /^(?:etcdserverpb|v3lockpb|v3electionpb|grpc\.health\.v1)\./;
 const rangePath = "/etcdserverpb.KV/Range";
 
-/** Answers a call by itself. */
+/** A handler that responds to a call in the proxy. */
 export type OwnAnswer = (call: UnaryCall, request: Uint8Array) => Promise<Uint8Array>;
 
-/** Carries every method of etcd's API that has no handler yet to a member. To be called last. */
+/** Registers forwarding for every method of etcd's API that has no handler yet. It must be called last. */
 export function registerCalls(
   services: GrpcServices,
   ports: Readonly<{ passing: Passing; ranges: RangeCalls; own: ReadonlyMap<string, OwnAnswer> }>,

@@ -1,7 +1,7 @@
-/** A range of keys. Each byte is one character, so that texts compare as the keys do. */
+/** A range of keys, as Latin-1 strings: each byte is one character, so that the strings compare as the keys do. */
 export type KeySpan = Readonly<{
   start: string;
-  /** The first key behind it; undefined when there is no end. */
+  /** The exclusive end; undefined if the range is unbounded. */
   end: string | undefined;
 }>;
 
@@ -15,12 +15,12 @@ export function spanOf(key: Uint8Array, rangeEnd: Uint8Array): KeySpan {
   return { start, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? undefined : textOf(rangeEnd) };
 }
 
-/** Whether some key lies in both. */
+/** Whether the two ranges have a key in common. */
 export function overlaps(one: KeySpan, other: KeySpan): boolean {
   return (other.end === undefined || one.start < other.end) && (one.end === undefined || other.start < one.end);
 }
 
-/** Bytes as a text with one character for each. */
+/** Bytes as a string with one character for each. */
 export function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }

@@ -2,10 +2,10 @@ import { prefixEnd } from "@quorate/common/internal";
 
 const nothing = new Uint8Array(0);
 
-/** Puts all keys of some clients behind a prefix that they do not see. */
+/** Implements `--namespace`: adds a prefix to all keys of the proxy's clients, and removes it from responses. */
 export class Namespace {
   readonly #prefix: Uint8Array;
-  /** The first key behind all that begin with the prefix. */
+  /** The first key after all keys that begin with the prefix. */
   readonly #end: Uint8Array;
 
   /** @param prefix at least one byte. */
@@ -14,26 +14,23 @@ export class Namespace {
     this.#end = prefixEnd(prefix);
   }
 
-  /**
-   * A client's key as the store has it. An empty key stays empty: members refuse it, and so nobody gets out of the namespace by
-   * naming none.
-   */
+  /** Adds the prefix to a client's key. An empty key stays empty, so that members reject it as usual. */
   inside(key: Uint8Array): Uint8Array {
     return key.length === 0 ? key : this.prefixed(key);
   }
 
-  /** The prefix and what a client names, which may be nothing. */
+  /** Adds the prefix, also to an empty name. */
   prefixed(name: Uint8Array): Uint8Array {
     return joined(this.#prefix, name);
   }
 
-  /** The end of a client's range as the store has it. What has no end ends with the namespace. */
+  /** Adds the prefix to a client's `range_end`. An unbounded range ends at the end of the namespace. */
   endInside(rangeEnd: Uint8Array): Uint8Array {
     if (rangeEnd.length === 1 && rangeEnd[0] === 0) return this.#end;
     return rangeEnd.length === 0 ? rangeEnd : joined(this.#prefix, rangeEnd);
   }
 
-  /** A key of the store as its client knows it. */
+  /** Removes the prefix from a key of the store. A key outside the namespace becomes empty. */
   outside(key: Uint8Array): Uint8Array {
     return this.has(key) ? key.subarray(this.#prefix.length) : nothing;
   }

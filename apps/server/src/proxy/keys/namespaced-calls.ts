@@ -29,12 +29,12 @@ import type { Namespace } from "./namespace.js";
 
 type Change = (message: Uint8Array) => Uint8Array;
 
-/** Carries the keys in a method's messages into a namespace and out of it. */
+/** Adds the namespace prefix to the keys in a method's request, and removes it from those in its response. */
 export type KeyChange = Readonly<{ request: Change; answer: Change }>;
 
 const same: Change = (message) => message;
 
-/** The methods that name keys, by path. Watches have their own way. */
+/** The methods that name keys, by path. Watches are rewritten by `WatchService`. */
 export function namespacedCalls(space: Namespace): ReadonlyMap<string, KeyChange> {
   const inward = new Inward(space);
   const outward = new Outward(space);
@@ -55,7 +55,7 @@ export function namespacedCalls(space: Namespace): ReadonlyMap<string, KeyChange
   ]);
 }
 
-/** Decodes, changes and encodes a message. One that cannot be read is left to the member, which says so in its own words. */
+/** Decodes, changes and encodes a message. A malformed one passes unchanged, so that the member reports the error. */
 function changed<T>(codec: MessageCodec<T>, change: (message: T) => void): Change {
   return (bytes) => {
     try {
@@ -143,7 +143,7 @@ class Outward {
     this.#key(leader);
     leader.name = this.#space.outside(leader.name);
   });
-  /** A lease may hold keys of others, too. */
+  /** A lease may also hold keys outside the namespace, which are left out. */
   readonly leaseKeys = changed(LeaseTimeToLiveResponse, (answer) => {
     answer.keys = answer.keys.filter((key) => this.#space.has(key)).map((key) => this.#space.outside(key));
   });

@@ -7,12 +7,12 @@ import type { Members } from "../members/members.js";
 import { type RenewingClient, SharedRenewals } from "./shared-renewals.js";
 
 const path = "/etcdserverpb.Lease/LeaseKeepAlive";
-/** Renewals of one client that wait for an answer. Beyond, no more are read from it. */
+/** The most renewals of one client that wait for a response. At this limit, reading from the client pauses. */
 const waitingMax = 1_000;
 
 type Home = { readonly renewals: SharedRenewals; streams: number };
 
-/** Serves the streams on which clients renew leases. Those that say the same of themselves share one stream to a member. */
+/** Serves clients' `LeaseKeepAlive` streams. Clients with the same credentials share one stream to a member. */
 export class RenewalService {
   readonly #members: Members;
   readonly #clock: Clock;

@@ -4,27 +4,30 @@ import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "@quorate/proto";
 import { Code, type Status } from "@quorate/transport";
 import { decodeIfSound } from "../members/malformed.js";
 
-/** A member that has not answered for so long is left for another one. */
+/** If a member has not responded for this long, the stream is reopened at another one. */
 const silenceMs = 2_000;
-/** So long renewals wait for a member that can answer. Leases are short, and their owners have to hear of it. */
+/**
+ * How long renewals wait for a working member before they fail. Leases are short, so their owners must learn of it
+ * soon.
+ */
 const patienceMs = 5_000;
 
 /** A client that renews leases. */
 export interface RenewingClient {
-  /** The member's answer, as it is. */
+  /** Delivers the member's response unchanged. */
   answer(message: Uint8Array): void;
   fail(status: Status): void;
 }
 
-/** Who waits for the answer that is on its way, and who asked after the question had left. */
+/** The clients that wait for the renewal in flight, and those whose requests arrived after it was sent. */
 type Lease = { asked: readonly RenewingClient[]; later: RenewingClient[] };
 
 type Stream = Pick<PersistentStream, "isOpen" | "start" | "send" | "stop" | "proved" | "restart">;
 
 /**
- * Renews the leases of all clients that say the same of themselves, on one stream to a member. Of each lease one renewal is on its way
- * at a time; all who ask meanwhile share the next. Nobody gets the answer to a renewal that was sent before he asked: his lease would
- * end earlier than he believes.
+ * Renews the leases of all clients with the same credentials, on one stream to a member. Each lease has one renewal in
+ * flight at a time, and all requests that arrive meanwhile share the next. A client never gets the response to a
+ * renewal that was sent before its request, since its lease would then end earlier than it believes.
  */
 export class SharedRenewals {
   readonly #clock: Clock;

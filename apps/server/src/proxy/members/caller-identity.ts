@@ -1,11 +1,11 @@
 import type { Metadata } from "@quorate/transport";
 
-/** Metadata that says who calls, or decides how a member treats the call. */
+/** Metadata that identifies the caller, or decides how a member treats the call. */
 const telling: readonly string[] = ["token", "authorization", "hasleader"];
-/** What belongs to the connection that a call came on, not to the call. */
+/** Headers that belong to the client's connection and not to the call. */
 const ofConnection: ReadonlySet<string> = new Set(["te", "content-type", "user-agent", "accept-encoding", "host"]);
 
-/** What a client sent along, for the member. Binary values have no meaning in etcd's API and stay here. */
+/** The client's metadata to forward to the member. Binary values have no meaning in etcd's API and are dropped. */
 export function passedOn(metadata: Metadata): Record<string, string> {
   const passed: Record<string, string> = {};
   for (const [name, value] of metadata.wireFields) {
@@ -15,13 +15,15 @@ export function passedOn(metadata: Metadata): Record<string, string> {
   return passed;
 }
 
-/** The part by which callers are told apart: those who say the same get the same answers. */
+/**
+ * The metadata that distinguishes callers. Members treat callers with equal values alike, so those can share a stream.
+ */
 export function identityOf(metadata: Metadata): Readonly<Record<string, string>> {
   const said = passedOn(metadata);
   return Object.fromEntries(telling.flatMap((name) => (said[name] === undefined ? [] : [[name, said[name]]])));
 }
 
-/** Whether a call says nothing of its caller. */
+/** Whether a call has none of the `telling` metadata. */
 export function isAnonymous(metadata: Metadata): boolean {
   return telling.every((name) => metadata.get(name) === undefined);
 }

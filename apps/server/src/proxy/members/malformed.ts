@@ -6,7 +6,7 @@ const { status: code, message } = publicErrors["server/malformed-request"];
 
 type Decoder<T> = { decode(bytes: Uint8Array): T };
 
-/** Reads a message that others have written. @returns undefined when it is none. */
+/** Decodes untrusted bytes. @returns undefined if they are malformed. */
 export function decodeIfSound<T>(codec: Decoder<T>, bytes: Uint8Array): T | undefined {
   try {
     return codec.decode(bytes);
@@ -16,7 +16,7 @@ export function decodeIfSound<T>(codec: Decoder<T>, bytes: Uint8Array): T | unde
   }
 }
 
-/** Reads a message of a client. @returns undefined when it is none, after `refuse` has been told so. */
+/** Decodes a client's message. If it is malformed, calls `refuse` with the error and returns undefined. */
 export function decodeOr<T>(codec: Decoder<T>, bytes: Uint8Array, refuse: (status: Status) => void): T | undefined {
   const decoded = decodeIfSound(codec, bytes);
   if (decoded === undefined) refuse({ code, message });

@@ -16,15 +16,15 @@ import { authorityOf, reloading, serverNameOf, trustedBySystem } from "@quorate/
 import { type CallChannel, type CallChannelOptions, createCallChannel } from "@quorate/transport";
 import { type ClientTls, openSocket } from "@quorate/transport/internal";
 
-/** TLS towards the members, as PEM. */
+/** TLS settings for connections to the members. Certificates and keys are PEM. */
 export type MemberTls = Readonly<{
   ca?: string;
   cert?: string;
   key?: string;
   insecureSkipVerify?: boolean;
-  /** What the members' certificates have to name instead of the host. */
+  /** The name to verify in the members' certificates, instead of the host. */
   serverName?: string;
-  /** What the files hold now. */
+  /** Reads the current contents of the files. */
   reload?: () => MemberTls;
 }>;
 
@@ -42,8 +42,8 @@ export type MemberTransportOptions = Readonly<{
 }>;
 
 /**
- * Single calls go by a channel that does nothing else and costs a fraction of the general client, which carries the streams: of those there
- * are few.
+ * The connections to one member. Unary calls use a specialized channel, which is much cheaper than the general gRPC
+ * client. That client carries only the streams, which are few.
  */
 export class MemberTransport implements Transport {
   readonly #channel: CallChannel;

@@ -18,7 +18,7 @@ export type MembersOptions = Readonly<{
   endpoints: readonly string[];
   tls: MemberTls | undefined;
   pings: KeepAlivePings | undefined;
-  /** Largest request to a member, and largest answer. */
+  /** The size limits of a request to a member, and of a response. */
   sendBytesMax: number;
   receiveBytesMax: number;
 }>;
@@ -26,15 +26,15 @@ export type MembersOptions = Readonly<{
 /** A call that waits for a connection tries another member after this time. */
 const connectTimeoutMs = 2_000;
 
-/** What goes with a call: the client's metadata, and how long it waits. */
+/** The client's metadata, timeout and cancellation for a forwarded call. */
 export type Passage = Readonly<{
   metadata: Readonly<Record<string, string>>;
-  /** Infinity: as long as it takes. */
+  /** Infinity for no timeout. */
   timeoutMs: number;
   signal: AbortSignal;
 }>;
 
-/** A message that nobody here looks into. */
+/** A message that is forwarded without being decoded. */
 type Raw = { bytes: Uint8Array };
 
 const raw: MessageCodec<Raw> = {
@@ -46,7 +46,7 @@ const raw: MessageCodec<Raw> = {
   decode: (bytes) => ({ bytes }),
 };
 
-/** The members behind a proxy. Calls take turns over those that answer. */
+/** The members behind a proxy. Calls are spread in turn over those that respond. */
 export class Members {
   readonly seen = new SeenHeader();
   readonly client: Client;
@@ -59,7 +59,7 @@ export class Members {
       {
         endpoints: options.endpoints,
         tls: options.tls,
-        // Each member once, and the first once more: whoever asked can repeat by himself.
+        // Try each member once, and the first once more. Further retries are left to the proxy's client.
         attemptsMax: options.endpoints.length + 1,
         retryBackoff: { firstMs: 20, maxMs: 200 },
       },
@@ -70,7 +70,7 @@ export class Members {
     );
   }
 
-  /** Asks a member. @throws ClientError */
+  /** Sends a unary call to a member. @throws ClientError */
   async call(path: string, message: Uint8Array, passage: Passage): Promise<Uint8Array> {
     this.#checkSent(message);
     const effect = effectOf(path);
@@ -80,7 +80,7 @@ export class Members {
     return bytes;
   }
 
-  /** Reads an answer of many messages. Leaving the loop ends it. @throws ClientError */
+  /** Sends a server-streaming call. Leaving the loop cancels it. @throws ClientError */
   async *stream(path: string, message: Uint8Array, passage: Passage): AsyncGenerator<Uint8Array, void, undefined> {
     this.#checkSent(message);
     for await (const { bytes } of this.client.stream(
@@ -93,7 +93,7 @@ export class Members {
     }
   }
 
-  /** A stream of both directions that is opened again whenever it breaks. */
+  /** A bidirectional stream that is reopened whenever it breaks. */
   keepStream(path: string, metadata: Readonly<Record<string, string>>, hooks: PersistentStreamHooks): PersistentStream {
     return this.client.keepStream(path, { metadata }, hooks);
   }
@@ -114,7 +114,7 @@ function tooLarge(message: string): ClientError {
   return new ClientError({ code: "etcd/resource-exhausted", status: StatusCode.ResourceExhausted, message });
 }
 
-/** What a client is told of a call that failed: the member's own status and words, or what happened on the way there. */
+/** The status that a client gets for a failed call: the member's own status and message, or the transport's error. */
 export function statusOf(error: unknown): Status {
   if (!(error instanceof ClientError)) throw error;
   const { status: code = StatusCode.Unavailable, message } = error;

@@ -3,13 +3,13 @@ import type { Clock } from "@quorate/common";
 import type { ResponseHeader } from "@quorate/proto";
 import type { Members } from "./members.js";
 
-/** Versions are asked for again after this time: members are exchanged one by one. */
+/** The members' versions are fetched again after this time, since members are upgraded or replaced one by one. */
 const askAgainMs = 60_000;
 const statusMs = 2_000;
 
 /**
- * Knows which members may be believed when they say that a watch stream has been told everything. Up to 3.4.24 and 3.5.7 etcd says so
- * also while watchers are still behind.
+ * Tracks which members' responses to watch progress requests can be trusted. Up to 3.4.24 and 3.5.7, etcd sends one
+ * even while watchers are still behind.
  */
 export class ProgressTrust {
   readonly #members: Members;
@@ -22,7 +22,7 @@ export class ProgressTrust {
     this.#clock = ports.clock;
   }
 
-  /** @param metadata whoever asks: members tell their version only to those who say who they are. */
+  /** @param metadata a client's credentials, which `Status` needs while authentication is on. */
   trusts(header: ResponseHeader | undefined, metadata: Readonly<Record<string, string>>): boolean {
     const isTrusted = header !== undefined && this.#trusted.has(header.memberId);
     const nowMs = this.#clock.monotonicMs();
@@ -41,12 +41,12 @@ export class ProgressTrust {
       if (tellsProgressRightly(version)) this.#trusted.add(header.memberId);
       else this.#trusted.delete(header.memberId);
     } catch (error) {
-      if (!(error instanceof ClientError)) throw error; // it stays as it is
+      if (!(error instanceof ClientError)) throw error; // On a failed call, the member's previous state stays.
     }
   }
 }
 
-/** Whether an etcd of this version waits for its watchers before it tells of progress. */
+/** Whether an etcd of this version waits for its watchers to catch up before it reports progress. */
 export function tellsProgressRightly(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   if (major !== 3 || minor > 5) return major >= 3;

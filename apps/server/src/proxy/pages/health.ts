@@ -2,12 +2,12 @@ import { ClientError, rpcs } from "@quorate/client";
 import { errorText, text } from "../../api/http/answers.js";
 import type { Members } from "../members/members.js";
 
-/** A key that is asked for; whether it exists does not matter. */
+/** The key that health checks read and watch. It need not exist. */
 const someKey = "a";
 const readMs = 1_000;
 const watchMs = 3_000;
 
-/** Refusals that only a member which serves can give. */
+/** Errors that only a serving member returns, and that therefore count as healthy. */
 const answered: ReadonlySet<string> = new Set(["etcd/permission-denied", "etcd/user-empty"]);
 
 /** `/health`: whether the members answer a read. */

@@ -11,14 +11,14 @@ import type { AskPeer } from "../../lifecycle/start/cluster/ask-peer.js";
 import type { Members } from "../members/members.js";
 import { membersHealth, proxyHealth } from "./health.js";
 
-/** What the pages of a proxy need. */
+/** The dependencies of a proxy's HTTP endpoints. */
 export type PagesPorts = Readonly<{
   members: Members;
   metrics: Metrics;
   logger: Logger;
   askMember: AskPeer;
   tls: PeerTls;
-  /** Of members whose addresses have none. */
+  /** The scheme for members whose addresses have none. */
   usualScheme: "http" | "https";
   process: ProcessView;
   wait: Wait;
@@ -29,7 +29,7 @@ type Page = (request: Request, query: URLSearchParams) => Promise<Response> | Re
 const memberMs = 5_000;
 const profiles = "/debug/pprof/";
 
-/** The pages of a proxy: its own health and metrics, and those of the members behind it. */
+/** The HTTP endpoints of a proxy: its own health and metrics, and those of the members behind it. */
 export function proxyPages(options: { hasProfiles: boolean }, ports: PagesPorts): HttpHandler {
   const profiler = new Profiler(ports.wait);
   const pages: Readonly<Record<string, Page>> = {
@@ -59,7 +59,7 @@ function baseUrl(endpoint: string, usualScheme: "http" | "https"): string {
   return `${isTls ? "https" : "http"}://${joinHostPort(host, port)}`;
 }
 
-/** The metrics of one of the members, the first that gives them. */
+/** The metrics of the first member that responds, starting with those that have failed least. */
 async function memberMetrics(ports: PagesPorts): Promise<Response> {
   const { members, askMember, tls, usualScheme, metrics, logger } = ports;
   const states = members.client.endpoints();

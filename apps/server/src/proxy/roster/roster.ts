@@ -3,13 +3,13 @@ import type { Clock, Logger, Timer } from "@quorate/common";
 import { Member, MemberListResponse } from "@quorate/proto";
 import type { Namespace } from "../keys/namespace.js";
 
-/** Where a proxy can be reached, and where it says so. */
+/** The address at which a proxy can be reached, and the keys under which it registers. */
 export type RosterOptions = Readonly<{
-  /** Empty: clients are told who the members are. */
+  /** The proxy's address for clients. If it is empty, clients get the real member list. */
   advertised: string;
   /** Name of this machine. */
   hostname: string;
-  /** Keys with this prefix name all proxies; undefined: there is this one. */
+  /** All proxies register under this key prefix. Undefined: this proxy lists only itself. */
   shared: Readonly<{ prefix: string; ttlSeconds: number }> | undefined;
 }>;
 
@@ -17,11 +17,10 @@ export type RosterOptions = Readonly<{
 const againMs = 1_000;
 
 /**
- * The proxies that clients may use in place of members. Clients that ask for the members get these, so that they stay with proxies when
- * they bring their endpoints up to date.
+ * Lists the proxies in response to `MemberList`, so that clients that refresh their endpoints stay with the proxies.
  *
- * Entries are those of etcd's proxy, which clients with gRPC's name resolution read, too: a key of prefix, slash and address, under a
- * lease.
+ * Registrations have the format of etcd's proxy, which clients with gRPC name resolution read too: a key
+ * `prefix/address`, attached to a lease.
  */
 export class Roster {
   readonly #options: RosterOptions;
@@ -44,7 +43,7 @@ export class Roster {
     this.#clock = ports.clock;
   }
 
-  /** Puts this proxy on the list, and again whenever it has fallen off. */
+  /** Registers this proxy, and does so again whenever its lease is lost. */
   async join(): Promise<void> {
     const { shared, advertised, hostname } = this.#options;
     if (shared === undefined || advertised === "" || this.#isClosed) return;
@@ -88,7 +87,7 @@ export class Roster {
     try {
       await lease?.release();
     } catch (error) {
-      if (!(error instanceof ClientError)) throw error; // it ends by itself
+      if (!(error instanceof ClientError)) throw error; // If the release fails, the lease expires.
     }
   }
 
@@ -107,7 +106,7 @@ export class Roster {
       const found = entries.flatMap(({ value }) => memberIn(value));
       return found.length === 0 ? undefined : found;
     } catch (error) {
-      if (error instanceof ClientError) return undefined; // this one is known without the list
+      if (error instanceof ClientError) return undefined; // The caller falls back to listing only this proxy.
       throw error;
     }
   }
@@ -122,10 +121,10 @@ export class Roster {
   }
 }
 
-/** Proxies that are told of at once. */
+/** The most proxies in a member list. */
 const listedMax = 1_000;
 
-/** What an entry says; nothing when it is no entry. */
+/** The member that a registration describes, or an empty list if the value is not a registration. */
 function memberIn(value: Uint8Array): Member[] {
   try {
     const { Addr, Metadata } = JSON.parse(Buffer.from(value).toString()) as { Addr?: unknown; Metadata?: unknown };
@@ -133,6 +132,6 @@ function memberIn(value: Uint8Array): Member[] {
     if (typeof Addr !== "string") return [];
     return [Member.create({ name: typeof name === "string" ? name : "", clientURLs: [Addr] })];
   } catch {
-    return []; // somebody else's key
+    return []; // The key belongs to another application.
   }
 }

@@ -5,7 +5,10 @@ import type { Route } from "./routes.js";
 
 type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 
-/** Applies the endpoint policy for the TCP gateway, which sees no calls and therefore probes all members all the time. */
+/**
+ * Tracks the members' health with the client library's `EndpointPolicy`. The TCP gateway sees no calls from which to
+ * infer it, so it probes all members continuously.
+ */
 export class MemberHealth {
   readonly #ports: Ports;
   readonly #policy: EndpointPolicy<Route>;

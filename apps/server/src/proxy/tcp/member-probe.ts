@@ -12,18 +12,19 @@ export type ProbeOptions = Readonly<{
   retryMs: number;
 }>;
 
-/** The policy gives up a probe sooner. */
+/** The timeout is long, since `EndpointPolicy` aborts a probe sooner. */
 const limits = { connectTimeoutMs: 20_000, answerBytesMax: 1 << 20, pings: undefined };
 
 /**
- * The member may only want a certificate. But it may be a learner, or a port forwarder whose member is gone, so it is no
- * better than a member without a leader.
+ * The result for a member that accepts connections but rejects probes. It may only require a client certificate. But it
+ * may also be a learner, or a port forwarder whose member is gone, so it ranks like a member without a leader.
  */
 export const rejectsProbes: EndpointFault = { reason: "it rejects health probes", responds: true };
 
 /**
- * Asks one member whether it serves. The gateway is not told whether members use TLS, so both ways are tried. The member's
- * certificate is not verified: a probe carries no secret, and each client verifies the member by itself.
+ * Probes whether one member is serving. The gateway does not know whether members use TLS, so it tries with and
+ * without. The member's certificate is not verified: a probe carries no secret, and each client verifies the member
+ * itself.
  */
 export class MemberProbe {
   readonly #address: HostPort;

@@ -1,10 +1,10 @@
 import type { Random } from "@quorate/common";
 
-/** Where a connection can be carried. */
+/** A member to which connections can be forwarded. */
 export type Route = Readonly<{
   host: string;
   port: number;
-  /** Lower ones are taken first, others when none of these works. */
+  /** Routes with a lower value are preferred. Others are used only if none of those works. */
   priority: number;
   /** Share of the connections among those of one priority. */
   weight: number;

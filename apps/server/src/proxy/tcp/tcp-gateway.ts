@@ -7,23 +7,23 @@ import { MemberHealth } from "./member-health.js";
 import type { ProbeOptions } from "./member-probe.js";
 import { type Route, Routes } from "./routes.js";
 
-/** What a gateway does. */
+/** The address on which a gateway listens, and the members to which it forwards. */
 export type GatewayOptions = ProbeOptions &
   Readonly<{
     listen: Readonly<{ host: string; port: number }>;
     routes: readonly Route[];
   }>;
 
-/** A member that does not take a connection in this time has failed. */
+/** A member that does not accept a connection in this time counts as failed. */
 const connectMs = 5_000;
 /** The next member is tried in parallel after this time. */
 const headStartMs = 300;
-/** Beyond, connections are closed at once. */
+/** Beyond this limit, new connections are closed at once. */
 const connectionsMax = 50_000;
 
 /**
- * Carries TCP connections to members, and looks at nothing in them. It therefore never closes one because its member is
- * faulty: the connection may carry a watch that cannot resume elsewhere.
+ * Forwards TCP connections to members without inspecting them. It never closes a connection because its member is
+ * faulty, since the connection may carry a watch that cannot resume elsewhere.
  */
 export class TcpGateway {
   readonly #options: GatewayOptions;
@@ -113,7 +113,7 @@ export class TcpGateway {
   }
 }
 
-/** What one side sends the other one gets, and so for its end. A side that is gone takes the other one with it. */
+/** Pipes data and half-closes in both directions. When either socket closes, the other is closed too. */
 function join(one: Socket, other: Socket): void {
   one.pipe(other);
   other.pipe(one);
@@ -121,7 +121,7 @@ function join(one: Socket, other: Socket): void {
   other.on("close", () => one.destroySoon());
 }
 
-/** As people write it. */
+/** Formats an address as `host:port`. */
 export function addressOf({ host, port }: { host: string; port: number }): string {
   return joinHostPort(host, port);
 }

@@ -8,19 +8,19 @@ import { lostMember } from "./refusal.js";
 import { hasHeard, isLive } from "./source.js";
 import { filterOf, specOf } from "./watch-spec.js";
 
-/** Requests of one client that wait for a member. Beyond, no more are read from it. */
+/** The most requests of one client that wait for a member. At this limit, reading from the client pauses. */
 const waitingMax = 1_000;
 const noEvents = new Uint8Array(0);
 const noWatcher = -1n;
-/** etcd's words. */
+/** The message is etcd's. */
 const duplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
 
-/** Where the watchers of a client are served. */
+/** Serves the watchers of all clients that share one stream to a member. */
 export interface WatchHome {
   join(client: WatchClient): void;
   create(reader: Reader): void;
   leave(reader: Reader): void;
-  /** The client has room again. */
+  /** Called when the client can accept responses again. */
   resume(reader: Reader): void;
   askProgress(client: WatchClient): void;
   forget(client: WatchClient): void;
@@ -30,14 +30,17 @@ type Waiting =
   | { readonly kind: "create"; readonly wantedId: bigint; readonly reader: Reader }
   | { readonly kind: "other"; run(): void };
 
-/** One watch stream of a client: its watchers under their ids, and answers in the order of its requests. */
+/** One client's watch stream. It assigns the watch IDs, and responds to requests in the order in which they arrived. */
 export class ClientStream implements WatchClient {
   readonly #call: StreamCall;
   readonly #habits: ClientHabits;
   readonly #home: WatchHome;
   readonly #seen: SeenHeader;
   readonly #readers = new Map<bigint, Reader>();
-  /** Ended by a compaction. Their ids stay taken until the client cancels them, and until then there is no word of progress. */
+  /**
+   * Watchers that a compaction has ended. Until the client cancels them, their IDs stay taken and no progress is
+   * reported.
+   */
   readonly #compacted = new Set<bigint>();
   #waiting: Waiting[] = [];
   #nextId = 0n;
@@ -70,7 +73,7 @@ export class ClientStream implements WatchClient {
     const { moves } = this.#habits;
     const creating = this.#waiting.flatMap((one) => (one.kind === "create" ? [one.reader] : []));
     const readers = [...this.#readers.values(), ...creating];
-    // A stream without watches must not hold up those with which it shares the stream to the member.
+    // A stream without watchers must not prevent the failover of the others that share its stream to the member.
     if (moves === "always" || readers.length === 0) return true;
     return moves === "if-expecting-progress" && expectsProgress(readers, this.#hasRequestedProgress);
   }
@@ -88,13 +91,13 @@ export class ClientStream implements WatchClient {
   }
 
   created(reader: Reader, answer: WatchResponse): boolean {
-    this.#goOn(); // what was asked after the watcher before this one
+    this.#goOn(); // First run the requests that precede this creation.
     const [first] = this.#waiting;
     if (this.#isGone || first?.kind !== "create" || first.reader !== reader) return false;
     this.#waiting.shift();
     const isCreated = !answer.canceled && this.#admit(reader, first.wantedId, answer);
     if (answer.canceled) this.#send({ ...answer, watchId: noWatcher });
-    // What was asked next needs the watcher to be in its place.
+    // Later requests need the watcher to be attached, which the caller does after this returns.
     queueMicrotask(() => this.#goOn());
     return isCreated;
   }
@@ -125,7 +128,8 @@ export class ClientStream implements WatchClient {
   }
 
   refused(): void {
-    // As at a member, the client would otherwise resume from a revision that may be compacted, or from before its start.
+    // Report each watcher's position first, as a member does. Otherwise the client would resume from a revision that
+    // may be compacted, or from before its start.
     for (const { id, next, resumesAt } of this.#habits.logsInLater ? this.#readers.values() : []) {
       const header = ResponseHeader.create({ ...this.#seen.current, revision: next - 1n });
       if (resumesAt < next) this.#send({ header, watchId: id });
@@ -156,7 +160,7 @@ export class ClientStream implements WatchClient {
     this.#home.create(reader);
   }
 
-  /** Gives a watcher its id and tells the client. @returns false when the id that was asked for is taken. */
+  /** Assigns a watcher its ID and sends the response. @returns false if the requested ID is taken. */
   #admit(reader: Reader, wantedId: bigint, { header }: WatchResponse): boolean {
     const isTaken = (id: bigint): boolean => this.#readers.has(id) || this.#compacted.has(id);
     if (wantedId !== 0n && isTaken(wantedId)) {
@@ -187,7 +191,7 @@ export class ClientStream implements WatchClient {
     if (!this.#wantsProgress) this.#home.askProgress(this);
   }
 
-  /** Runs something once everything that was asked before has been answered. */
+  /** Runs `run` once all earlier requests have been answered. */
   #inTurn(run: () => void): void {
     if (this.#waiting.length === 0) run();
     else this.#wait({ kind: "other", run });
@@ -206,7 +210,7 @@ export class ClientStream implements WatchClient {
     this.#holdUp();
   }
 
-  /** Who does not read answers may not ask for more of them, and neither may who asks faster than members answer. */
+  /** Pauses reading from a client that does not read its responses, or sends requests faster than members respond. */
   #holdUp(): void {
     const isHeldUp = this.#isFull || this.#waiting.length >= waitingMax;
     if (isHeldUp === this.#isHeldUp) return;

@@ -1,10 +1,13 @@
 import { History, type HistoryPorts } from "./history.js";
 import type { Reader } from "./reader.js";
 
-/** Streams that read the past at the same time. Further watchers wait until one of them has nothing more to read. */
+/** The most streams that read history at once. Further watchers wait until one of them ends or becomes idle. */
 const historiesMax = 32;
 
-/** Gives watchers what has happened before they can hear it from their home. Those that need the same read together. */
+/**
+ * Catches up watchers that are behind their shared watcher, on separate streams. Watchers at the same position share
+ * one.
+ */
 export class Histories {
   readonly #ports: HistoryPorts;
   readonly #running = new Set<History>();
@@ -15,7 +18,7 @@ export class Histories {
     this.#ports = ports;
   }
 
-  /** Reads on from `reader.next` until its home can take over. */
+  /** Reads history from `reader.next` until the watcher's shared watcher can take over. */
   read(reader: Reader): void {
     reader.state = "reading";
     for (const history of this.#running) if (history.admits(reader)) return history.join(reader);
@@ -23,13 +26,13 @@ export class Histories {
     else this.#open(reader);
   }
 
-  /** The watcher is over, or its home is. */
+  /** Removes a watcher that has ended, or whose shared watcher has. */
   leave(reader: Reader): void {
     this.#waiting.delete(reader);
     for (const history of this.#running) history.leave(reader);
   }
 
-  /** The client can take more. */
+  /** Called when the watcher's client can accept responses again. */
   resume(reader: Reader): void {
     if (reader.state === "late") return this.read(reader);
     for (const history of this.#running) if (history.has(reader)) history.resume();

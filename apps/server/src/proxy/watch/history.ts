@@ -13,7 +13,7 @@ import type { Reader } from "./reader.js";
 import { isCallerRefused, lostMember } from "./refusal.js";
 import { type SharingCount, Source } from "./source.js";
 
-/** What reading the past needs. */
+/** The dependencies of a `History`. */
 export type HistoryPorts = Readonly<{
   clock: Clock;
   open: OpenWatchStream;
@@ -22,26 +22,26 @@ export type HistoryPorts = Readonly<{
   shared: SharingCount;
 }>;
 
-/** Pauses between questions whether everything has been read: doubled up to the second one. */
+/** The pause between progress requests doubles from the first value to the second. */
 const askFirstMs = 50;
 const askMaxMs = 1_000;
-/** The one watcher of the stream. */
+/** The ID of the stream's only watcher. */
 const watchId = 1n;
 
-/** Who hears of the end of a history. */
 export interface HistoryListener {
   /**
-   * Nothing has come for a while. Members that cannot be asked whether that was all leave it at that: the readers stay here until something
-   * happens.
+   * No event has arrived for a while. With a member whose progress responses cannot be trusted, the watchers stay on
+   * this stream until the next event.
    */
   quiet(): void;
-  /** Nobody reads any more. */
+  /** The stream has no watchers left. */
   over(): void;
 }
 
 /**
- * A watcher on a stream of its own that begins in the past. It ends when all its readers have got so far that their home has
- * everything that is still to come. The member is held up when a reader does not keep up.
+ * A separate stream to a member, with one watcher that starts at a past revision. It ends when all its client watchers
+ * have reached the revision from which their shared watchers deliver every event. A slow client applies backpressure to
+ * the member.
  */
 export class History {
   readonly #source: Source;
@@ -69,7 +69,7 @@ export class History {
     this.#stream.start();
   }
 
-  /** Whether a reader needs exactly what is read here. */
+  /** Whether a watcher needs exactly the events that this stream is about to deliver. */
   admits({ spec, next }: Reader): boolean {
     return !this.#isBegun && spec.name === this.#source.spec.name && next === this.#source.next;
   }
@@ -114,7 +114,8 @@ export class History {
     this.#source.deliver(answer, () => true);
     if (answer.fragment) return;
     const full = [...this.#source.readers].filter(({ client }) => client.isFull);
-    // One reader holds up the member. Several would hold up each other: those who cannot follow read on alone.
+    // A single slow client pauses the stream. Among several it would delay the others, so it leaves and catches up
+    // later.
     if (this.#source.readers.size === 1 && full.length === 1) return this.#stream.pause();
     for (const reader of full) {
       reader.state = "late";
@@ -122,7 +123,7 @@ export class History {
     }
   }
 
-  /** Lets those go whose home has everything that they still need. */
+  /** Returns to their shared watchers those client watchers that have caught up with them. */
   #handOver(): void {
     for (const reader of this.#source.readers) {
       if (this.#source.isInPieces || reader.home === undefined || reader.next < reader.home.coversFrom) continue;
@@ -133,7 +134,7 @@ export class History {
     this.#endIfUnread();
   }
 
-  /** Asks whether everything has been read. A member answers only when that is so. */
+  /** Sends a progress request. A member responds only once the watcher has caught up. */
   #ask(): void {
     this.#timer?.cancel();
     if (this.#stream.isOpen) {
@@ -162,7 +163,7 @@ export class History {
   }
 
   #broken(error: ClientError, isFinal: boolean): void {
-    if (!isFinal && !this.#source.isInPieces) return; // it comes back and goes on where it was
+    if (!isFinal && !this.#source.isInPieces) return; // The stream reconnects and resumes at the next revision.
     const status = { code: error.status ?? lostMember.code, message: error.message };
     for (const { client } of [...this.#source.readers]) client.fail(status);
   }

@@ -2,26 +2,29 @@ import type { PersistentStream, PersistentStreamHooks } from "@quorate/client";
 import { WatchRequest, type WatchResponse } from "@quorate/proto";
 import { decodeIfSound } from "../members/malformed.js";
 
-/** A stream to some member that comes back by itself when it breaks. */
+/** A stream to any member, which reconnects when it breaks. */
 export type KeptStream = Pick<PersistentStream, "isOpen" | "start" | "send" | "stop" | "proved" | "pause" | "resume">;
 
-/** Makes a watch stream for one kind of caller. It is opened by `start`. */
+/** Creates a watch stream with one caller identity. It is opened by `start`. */
 export type OpenWatchStream = (hooks: PersistentStreamHooks) => KeptStream;
 
-/** Reads a member's answer, with its keys as clients know them. @throws ProtoError */
+/** Decodes a member's response, and removes the namespace prefix from its keys. @throws ProtoError */
 export type DecodeAnswer = (message: Uint8Array) => WatchResponse;
 
-/** Whether the member that has sent this may be believed when it says that all watchers have been told everything. */
+/** Whether the sender of this progress response sends one only when all watchers have caught up. */
 export type TrustsProgress = (answer: WatchResponse) => boolean;
 
 type Request = NonNullable<WatchRequest["requestUnion"]>;
 
-/** Says something on a watch stream. */
+/** Sends a request on a watch stream. */
 export function say(stream: KeptStream, requestUnion: Request): void {
   stream.send(WatchRequest.encode({ requestUnion }));
 }
 
-/** Reads an answer; what is none is left alone: the member that sent it will not be understood in the next one either. */
+/**
+ * @returns undefined for a malformed response, which is ignored: a retry would not make the member's responses
+ * readable.
+ */
 export function readAnswer(decode: DecodeAnswer, message: Uint8Array): WatchResponse | undefined {
   return decodeIfSound({ decode }, message);
 }

@@ -3,33 +3,33 @@ import type { WatchSpec } from "./watch-spec.js";
 
 /** The client at the other end of a watch stream. */
 export interface WatchClient {
-  /** True while more waits to be sent to it than it should. It is told nothing new then. */
+  /** True while the client's send buffer is full. It gets no new events then. */
   readonly isFull: boolean;
   /** True once its stream has ended. */
   readonly isOver: boolean;
-  /** Whether its watches may leave a faulty member. Otherwise they stay there, as behind etcd's proxy. */
+  /** Whether its watches may be moved from a faulty member. Otherwise they stay there, as with etcd's proxy. */
   readonly mayMove: boolean;
-  /** The member has answered the creation of a watcher. @returns whether the watcher lives. */
+  /** The member has responded to the creation of a watcher. @returns whether the watcher now exists. */
   created(reader: Reader, answer: WatchResponse): boolean;
   /** Sends a message whose events are encoded already. */
   send(head: Partial<WatchResponse>, events: Uint8Array): void;
-  /** A watcher is over by the will of the member. */
+  /** The member has canceled a watcher. */
   ended(reader: Reader, answer: WatchResponse): void;
-  /** All watchers have been told everything up to this answer's revision. */
+  /** All watchers have received every event up to this response's revision. */
   progressed(answer: WatchResponse): void;
-  /** A watcher hears again what its home hears. */
+  /** A watcher has caught up, and gets its events from its shared watcher again. */
   settled(): void;
-  /** The member no longer accepts its credentials. Ends the stream, so that the client logs in and resumes. */
+  /** The member no longer accepts the client's credentials. Ends the stream, so that the client logs in and resumes. */
   refused(): void;
   /** Ends the whole stream. */
   fail(status: { code: number; message: string }): void;
 }
 
-/** A watcher at a member that several watchers of clients share. */
+/** A watcher at a member, whose events are fanned out to several client watchers. */
 export interface SharedWatcher {
   readonly spec: WatchSpec;
   readonly readers: Set<Reader>;
-  /** Every event from this revision on is still to come. */
+  /** It has not delivered any event of this or a later revision yet. */
   readonly coversFrom: bigint;
 }
 
@@ -37,22 +37,23 @@ export interface SharedWatcher {
 export type Reader = {
   readonly client: WatchClient;
   readonly spec: WatchSpec;
-  /** What it wants to hear of; undefined: everything. */
+  /** Selects the events that it receives. Undefined: all of them. */
   readonly filter: ((event: Event) => boolean) | undefined;
   readonly progressNotify: boolean;
-  /** The first revision that its client asked for; 0: whatever comes. */
+  /** The start revision that its client requested, or 0 to start at the current one. */
   readonly start: bigint;
-  /** As its client knows it; decided when it is created. */
+  /** The watch ID that its client knows, assigned at its creation. */
   id: bigint;
-  /** The first revision that it has not been told of. 0 until it is created: whatever comes then. */
+  /** The first revision that it has not received. Without a start revision, 0 until it is created. */
   next: bigint;
   /** Its start revision, or the one after its last event. Without either it is 0. */
   resumesAt: bigint;
   /** The shared watcher that it belongs to, once it is created. */
   home: SharedWatcher | undefined;
   /**
-   * "live": it hears what its home hears. "late": it needs something that its home has passed on already, and waits until
-   * its client has room. "reading": it reads that from the history.
+   * - "live": it gets its events from its shared watcher.
+   * - "late": it has missed events of its shared watcher, and waits until its client can accept more.
+   * - "reading": it is catching up on those events from a separate stream.
    */
   state: "live" | "late" | "reading";
 };

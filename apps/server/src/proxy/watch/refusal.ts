@@ -1,12 +1,12 @@
 import type { WatchResponse } from "@quorate/proto";
 import { Code } from "@quorate/transport";
 
-/** What clients are told when the member that served them is gone and no other one can take its place. They connect again then. */
+/** The status that clients get when their member is gone and no other can take over. It makes them reconnect. */
 export const lostMember = { code: Code.Unavailable, message: "the member that served this stream is gone" };
 
 /**
- * Whether a watcher that had been served is refused for who asks: a token that another member has given, or one that has ended
- * meanwhile. The client has to say anew who it is, as if its own connection had broken.
+ * Whether a running watcher was rejected because of its credentials: a token that another member issued, or one that
+ * has expired. The client has to authenticate again, as if its own connection had broken.
  */
 export function isCallerRefused({ cancelReason }: WatchResponse): boolean {
   return /token|user name is empty|auth store is old/.test(cancelReason);

@@ -14,20 +14,23 @@ import type { Reader, SharedWatcher, WatchClient } from "./reader.js";
 import { isCallerRefused, lostMember } from "./refusal.js";
 import { isLive, type SharingCount, Source } from "./source.js";
 
-/** So long clients that may move wait for a member that can serve them. The others wait without a limit, as on etcd. */
+/** How long clients that allow failover wait for a working member. The others wait without a limit, as on etcd. */
 const patienceMs = 10_000;
-/** So long a question about progress may stay without an answer. */
+/** The timeout of a progress request. */
 const progressMs = 1_000;
-/** How often every position is brought up to date. One that is far behind may be compacted when it is needed. */
+/**
+ * How often a progress request advances the watchers' resume revisions. A stale one may be compacted before a
+ * reconnect.
+ */
 const positionMs = { moving: 2_000, staying: 30_000 };
 
 /** The watch id of answers that belong to no watcher. */
 const noWatcher = -1n;
 
-/** A watcher at the member that waits for its `created` answer. Members answer creations in the order of the requests. */
+/** A watcher that waits for the member's `created` response. Members respond in the order of the requests. */
 type Creation = { readonly source: Source; readonly id: bigint; readonly reader: Reader | undefined };
 
-/** What the watches of one kind of caller need. */
+/** The dependencies of a `SharedWatches`. */
 export type SharedWatchesPorts = Readonly<{
   clock: Clock;
   open: OpenWatchStream;
@@ -35,16 +38,17 @@ export type SharedWatchesPorts = Readonly<{
   trusts: TrustsProgress;
   histories: Histories;
   shared: SharingCount;
-  /** Its clients want to be served by members with a leader only, and to hear when there is none. */
+  /** The clients have set `hasleader`: their streams must fail while the member has no leader. */
   needsLeader: boolean;
 }>;
 
 /**
- * The watchers of all clients that say the same of themselves, on one stream to a member.
+ * Coalesces the watchers of all clients with the same credentials, on one stream to a member.
  *
- * Each watcher of a client is created at the member, which judges the request and says from which revision on it counts. When there is
- * one for the same keys already, one of the two ends at once: the one that begins later hears nothing that the other does not.
- * So members see one watcher for all who want the same, and every client gets the answers that it would get from a member.
+ * Each client watcher is first created at the member, which validates the request and reports its start revision. If
+ * the stream already has a watcher for the same keys, the one that starts later is canceled at once, since the other
+ * delivers all its events. So members keep one watcher for each distinct request, and every client gets the responses
+ * that it would get from a member.
  */
 export class SharedWatches {
   readonly #ports: SharedWatchesPorts;
@@ -55,7 +59,7 @@ export class SharedWatches {
   #creations: Creation[] = [];
   #lastId = 0n;
   #brokenSinceMs: number | undefined;
-  /** Who asks for progress, and those who came after the question was sent. */
+  /** The clients that wait for the progress request in flight, and those that asked after it was sent. */
   #asking = new Set<WatchClient>();
   #askingNext = new Set<WatchClient>();
   #isAsked = false;
@@ -71,12 +75,12 @@ export class SharedWatches {
     });
   }
 
-  /** Watchers of clients for which members need none. */
+  /** The number of client watchers that need no watcher of their own at the member. */
   get spared(): number {
     return [...this.#sources.values()].reduce((sum, { readers }) => sum + readers.size - 1, 0);
   }
 
-  /** Whether nobody is left. */
+  /** Whether no client is left. */
   get isEmpty(): boolean {
     return this.#clients.size === 0;
   }
@@ -92,9 +96,9 @@ export class SharedWatches {
     if (this.#ports.needsLeader) this.#stream.start();
   }
 
-  /** Has a member create a watcher. Its client hears of the outcome. */
+  /** Creates a watcher at the member. The outcome is reported to its client. */
   create(reader: Reader): void {
-    // What begins in the past is read from the history later. A negative revision is the member's to refuse.
+    // A past start revision is served by a catch-up stream later. A negative one is passed on for the member to reject.
     const source = new Source(reader.spec, reader.next < 0n ? reader.next : 0n, this.#ports.shared);
     const creation = { source, id: this.#newId(), reader };
     this.#creations.push(creation);
@@ -111,7 +115,7 @@ export class SharedWatches {
     if (home?.readers.size === 0) this.#end(home);
   }
 
-  /** A client wants to know up to where it has been told everything. It hears nothing if that is not so for one of its watchers. */
+  /** Requests a progress notification for a client. It gets none if one of its watchers is behind. */
   askProgress(client: WatchClient): void {
     this.#askingNext.add(client);
     if (!this.#isAsked) this.#askNext();
@@ -122,13 +126,13 @@ export class SharedWatches {
     this.#clients.delete(client);
     this.#asking.delete(client);
     this.#askingNext.delete(client);
-    // The answers to creations that are on their way are still counted.
+    // On an open stream the creations in flight must stay, since responses are matched to them by order.
     if (!this.#stream.isOpen) this.#creations = this.#creations.filter(isWanted);
     if (this.isEmpty) this.#close();
     else this.#closeIfIdle();
   }
 
-  /** Whether the member has nothing to do for anybody. */
+  /** Whether the stream has no watchers and no pending creations. */
   get #isIdle(): boolean {
     return this.#sources.size === 0 && this.#creations.length === 0;
   }
@@ -158,13 +162,13 @@ export class SharedWatches {
     say(this.#stream, { kind: "createRequest", value: WatchCreateRequest.create(source.request(id)) });
   }
 
-  /** A new stream knows nothing: it is told of every watcher, in the order in which answers are expected. */
+  /** Creates all watchers again on a new stream, and records the order in which the responses are expected. */
   #begin(): void {
     const waiting = this.#creations.filter((creation) => creation.reader !== undefined && isWanted(creation));
     const known = [...this.#sources].map(([id, source]) => ({ source, id, reader: undefined }));
     this.#creations = [...known, ...waiting];
     for (const creation of this.#creations) this.#request(creation);
-    if (this.#isIdle) this.#stream.proved(); // there is nothing that the member could answer
+    if (this.#isIdle) this.#stream.proved(); // No response will come to show that the stream works.
     if (this.#isAsked) this.#sendProgress();
     this.#positionTimer ??= this.#ports.clock.after(this.#positionMs, () => this.#updatePositions());
   }
@@ -200,7 +204,7 @@ export class SharedWatches {
     this.#closeIfIdle();
   }
 
-  /** Keeps one watcher of those for the same keys. @returns the one that is kept. */
+  /** Keeps only one member watcher for the same keys. @returns the one that is kept. */
   #adopt(fresh: Source, id: bigint): Source {
     const { name } = fresh.spec;
     const knownId = this.#byName.get(name);
@@ -212,7 +216,8 @@ export class SharedWatches {
     this.#sources.set(id, fresh);
     this.#byName.set(name, id);
     if (known === undefined || knownId === undefined) return fresh;
-    // An event has overtaken the answer. The new watcher tells of it again, and only those hear it who have not.
+    // The old watcher has delivered an event that the new one has yet to deliver, so keep the new one. Client watchers
+    // that already have the event skip it.
     for (const reader of known.readers) {
       reader.home = fresh;
       fresh.readers.add(reader);
@@ -231,14 +236,14 @@ export class SharedWatches {
   }
 
   #deliver(source: Source, answer: WatchResponse): void {
-    // What a client cannot take now it gets from the history when it can. Nothing is kept for it here.
+    // Nothing is buffered for a client that cannot accept events now. It catches up from history later.
     if (!source.isInPieces) {
       for (const reader of source.readers) if (isLive(reader) && reader.client.isFull) reader.state = "late";
     }
     source.deliver(answer, isLive);
   }
 
-  /** The member has ended a watcher, or does not take it over from another member. */
+  /** The member has canceled a watcher, or has rejected its creation after a reconnect. */
   #lost(source: Source, answer: WatchResponse): void {
     const readers = [...source.readers];
     this.#end(source);
@@ -274,7 +279,7 @@ export class SharedWatches {
   #sendProgress(): void {
     this.#progressTimer?.cancel();
     say(this.#stream, { kind: "progressRequest", value: WatchProgressRequest.create() });
-    // Members say nothing while one of the watchers is behind. Clients ask again, as they would there.
+    // Members do not respond while a watcher is behind. Clients then repeat the request, as they would at a member.
     this.#progressTimer = this.#ports.clock.after(progressMs, () => this.#progressOver());
   }
 
@@ -301,7 +306,7 @@ export class SharedWatches {
   #broken(error: ClientError, isFinal: boolean): void {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#brokenSinceMs ??= nowMs;
-    // Whoever wants to be served by members with a leader only has to hear that there is none.
+    // Clients that require a leader must be told at once that there is none.
     const isOver = isFinal || error.code === "etcd/no-leader";
     const isOverdue = nowMs - this.#brokenSinceMs > patienceMs;
     const status = { code: error.status ?? lostMember.code, message: error.message };
@@ -315,7 +320,7 @@ export class SharedWatches {
   }
 }
 
-/** Whether somebody still waits for a watcher. */
+/** Whether the client that requested the watcher is still connected. */
 function isWanted({ reader }: Creation): boolean {
   return reader?.client.isOver !== true;
 }

@@ -4,21 +4,21 @@ import type { WatchSpec } from "./watch-spec.js";
 
 const noEvents = new Uint8Array(0);
 
-/** Counts what sharing spares. */
+/** Counts the events that coalescing has saved the members from sending. */
 export type SharingCount = { events: number };
 
-/** A watcher at a member, and the watchers of clients that hear what it hears. */
+/** A watcher at a member, and the client watchers to which its events are delivered. */
 export class Source implements SharedWatcher {
   readonly spec: WatchSpec;
   readonly readers = new Set<Reader>();
-  /** The first revision that is still to come. A new stream has to begin here. */
+  /** The first revision that has not been delivered. After a reconnect the watcher resumes here. */
   next: bigint;
   /**
-   * Every event from this revision on is still to come. It is lower than `next` where nothing has happened since: whoever joins
-   * has to know nothing more than this.
+   * No event of this or a later revision has been delivered yet, so a client watcher that has all earlier ones can
+   * join. It is lower than `next` if the revisions in between had no matching events.
    */
   coversFrom: bigint;
-  /** An answer has come in part. */
+  /** True between the fragments of a response. */
   isInPieces = false;
   readonly #shared: SharingCount;
 
@@ -29,18 +29,18 @@ export class Source implements SharedWatcher {
     this.#shared = shared;
   }
 
-  /** What a member is asked for, from `next` on. */
+  /** The request that creates this watcher at a member, starting at `next`. */
   request(watchId: bigint): Partial<WatchCreateRequest> {
     const { key, rangeEnd, prevKv, fragment } = this.spec;
     return { key, rangeEnd, prevKv, fragment, watchId, startRevision: this.next, progressNotify: true };
   }
 
-  /** Hands events on. @param isFor says which readers hear of them. */
+  /** Delivers a response's events to the client watchers that `isFor` selects. */
   deliver(answer: WatchResponse, isFor: (reader: Reader) => boolean): void {
     const { events, fragment, header } = answer;
     const last = events.at(-1)?.kv?.modRevision ?? 0n;
     const hearing = [...this.readers].filter(isFor);
-    // The same bytes for all that want everything.
+    // Encode once for all client watchers that want every event.
     let whole: Uint8Array | undefined;
     for (const reader of hearing) {
       const wanted = wantedBy(reader, events);
@@ -51,7 +51,7 @@ export class Source implements SharedWatcher {
         reader.client.send({ header, watchId: reader.id, fragment }, encoded);
         if (!fragment) reader.resumesAt = (wanted.at(-1)?.kv?.modRevision ?? 0n) + 1n;
       }
-      // The rest of a revision may be in the next piece.
+      // The rest of a revision may be in the next fragment.
       if (!fragment && reader.next <= last) reader.next = last + 1n;
     }
     if (hearing.length > 1) this.#shared.events += events.length * (hearing.length - 1);
@@ -60,13 +60,13 @@ export class Source implements SharedWatcher {
     this.isInPieces = fragment;
   }
 
-  /** Everything up to this revision has been handed on. */
+  /** Records that all events up to this revision have been delivered. */
   passed(revision: bigint, isFor: (reader: Reader) => boolean): void {
     if (this.next <= revision) this.next = revision + 1n;
     for (const reader of this.readers) if (reader.next <= revision && isFor(reader)) reader.next = revision + 1n;
   }
 
-  /** Tells those who asked for it that nothing has happened up to now. */
+  /** Forwards a progress notification to the client watchers that have requested them. */
   notify({ header }: WatchResponse): void {
     const revision = header?.revision ?? 0n;
     this.passed(revision, isLive);
@@ -77,17 +77,17 @@ export class Source implements SharedWatcher {
   }
 }
 
-/** Whether a reader hears what its home hears. */
+/** Whether a client watcher gets its events from its shared watcher. */
 export function isLive({ state }: Reader): boolean {
   return state === "live";
 }
 
-/** Whether a watcher has begun, and has been told everything up to a revision. */
+/** Whether a client watcher has reached its start revision, and has received every event up to `revision`. */
 export function hasHeard(reader: Reader, revision: bigint): boolean {
   return isLive(reader) && reader.start <= revision && reader.next <= revision + 1n;
 }
 
-/** Events come in the order of their revisions. */
+/** The events that are new to a client watcher and pass its filter. Events come in the order of their revisions. */
 function wantedBy({ next, filter }: Reader, events: readonly Event[]): Event[] {
   const isNew = ({ kv }: Event): boolean => (kv?.modRevision ?? 0n) >= next;
   const [first] = events;

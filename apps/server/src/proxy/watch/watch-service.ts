@@ -17,12 +17,12 @@ import type { SharingCount } from "./source.js";
 
 const path = "/etcdserverpb.Watch/Watch";
 
-/** What the watch service needs. */
+/** The dependencies of the watch service. */
 export type WatchPorts = Readonly<{ members: Members; clock: Clock; namespace: Namespace | undefined }>;
 
-/** How much is shared. */
+/** The work that coalescing has saved the members. */
 export type WatchStats = Readonly<{
-  /** Watchers of clients beyond the first of each kind. */
+  /** Client watchers beyond the first of each shared watcher. */
   spared: number;
   /** Events that members did not have to send again. */
   events: number;
@@ -30,7 +30,7 @@ export type WatchStats = Readonly<{
 
 type Home = { readonly watches: SharedWatches; readonly histories: Histories };
 
-/** Serves the watch streams of clients. Those that say the same of themselves share one stream to a member. */
+/** Serves clients' watch streams. Clients with the same credentials share one stream to a member. */
 export class WatchService {
   readonly #ports: WatchPorts;
   readonly #homes = new Map<string, Home>();
@@ -61,12 +61,12 @@ export class WatchService {
     });
   }
 
-  /** Streams that will probably stay at a faulty member get a home of their own, so that they do not hold up the others. */
+  /** Clients that probably allow no failover are grouped separately, so that they do not prevent that of the others. */
   #place(call: StreamCall, { requestUnion: first }: WatchRequest): ClientStream {
     const habits = habitsOf(call);
     const isPlain = first?.kind === "createRequest" && !first.value.progressNotify;
     const stays = habits.moves === "never" || (habits.moves === "if-expecting-progress" && isPlain);
-    // The metadata tells the same to another proxy behind this one.
+    // The header also passes this preference on, in case the endpoint is another proxy.
     const identity = { ...identityOf(call.metadata), ...(stays && { [failoverHeader]: "false" }) };
     const name = JSON.stringify(identity);
     const home = this.#homes.get(name) ?? this.#makeHome(identity);
@@ -90,7 +90,7 @@ export class WatchService {
     return { watches, histories };
   }
 
-  /** A home as one stream sees it. It is given up with its last stream. */
+  /** Adapts a group to the interface that a client stream uses. The group is deleted with its last client. */
   #viewOf(name: string, home: Home): WatchHome {
     const { watches, histories } = home;
     return {
@@ -118,7 +118,7 @@ export class WatchService {
     return answer;
   };
 
-  /** An empty key is the first one there is. */
+  /** Adds the namespace prefix to a creation request. An empty key means the smallest key, "\0". */
   #inside(request: WatchRequest): WatchRequest {
     const { namespace } = this.#ports;
     if (namespace === undefined || request.requestUnion?.kind !== "createRequest") return request;

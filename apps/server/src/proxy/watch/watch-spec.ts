@@ -1,14 +1,14 @@
 import { type Event, Event_EventType, type WatchCreateRequest, WatchCreateRequest_FilterType } from "@quorate/proto";
 import { textOf } from "../keys/key-span.js";
 
-/** What a member has to be asked for. Watchers that want the same of it can share one. */
+/** The parameters of a watcher at a member. Client watchers with equal specs can share one. */
 export type WatchSpec = Readonly<{
-  /** Equal for equal wishes. */
+  /** A string that is equal for equal specs. */
   name: string;
   key: Uint8Array;
   rangeEnd: Uint8Array;
   prevKv: boolean;
-  /** Answers may come in pieces. */
+  /** Responses may be split into fragments. */
   fragment: boolean;
 }>;
 
@@ -18,7 +18,7 @@ export function specOf({ key, rangeEnd, prevKv, fragment }: WatchCreateRequest):
   return { name, key: new Uint8Array(key), rangeEnd: new Uint8Array(rangeEnd), prevKv, fragment };
 }
 
-/** Whether a watcher with these filters is told of an event; undefined when all are wanted. */
+/** The predicate for a request's event filters; undefined if it accepts all events. */
 export function filterOf({ filters }: WatchCreateRequest): ((event: Event) => boolean) | undefined {
   const dropsPut = filters.includes(WatchCreateRequest_FilterType.NOPUT);
   const dropsDelete = filters.includes(WatchCreateRequest_FilterType.NODELETE);

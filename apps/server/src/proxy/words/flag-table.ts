@@ -9,7 +9,7 @@ import {
 } from "@quorate/common/internal";
 import { nearestName } from "../../config/nearest-name.js";
 
-/** Values of a flag by what it holds. */
+/** The value type for each kind of flag. */
 type Kinds = {
   bool: boolean;
   string: string;
@@ -18,7 +18,7 @@ type Kinds = {
   uint32: number;
   /** Milliseconds. */
   duration: number;
-  /** A comma list. Given again, it is added to. */
+  /** A comma-separated list. Repeating the flag appends to it. */
   strings: readonly string[];
 };
 
@@ -28,14 +28,14 @@ export type Flag = { [Kind in keyof Kinds]: Readonly<{ kind: Kind; default: Kind
 /** The flags of a program, by name. */
 export type FlagTable = Readonly<Record<string, Flag>>;
 
-/** What a table's flags hold. */
+/** The parsed values of a table's flags. */
 export type FlagValues<Table extends FlagTable> = { readonly [Name in keyof Table]: Kinds[Table[Name]["kind"]] };
 
 type Value = Kinds[keyof Kinds];
 
 const integerTypes = { int: "int64", uint: "uint64", uint32: "uint32" } as const;
 
-/** The values of all flags, or what is wrong with them, in one line; `help` was asked for. */
+/** The values of all flags, a one-line error message, or a request for help. */
 export type ReadFlags<Table extends FlagTable> =
   | { readonly kind: "values"; readonly values: FlagValues<Table> }
   | { readonly kind: "wrong"; readonly message: string }
@@ -48,7 +48,7 @@ export function readFlags<const Table extends FlagTable>(words: readonly string[
   const mistakes: string[] = [];
   let mayBeValue = false;
   for (const item of scanGoFlags(words, table)) {
-    // The word behind an unknown flag may be its value, and is no mistake of its own.
+    // The argument after an unknown flag may be its value, so it is not reported separately.
     const isValue = mayBeValue && item.kind === "argument";
     mayBeValue = item.kind === "unknown" && item.word === `--${item.name}`;
     if (isValue) continue;
@@ -72,7 +72,7 @@ export function readFlags<const Table extends FlagTable>(words: readonly string[
   return { kind: "values", values: Object.fromEntries(values) as FlagValues<Table> };
 }
 
-/** Where the subcommand stands: at the first word that is neither a flag nor a flag's value. -1 when there is none. */
+/** The index of the subcommand: the first argument that is neither a flag nor a flag's value. -1 if there is none. */
 export function commandIndex(words: readonly string[], table: FlagTable): number {
   for (let at = 0; at < words.length; at++) {
     const word = words[at] ?? "";
@@ -108,7 +108,7 @@ function parse(flag: Flag, text: string, before: Value | undefined): GoParsed<Va
   }
 }
 
-/** One line for each flag: its name, what it holds, what it is for, its default. */
+/** The help text: one line for each flag, with its name, type, description and default. */
 export function flagLines(table: FlagTable): string {
   const rows = Object.entries(table)
     .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -8,7 +8,7 @@ const uint32 = (help: string, value: number) => ({ kind: "uint32", default: valu
 const duration = (help: string, value = 0) => ({ kind: "duration", default: value, help }) as const;
 const strings = (help: string, value: readonly string[] = []) => ({ kind: "strings", default: value, help }) as const;
 
-/** How members are found, for both programs. */
+/** The flags that the gateway and the gRPC proxy share. */
 const finding = {
   endpoints: strings("comma-separated member endpoints", ["127.0.0.1:2379"]),
   "discovery-srv": string("domain to query for SRV records of the members"),

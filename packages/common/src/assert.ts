@@ -1,4 +1,4 @@
-/** A broken invariant: the process must stop before it serves guesses. Never caught to go on. */
+/** A broken invariant. Never catch it to continue: the process must stop before it serves wrong data. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
   readonly code = "invariant/broken";

@@ -1,7 +1,7 @@
 /**
- * Hands out small pieces of large buffers: making a buffer of its own costs Node more than half a
- * microsecond, a piece of one a tenth of that. A piece keeps its whole chunk alive, so what lives
- * long does not share a slab with what lives shortly.
+ * A slab allocator for small byte arrays. Allocating a separate buffer costs Node more than half a microsecond, and a
+ * view of a shared chunk a tenth of that. A view keeps its whole chunk alive, so long-lived and short-lived data should
+ * use different slabs.
  */
 export class ByteSlab {
   readonly #chunkBytes: number;
@@ -15,7 +15,7 @@ export class ByteSlab {
     this.#sharedBytesMax = chunkBytes / 8;
   }
 
-  /** Bytes that nobody else has, of undefined content: the caller writes all of them. */
+  /** Allocates uninitialized bytes. The caller must overwrite all of them. */
   take(length: number): Uint8Array {
     if (length > this.#sharedBytesMax) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
     if (this.#chunk === undefined || this.#used + length > this.#chunkBytes) {

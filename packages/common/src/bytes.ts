@@ -1,4 +1,4 @@
-/** Orders byte strings as etcd does: byte by byte, a prefix before what it begins. Negative, zero or positive. */
+/** Compares byte strings lexicographically, as etcd does. Returns a negative number, zero or a positive number. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
@@ -15,7 +15,10 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-/** The first key behind all that begin with these bytes; one zero byte, which is the end of all keys for etcd, when there is none. */
+/**
+ * The `range_end` that selects all keys with this prefix. If no key follows them, it is one zero byte, which etcd reads
+ * as "no upper bound".
+ */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   if (last < 0) return Uint8Array.of(0);

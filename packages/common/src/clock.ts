@@ -1,10 +1,10 @@
-/** A timer that has not rung yet. */
+/** A pending timer. */
 export interface Timer {
-  /** Keeps the timer from ringing. Does nothing when it has rung. */
+  /** Cancels the timer. Does nothing if it has already fired. */
   cancel(): void;
 }
 
-/** Time. The simulated one may jump its wall clock, drift, and ring late; it never rings early. */
+/** The source of time. A simulated clock may jump, drift and fire timers late, but never fires them early. */
 export interface Clock {
   /** Milliseconds since an arbitrary start, with fractions; never goes back. For every duration and timeout. */
   monotonicMs(): number;
@@ -19,7 +19,7 @@ export interface Clock {
 
 /** Randomness. The simulated one is drawn from the seed of the run. */
 export interface Random {
-  /** A whole number, evenly from `min` to `max`, both included. */
+  /** A uniformly distributed integer from `min` to `max`, inclusive. */
   integer(min: number, max: number): number;
   /** `length` bytes. */
   bytes(length: number): Uint8Array;

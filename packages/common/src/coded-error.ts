@@ -1,13 +1,14 @@
-/** What went wrong, for programs: a code that names the case and the values that belong to it. */
+/** The machine-readable description of an error: a code, and the fields that belong to that code. */
 export type CodedFault = { readonly code: string };
 
 /**
- * The base of each package's one error class. Look a failure up by `code`, never by message or identity.
- * The message is the code followed by the fault's other fields, for people.
+ * The base of each package's error class. Callers identify an error by `code`, never by its message or identity. The
+ * message is for people, and consists of the code and the other fields of the error's detail.
  */
 export class CodedError<Fault extends CodedFault> extends Error {
   /** The same as `fault.code`. */
   readonly code: Fault["code"];
+  /** The error's detail: its code and the fields that belong to that code. */
   readonly fault: Fault;
 
   constructor(fault: Fault, options?: ErrorOptions) {
@@ -41,7 +42,7 @@ export function systemCodeOf(error: unknown): string | undefined {
   return typeof code === "string" && !code.includes("/") ? code : undefined;
 }
 
-/** `code key=value key=value`, in the order of the fault's fields. Bytes are shown by their length only. */
+/** Formats an error detail as `code key=value key=value`. Bytes are shown by their length only. */
 export function describeFault(fault: CodedFault): string {
   const parts = [fault.code];
   for (const [key, value] of Object.entries(fault as Readonly<Record<string, unknown>>)) {

@@ -20,11 +20,11 @@ export function collectGarbage(scope: "young" | "all" | "all-and-shrink"): void 
   }
   if (scope === "all") collect?.();
   if (scope === "all-and-shrink") collect?.({ type: "major", flavor: "last-resort" });
-  // After a full collection another thread frees the buffers. This one waits for it.
+  // After a full collection, a background thread frees the buffers. A minor collection waits for that thread.
   collect?.({ type: "minor" });
 }
 
-/** The function, in a process that has `--expose-gc` set. Its flags are then left alone. */
+/** Returns V8's `gc` function if `--expose-gc` is set. */
 function exposed(): typeof collect {
   return globalThis.gc ?? process.getBuiltinModule("node:vm").runInNewContext("globalThis.gc");
 }

@@ -1,6 +1,6 @@
 /**
- * How much larger than etcd's data its converted form can be. The indexes hold a record's key again,
- * and a record can be little more than its key.
+ * The largest factor by which etcd's data can grow when it is converted to Quorate's format. The indexes repeat each
+ * record's key, and a record can consist of little more than its key.
  */
 export const conversionGrowthMax = 3;
 

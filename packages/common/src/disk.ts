@@ -1,7 +1,8 @@
 /**
- * A disk. Everything written may be lost, torn at any byte or kept in another order until `sync` has called back without a
- * failure; names (create, rename, remove) until `syncDirectory` has returned. Operations throw the operating system's error
- * (`code`: "ENOSPC", "EACCES", "EIO", ...) and may have had part of their effect then.
+ * The file system interface, which simulations replace. In a crash, written data may be lost, torn at any byte or
+ * reordered until `sync` has succeeded. The same holds for directory entries (create, rename, remove) until
+ * `syncDirectory` has returned. A failed operation throws the operating system's error (`code`: "ENOSPC", "EACCES",
+ * "EIO", ...) and may have taken partial effect.
  */
 export interface Disk {
   /** Names in a directory, sorted. @throws when it does not exist. */
@@ -21,7 +22,7 @@ export interface Disk {
 export interface DiskFile {
   /** Bytes from the beginning to the end of the file. */
   size(): number;
-  /** At most `length` bytes from `position`; fewer at the end of the file. They may lie in `spare`, if there is room. */
+  /** Reads up to `length` bytes, fewer at the end of the file. The result may use `spare` if that is large enough. */
   read(position: number, length: number, spare?: Uint8Array): Uint8Array;
   /** Writes the chunks one after the other from `position`. Either all are written or it throws. */
   write(position: number, chunks: readonly Uint8Array[]): void;
@@ -29,10 +30,11 @@ export interface DiskFile {
   allocate(bytes: number): void;
   truncate(bytes: number): void;
   /**
-   * The only promise of durability: what was written before the call is on disk when `done` runs without a failure. A real
-   * disk calls back before it returns, a simulated one later. After a failure nothing may be believed: the process has to stop.
-   * The next process may still read what was not written, from the system's cache, where it counts as clean: a sync alone does
-   * not write it, so it has to be written again. Sizes and names are not forgotten in this way.
+   * Makes all earlier writes durable, and calls `done`. A real disk calls it synchronously, and a simulated one later.
+   *
+   * After a failure the file's content is unknown, and the process must stop. The next process may still read the lost
+   * data from the page cache, where it is marked clean. Another sync would not persist it, so it must be written again.
+   * File sizes and directory entries are not affected in this way.
    */
   sync(done: (failure: Error | undefined) => void): void;
   close(): void;

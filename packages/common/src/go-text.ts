@@ -1,12 +1,12 @@
 // etcd's programs are written in Go, and scripts read what they print. Numbers, durations, sizes and
 // quotes are therefore read and written as Go's standard library does it, here and nowhere else.
 
-/** What a text means; or why it means nothing, in Go's words. */
+/** A parsed value, or the error message that Go would give. */
 export type GoParsed<Value> =
   | { readonly kind: "value"; readonly value: Value }
   | { readonly kind: "invalid"; readonly problem: "syntax" | "range"; readonly reason: string };
 
-/** The whole numbers that Go's types hold. */
+/** Go's integer types. */
 export type GoIntegerType = "int64" | "uint64" | "uint32";
 
 const integerRanges: Readonly<Record<GoIntegerType, { readonly min: bigint; readonly max: bigint }>> = {
@@ -49,7 +49,7 @@ function magnitudeOf(digits: string, base: 10 | 16 | "any"): bigint {
 const trueWords: ReadonlySet<string> = new Set(["1", "t", "T", "TRUE", "true", "True"]);
 const falseWords: ReadonlySet<string> = new Set(["0", "f", "F", "FALSE", "false", "False"]);
 
-/** Reads a truth value as `strconv.ParseBool` does. */
+/** Parses a boolean as `strconv.ParseBool` does. */
 export function parseGoBool(text: string): GoParsed<boolean> {
   if (trueWords.has(text)) return { kind: "value", value: true };
   if (falseWords.has(text)) return { kind: "value", value: false };
@@ -70,7 +70,7 @@ const unitNs: Readonly<Record<string, bigint>> = {
 const nsPerMs = 1_000_000n;
 /** The size of the longest negative duration. The longest positive one is a nanosecond shorter. */
 const durationNsMax = 2n ** 63n;
-/** Digits behind the point that can still count: an hour has fewer nanoseconds. */
+/** The number of fractional digits that can affect the result. Later ones are below a nanosecond even for hours. */
 const fractionDigitsMax = 15;
 
 /** Reads a duration as `time.ParseDuration` does: `300ms`, `1.5h`, `2h45m`, `-1s`, `0`. @returns milliseconds. */
@@ -118,7 +118,7 @@ export function formatGoDuration(ms: number): string {
   return `${sign}${minutes < 60n ? "" : `${minutes / 60n}h`}${minutes % 60n}m${seconds}`;
 }
 
-/** A number with so many digits behind the point, without the zeros at its end. */
+/** Formats `value / 10^digits` without trailing zeros. */
 function withPoint(value: bigint, digits: number): string {
   const scale = 10n ** BigInt(digits);
   const fraction = (value % scale).toString().padStart(digits, "0").replace(/0+$/, "");
@@ -140,15 +140,15 @@ export function formatGoBytes(bytes: number | bigint): string {
   return `${formatGoFixed(value, value < 10 ? 1 : 0)} ${sizeUnits[power]}`;
 }
 
-/** Writes a number with so many decimals as Go's `%.2f` does. Exactly half a last digit goes to the even one. */
+/** Formats a number with a fixed number of decimals, as Go's `%.2f` does. Ties are rounded to even. */
 export function formatGoFixed(value: number, decimals: number): string {
   const rounded = value.toFixed(decimals);
-  // The longest exact decimal form that `toFixed` gives; a number with more digits is not half of anything.
+  // `toFixed` gives at most 100 exact digits. A number that has more cannot be a tie.
   const exact = Math.abs(value).toFixed(100);
   const isHalf = /^50*$/.test(exact.slice(exact.indexOf(".") + 1 + decimals));
   const isOdd = Number(rounded.at(-1)) % 2 === 1;
   if (!isHalf || !isOdd) return rounded;
-  // `toFixed` has gone away from zero, to an odd digit: the even one is that digit less one.
+  // `toFixed` has rounded the tie away from zero to an odd digit, so the even digit is one less.
   return `${rounded.slice(0, -1)}${Number(rounded.at(-1)) - 1}`;
 }
 
@@ -162,7 +162,7 @@ export function quoteGoText(text: string): string {
 /** Bytes in Go's double quotes, as `strconv.Quote` writes them: printable UTF-8 as it is, everything else escaped. */
 export function quoteGoBytes(bytes: Uint8Array): string {
   let quoted = '"';
-  // Texts are read code point by code point; a byte that begins none stands for itself, as \xNN.
+  // Decodes one code point at a time. A byte that starts no valid sequence is written as \xNN.
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   for (let at = 0; at < bytes.length; ) {
     const first = bytes[at] ?? 0;
@@ -179,7 +179,7 @@ export function quoteGoBytes(bytes: Uint8Array): string {
   return `${quoted}"`;
 }
 
-/** The expression stands here because only to make it takes most of a millisecond, which programs that quote nothing save. */
+/** The regular expression is inside the function because creating it takes most of a millisecond. */
 function isPrintable(rune: string, code: number): boolean {
   return code < 0x7f ? code >= 0x20 : /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(rune);
 }

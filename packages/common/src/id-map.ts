@@ -1,6 +1,6 @@
 const slotsMin = 8;
 const slotsMax = 8192;
-/** Slots per entry below which a collision enlarges the table. Users may take only every second or third id. */
+/** A collision enlarges the table while it has fewer slots per entry than this. Callers may skip ids. */
 const slotsPerEntry = 4;
 const noId = Number.NaN;
 
@@ -51,7 +51,7 @@ export class IdMap<Value extends NonNullable<unknown>> {
     return true;
   }
 
-  /** The entries in order of id. Those added during the iteration are left out, as are those deleted before their turn. */
+  /** Iterates in order of id. Entries that are added meanwhile, or deleted before they are reached, are skipped. */
   *entries(): Generator<[number, Value]> {
     if (this.#size === 0) return;
     const ids = [...(this.#displaced?.keys() ?? []), ...this.#ids.filter((id) => !Number.isNaN(id))];

@@ -15,5 +15,5 @@ export interface Logger {
 
 const ignore = (): void => {};
 
-/** Says nothing. The default of every package. */
+/** Discards all lines. It is the default in every package. */
 export const silentLogger: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore, fatal: ignore };

@@ -18,12 +18,12 @@ export interface Counter {
 export interface Gauge {
   set(value: number, labels?: MetricLabels): void;
 }
-/** Sorts what it is given into buckets. */
+/** Counts observed values in buckets. */
 export interface Histogram {
   record(value: number, labels?: MetricLabels): void;
 }
 
-/** Makes metrics. Asking twice for one name gives the same metric. */
+/** Creates metrics. Two calls with the same name return the same metric. */
 export interface Meter {
   counter(definition: MetricDefinition): Counter;
   gauge(definition: MetricDefinition): Gauge;

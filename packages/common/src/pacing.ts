@@ -1,37 +1,40 @@
 import type { Clock, Timer } from "./clock.js";
 
-/** In shared memory: the rest after a slice, in hundredths of its duration, and a flag that each slice sets. */
+/**
+ * Indexes into the shared memory: the pause after a work slice, in percent of its duration, and a flag that every slice
+ * sets.
+ */
 const restAt = 0;
 const isWorkingAt = 1;
 
-/** The first step of slowing down, and the last: background work always gets a quarter of the time. */
+/** The bounds of a pause. Background work always gets at least a quarter of the time. */
 const restPercentMin = 25;
 const restPercentMax = 300;
-/** No single rest is longer, however long its slice took. */
+/** The upper limit of a single pause. */
 const restMsMax = 1000;
-/** A sync is slow above this, and above so many times the usual one. */
+/** A sync is slow if it exceeds both this duration and `slowSyncFactor` times the baseline. */
 const slowSyncMsMin = 10;
 const slowSyncFactor = 3;
 /**
- * The rest doubles when slow syncs add up to `slowMsMax` within a window, and halves after a window in which they
- * have not. Single slow syncs have other causes, such as a busy CPU.
+ * The pause doubles when slow syncs add up to `slowMsMax` within a window, and halves after a window in which they have
+ * not. Single slow syncs have other causes, such as a busy CPU.
  */
 const windowMs = 250;
 const slowMsMax = 50;
-/** Syncs count as disturbed for so long after a slice. */
+/** For this long after a work slice, syncs count as affected by background work. */
 const workingMs = 1000;
 const averagedSyncs = 16;
 
 /**
- * The one policy for background work (snapshots, compaction, hashing, scrubs): it runs as fast as it
- * can while the WAL's syncs stay fast, and rests between its slices while they do not.
+ * Throttles background work (snapshots, compaction, hashing, scrubs), which competes with the WAL for the disk. The
+ * work runs in slices: at full speed while the WAL's syncs stay fast, and with pauses between slices otherwise.
  */
 export class Pacing {
   /** For other threads, which pass it to `restAfter`. */
   readonly memory = new SharedArrayBuffer(8);
   readonly #shared = new Int32Array(this.memory);
   readonly #clock: Clock;
-  /** Moving average of the syncs beside which no background work ran. */
+  /** The moving average duration of syncs without concurrent background work. */
   #usualSyncMs = 0;
   #usualSyncs = 0;
   #workedAtMs = Number.NEGATIVE_INFINITY;
@@ -42,7 +45,7 @@ export class Pacing {
     this.#clock = ports.clock;
   }
 
-  /** To be told the duration of each sync of the WAL. */
+  /** Must be called with the duration of each WAL sync. */
   noteSync(syncMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     if (Atomics.exchange(this.#shared, isWorkingAt, 0) === 1) this.#workedAtMs = nowMs;
@@ -60,12 +63,12 @@ export class Pacing {
     this.#setRest(Math.min(Math.max(2 * Atomics.load(this.#shared, restAt), restPercentMin), restPercentMax));
   }
 
-  /** How long to rest after a slice of work that took `workMs`. */
+  /** How long to pause after a slice of work that took `workMs`. */
   restMs(workMs: number): number {
     return restAfter(this.memory, workMs);
   }
 
-  /** Rests after a slice of work. */
+  /** Pauses after a slice of work. */
   async rest(workMs: number): Promise<void> {
     const restMs = this.restMs(workMs);
     if (restMs > 0) await new Promise<void>((resolve) => this.#clock.after(restMs, resolve));

@@ -4,25 +4,25 @@ import { CodedError } from "./coded-error.js";
 /** Where another member listens for its peers: base URLs (`http://10.0.0.2:2380`), tried in turn. */
 export type PeerAddress = Readonly<{ member: MemberId; urls: readonly string[] }>;
 
-/** Whether a message may overtake others. "ordered" where nothing is said. */
+/** Whether a message may overtake others. The default is "ordered". */
 export type MessageUrgency = "ordered" | "urgent";
 
 /**
- * Messages between members. May drop, delay, repeat and reorder them, and may deliver what was sent long ago; never throws and never waits.
- * Messages, questions and snapshots pass in both directions as long as one of two members can connect to the other.
- * Bytes that are handed over are not changed afterwards by either side.
+ * The network between members. It may drop, delay, duplicate and reorder messages, and sending never throws or blocks.
+ * Messages, requests and snapshots pass in both directions as long as one of two members can connect to the other.
+ * Neither side may modify bytes after passing them.
  */
 export interface PeerNetwork {
   /**
-   * Replaces the list of members that may be spoken to (never this member itself; learners included). Links to members
-   * that are no longer listed are closed; a link whose URLs are new goes there. A member that speaks to this one may be answered though it is not
-   * listed: one that lags behind has to answer a leader that it has not heard of yet.
+   * Replaces the list of peers, which includes learners but not this member. Links to members that are no longer listed
+   * are closed, and a link whose URLs have changed reconnects. Messages can also be sent to an unlisted member that
+   * contacts this one, because a lagging member must respond to a leader that is not in its configuration yet.
    */
   setPeers(peers: readonly PeerAddress[]): void;
   /**
-   * Hands one message over, in parts that nobody changes afterwards (parts may be shared between peers: encoded once).
-   * Messages to one peer keep their order while the link lives, but what is "urgent" may overtake others, so that it does not wait behind megabytes.
-   * @returns false when it was dropped: no link, or the peer's queue is full. True promises nothing but that it was queued.
+   * Queues one message. Its parts may be shared between peers, so that they are encoded only once. Messages to a peer
+   * keep their order while the link is up, but "urgent" ones may overtake a large backlog.
+   * @returns false if the message was dropped because there is no link or the queue is full. True only means queued.
    */
   send(to: MemberId, parts: readonly Uint8Array[], urgency?: MessageUrgency): boolean;
   /** Like an urgent `send`, but never on the connection of the ordered messages, which may be blocked without a backlog. */
@@ -33,16 +33,17 @@ export interface PeerNetwork {
    */
   sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void;
   /**
-   * A question with one answer (renew a lease at the leader, promote a learner). It may have been answered although this fails.
-   * `token` is that of the client behind the question, for etcd members, which check it again.
-   * @throws PeerError (a rejected promise) when there is no such peer, the link fails, the other side fails, or after `timeoutMs`.
+   * Sends a request and returns its response, for example to renew a lease at the leader or to promote a learner. The
+   * peer may have executed the request even if this fails.
+   * `token` is the auth token of the originating client, which etcd members check again.
+   * @throws PeerError (a rejected promise) if the peer is unknown, the link or the peer fails, or after `timeoutMs`.
    */
   ask(
     to: MemberId,
     question: Uint8Array,
     options: { timeoutMs: number; token?: string | undefined },
   ): Promise<Uint8Array>;
-  /** Says who gets what arrives. The last caller counts. */
+  /** Sets the receiver of all incoming traffic, and replaces the previous one. */
   receive(receiver: PeerReceiver): void;
   /** A peer has been silent for too long. While this is repeated, the link is replaced as soon as a new one works. */
   suspect?(member: MemberId): void;
@@ -58,10 +59,10 @@ export type PeerStatus = Readonly<{
   /** Present while the peer responds, but refuses this member. */
   isTurnedAway?: boolean | undefined;
   activeSinceMs: number | undefined;
-  /** Since when the peer's own connection to this member carries messages, questions and snapshots to it. They need no link then. */
+  /** Since when the connection that the peer opened also carries traffic to it. No outbound link is needed then. */
   inboundSinceMs?: number | undefined;
   roundTripMs: number | undefined;
-  /** Its wall clock minus ours, half a round trip taken into account. */
+  /** The peer's wall clock minus this member's, corrected by half a round trip. */
   clockDifferenceMs: number | undefined;
   /** During a migration: the release of a peer that ran etcd when it was last reached. */
   etcdVersion?: string | undefined;
@@ -69,31 +70,37 @@ export type PeerStatus = Readonly<{
   capabilities?: readonly string[] | undefined;
 }>;
 
-/** Decides from the origin of their data which members may exchange messages. */
+/**
+ * Admits or rejects peers by their origin: the record of where a member's data came from, such as a bootstrap or a
+ * restore.
+ */
 export interface OriginJudge {
-  /** What this member states about its data in each call to a peer: printable ASCII. */
+  /** The origin statement that this member sends with each call to a peer, in printable ASCII. */
   claim(): string;
-  /** @param claim undefined: the caller's release states none. @returns why the caller is refused, or undefined to admit it. */
+  /**
+   * @param claim the caller's origin statement, or undefined if its release sends none.
+   * @returns why the caller is rejected, or undefined to admit it.
+   */
   refusal(from: MemberId, claim: string | undefined): string | undefined;
   /**
-   * Learns of a call that is refused because it is for another cluster or member, or comes from a removed one.
-   * @returns why its origin is refused, if the caller is to be told that instead.
+   * Reports a call that is rejected because it is for another cluster or member, or comes from a removed member.
+   * @returns a rejection of the caller's origin, if that should be sent as the reason instead.
    */
   mismatch?(
     call: Readonly<{ from: MemberId; to: MemberId; isSameCluster: boolean; claim: string | undefined }>,
   ): string | undefined;
 }
 
-/** Who gets what arrives from other members. */
+/** Handles the incoming traffic from other members. */
 export interface PeerReceiver {
-  /** Absent: nothing is stated, and every origin is admitted. */
+  /** If absent, no origin statement is sent and every origin is admitted. */
   readonly origins?: OriginJudge | undefined;
   /**
    * What this member declares to its peers when a connection opens, so set the receiver before the first one does.
    * At most 64 names, each of at most 32 lower-case letters, digits and hyphens. Others may be dropped.
    */
   readonly capabilities?: readonly string[] | undefined;
-  /** `frame` is a view that is valid only during the call. Must not throw: whatever the bytes are, they are somebody's, not ours. */
+  /** Handles a message. `frame` is valid only during the call. Must not throw, since the bytes are untrusted input. */
   message(from: MemberId, frame: Uint8Array): void;
   /** Messages on their way to that member may be lost. */
   linkLost(member: MemberId): void;
@@ -105,13 +112,13 @@ export interface PeerReceiver {
   connectionRefused?(member: MemberId): void;
   /** A snapshot begins, or is continued; undefined refuses it. */
   snapshot(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined;
-  /** Answers a question. A rejection becomes the asker's PeerError "peer/refused" with its message. */
+  /** Handles a request. If the promise rejects, the sender gets the PeerError "peer/refused" with its message. */
   answer(from: MemberId, question: Uint8Array): Promise<Uint8Array>;
 }
 
 /** A snapshot to be sent. `chunks` may be called again after a broken connection; `close` is called once, at the end. */
 export type SnapshotSource = Readonly<{
-  /** Says which snapshot it is; the same header means the same bytes. */
+  /** Identifies the snapshot. Equal headers imply equal content. */
   header: Uint8Array;
   sizeBytes: number;
   /** The file that holds the bytes, for a network that has to convert them. */
@@ -120,19 +127,19 @@ export type SnapshotSource = Readonly<{
   close(): void;
 }>;
 
-/** Where the bytes of a snapshot go. Calls come one after the other; after `finish` or `abort` none comes. */
+/** Receives the bytes of a snapshot. Calls never overlap, and none follows `finish` or `abort`. */
 export interface SnapshotSink {
-  /** Bytes of that very snapshot (same header) that are here already, from an attempt that broke. */
+  /** How many bytes of this snapshot an earlier, interrupted transfer has already delivered. */
   readonly receivedBytes: number;
   /** `chunk` belongs to the sink from now on. */
   write(chunk: Uint8Array): Promise<void>;
-  /** All bytes are there and their checksum is right. Resolves when the receiver has taken it over. */
+  /** Called when all bytes have arrived with the right checksum. Resolves when the receiver has accepted them. */
   finish(): Promise<void>;
-  /** The attempt broke; what was received may be kept for the next, unless the whole was found to be corrupt. */
+  /** Called when the transfer fails. The received bytes may be kept for the next attempt, unless they are corrupt. */
   abort(options?: { readonly isCorrupt: boolean }): void;
 }
 
-/** Why a question to a peer has no answer. */
+/** Why a request to a peer has failed. */
 export type PeerFault =
   | { readonly code: "peer/unknown"; readonly member: MemberId }
   | { readonly code: "peer/unreachable"; readonly member: MemberId; readonly reason: string }

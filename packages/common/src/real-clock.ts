@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "./clock.js";
 
-/** The longest delay a timer of Node's takes; a longer one is waited for in pieces. */
+/** The longest delay that `setTimeout` accepts. A longer one needs several timeouts. */
 const delayMsMax = 2 ** 31 - 1;
 
 /** How long a coarse timer waits for another one: a little more than the default interval of Raft's ticks. */
@@ -17,11 +17,11 @@ let originMs: number | undefined;
 export class RealClock implements Clock {
   readonly #monotonicMs: () => number;
   readonly #coarse = new Set<CoarseTimer>();
-  /** When the first of them is due, and the timer that runs it if no other does. */
+  /** When the earliest coarse timer is due. `#fallback` runs it if no precise timer fires in time. */
   #coarseDueMs = Number.POSITIVE_INFINITY;
   #fallback: Timer | undefined;
 
-  /** @param monotonicMs for programs that are over before `performance`, which Node loads when it is first used, is worth its time. */
+  /** @param monotonicMs lets short-lived programs avoid `performance`, which Node takes time to load on first use. */
   constructor(monotonicMs: () => number = () => performance.now()) {
     this.#monotonicMs = monotonicMs;
   }

@@ -2,7 +2,7 @@ import { randomBytes, randomInt } from "node:crypto";
 import { assert } from "./assert.js";
 import type { Random } from "./clock.js";
 
-/** `randomInt` takes no wider range at once. */
+/** The widest range that `randomInt` accepts. */
 const rangeMax = 2 ** 48 - 1;
 
 /** The system's own source of randomness; good enough for identities and tokens. */

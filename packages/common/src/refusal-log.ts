@@ -3,21 +3,23 @@ import type { LogFields, Logger } from "./logger.js";
 
 const pauseMs = 10_000;
 
-/** Warns of refusals that may come in thousands: of the first one at once, then at most every ten seconds. */
+/**
+ * A rate-limited warning about rejections. The first is logged at once, and then one line at most every ten seconds.
+ */
 export class RefusalLog {
   readonly #message: string;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
-  /** Refusals since the last line. */
+  /** The number of rejections since the last log line. */
   #count = 0;
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** @param message of all lines. */
+  /** @param message the message of every log line. */
   constructor(message: string, ports: { clock: Clock; logger: Logger }) {
     this.#message = message;
     this.#ports = ports;
   }
 
-  /** Something was refused. @param fields describe this refusal, if it is the one that is logged. */
+  /** Counts a rejection. `reason` and `fields` are used only if this call writes a log line. */
   add(reason: string, fields: LogFields = {}): void {
     const { clock, logger } = this.#ports;
     const nowMs = clock.monotonicMs();

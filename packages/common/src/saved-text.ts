@@ -1,11 +1,12 @@
-/** The text of a file; or why the file is none. */
+/** The decoded text of a file, or the reason why it cannot be decoded. */
 export type SavedText =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "unreadable"; readonly reason: string };
 
 /**
- * Reads a text as people's programs save it: UTF-8 with or without a byte-order mark, and UTF-16, which Windows writes. A code
- * page is refused, because nothing in the file says which one it is, and letters would silently become others.
+ * Decodes a text file in the encodings that editors use: UTF-8 with or without a byte-order mark, and UTF-16, which
+ * Windows writes. Legacy code pages are rejected, because a file does not identify its code page, and a wrong guess
+ * would silently change characters.
  */
 export function readSavedText(bytes: Uint8Array): SavedText {
   const encoding = encodingOf(bytes);
@@ -30,7 +31,7 @@ export function readCredentialText(bytes: Uint8Array): SavedText {
   return { kind: "text", text: lines.join("\n") };
 }
 
-/** By the byte-order mark, or by the zero byte that UTF-16 has beside each plain letter. */
+/** Detects the encoding by the byte-order mark, or by the zero byte that UTF-16 adds to each ASCII character. */
 function encodingOf([first, second, third, fourth]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if (first === 0xff && second === 0xfe) return "utf-16le";
   if (first === 0xfe && second === 0xff) return "utf-16be";
@@ -39,7 +40,7 @@ function encodingOf([first, second, third, fourth]: Uint8Array): "utf-8" | "utf-
 }
 
 function whereNotUtf8(bytes: Uint8Array): string {
-  // What was decoded and encoded again is the same up to the first byte that does not belong.
+  // Decoding and encoding again preserves the bytes up to the first invalid one.
   const again = new TextEncoder().encode(new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes));
   const at = bytes.findIndex((byte, index) => byte !== again[index]);
   const line = bytes.subarray(0, at).filter((byte) => byte === 0x0a).length + 1;

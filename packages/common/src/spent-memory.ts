@@ -1,14 +1,15 @@
-/** Smaller pieces are no trouble to the garbage collector. */
+/** Smaller buffers are left to the garbage collector. */
 const bytesMin = 65_536;
-/** A stored record has a trailer of a few bytes, which nobody else holds. */
+/** How much of the underlying buffer may lie outside the view. This allows for the trailer of a stored record. */
 const unusedBytesMax = 16;
 const holders = Symbol("answers that hold this memory");
 
 type Memory = ArrayBufferLike & { [holders]?: number };
 
 /**
- * Says that nobody but the answer into which it goes holds this memory, if it is large. Until the garbage collector finds such pieces
- * they add up to several times what is in use, and it runs for them all the time. Called once for each answer that shares it.
+ * Marks a large buffer as referenced only by a response, so that `free` can release it as soon as that is sent. Left to
+ * the garbage collector, such buffers add up to several times the memory in use, and cause constant collections. Call
+ * it once for each response that shares the buffer.
  */
 export function giveAway(bytes: Uint8Array): Uint8Array {
   const memory: Memory = bytes.buffer;
@@ -17,7 +18,7 @@ export function giveAway(bytes: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Frees memory that was given away, once the last answer that holds it has been sent. Other memory stays. */
+/** Drops a reference that `giveAway` has counted, and releases the buffer with the last one. Ignores other buffers. */
 export function free(bytes: Uint8Array): void {
   if (bytes.length < bytesMin) return;
   const memory: Memory = bytes.buffer;

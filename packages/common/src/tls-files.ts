@@ -4,12 +4,12 @@ import { CodedError } from "./coded-error.js";
 import { type PemBlock, pemBlocksOf } from "./pem.js";
 import { certificatesIn, whyWeakKey } from "./tls/certificate-problems.js";
 
-/** A file of a TLS setting. `name` is what messages call it. */
+/** The content of a TLS file. `name` identifies it in error messages. */
 export type TlsFile = Readonly<{ name: string; bytes: Uint8Array }>;
 
 /** The files that one end of a connection is set up with. A certificate comes with its key. */
 export type TlsFiles = Readonly<{
-  /** The own certificate, and the intermediate ones behind it. */
+  /** This end's certificate, followed by its intermediates. */
   certificate?: TlsFile | undefined;
   key?: TlsFile | undefined;
   /** Certificates that may have signed those of the other end. */
@@ -22,8 +22,8 @@ export type TlsMaterial = Readonly<{
   key?: string;
   ca?: string;
   /**
-   * Every certificate in `ca` is trusted as it stands, be it an intermediate one or the other end's own. Go does so, and with
-   * it etcd and its clients; Node insists on the root of the chain unless it is told.
+   * Trusts every certificate in `ca` directly, even an intermediate or a leaf, as Go and therefore etcd do. By default
+   * Node requires the root of the chain.
    */
   allowPartialTrustChain: true;
 }>;
@@ -40,8 +40,8 @@ export class TlsFileError extends CodedError<TlsFileFault> {
 }
 
 /**
- * Checks certificates, keys and authorities as people save them: behind explanations, with a byte-order mark, in UTF-16, with
- * the line ends of any system, several in one file. The reasons of refusals begin with Go's words, which scripts know.
+ * Reads and validates certificates, keys and CA files. A file may hold several PEM blocks, other text and a byte-order
+ * mark, and may use UTF-16 or any line endings. Error messages begin like Go's, because scripts match them.
  * @throws TlsFileError
  */
 export function readTlsFiles({ certificate, key, authorities }: TlsFiles): TlsMaterial {
@@ -71,12 +71,11 @@ export function readTlsFiles({ certificate, key, authorities }: TlsFiles): TlsMa
 let systemAuthorities: readonly string[] | undefined;
 
 /**
- * The authorities that this machine trusts, `SSL_CERT_FILE` and `SSL_CERT_DIR` included, as Go's programs take them; those that
- * come with Node when the machine has none; and those that `NODE_EXTRA_CA_CERTS` adds. To be given as `ca` where no file is
- * named. Read once.
+ * The CA certificates to use when no CA file is configured. As in Go, they are the system's, including `SSL_CERT_FILE`
+ * and `SSL_CERT_DIR`. Node's bundled ones are the fallback, and `NODE_EXTRA_CA_CERTS` is added. They are read once.
  */
 export function trustedBySystem(): string[] {
-  // Asked for here, not imported: most who use this package never speak TLS, and loading it takes a while.
+  // Loaded lazily, because it is slow to load and most users of this package never need TLS.
   const { getCACertificates, rootCertificates } = process.getBuiltinModule("node:tls");
   if (systemAuthorities === undefined) {
     const ofMachine = getCACertificates?.("system") ?? [];

@@ -1,4 +1,4 @@
-/** Varints of protobuf for counters: whole numbers from 0 to 2^53 - 1, seven bits a byte, lowest first. */
+/** Protobuf varints for integers from 0 to 2^53 - 1: seven bits per byte, least significant first. */
 
 /** How many bytes a varint takes. */
 export function varintLength(value: number): number {
@@ -11,7 +11,7 @@ export function varintLength(value: number): number {
   return length;
 }
 
-/** Writes a varint where there is room for it. @returns the position after it. */
+/** Writes a varint. The caller must ensure that it fits. @returns the position after it. */
 export function writeVarint(out: Uint8Array, position: number, value: number): number {
   let at = position;
   let rest = value;

@@ -5,12 +5,12 @@ import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
 import type { ServerFault } from "./server-fault.js";
 
-/** Everything that can be refused. Each package's union joins here. */
+/** Every error with which a request can be rejected. */
 export type Fault = MvccFault | LeaseFault | AuthFault | RaftFault | ServerFault;
 
 type PublicError = Readonly<{ status: number; message: string }>;
 
-/** A fault etcd has no public error for: it reaches the client as its internal text. */
+/** An error for which etcd has no public gRPC error. Clients get its internal message with the status Unknown. */
 const inner = (message: string): PublicError => ({ status: Code.Unknown, message });
 
 const userNameEmpty: PublicError = { status: Code.InvalidArgument, message: "etcdserver: user name is empty" };
@@ -23,7 +23,10 @@ const invalidManagement: PublicError = {
   message: "etcdserver: invalid auth management",
 };
 
-/** What a client sees of each fault. The text is contract: etcd's clients recognise an error by it. */
+/**
+ * The gRPC status and message for each error code. etcd's clients recognize errors by message, so those must not
+ * change.
+ */
 export const publicErrors = {
   "server/empty-key": { status: Code.InvalidArgument, message: "etcdserver: key is not provided" },
   "server/key-not-found": { status: Code.InvalidArgument, message: "etcdserver: key not found" },
@@ -272,7 +275,7 @@ export const publicErrors = {
   "raft/snapshot-out-of-date": inner("requested index is older than the existing snapshot"),
 } satisfies Record<Fault["code"], PublicError>;
 
-/** The status and text for a fault. */
+/** The gRPC status and message for an error. */
 export function publicError(fault: Fault): PublicError {
   const error = publicErrors[fault.code];
   const hasReason =

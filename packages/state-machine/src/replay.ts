@@ -110,7 +110,8 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
     },
     async hashKv(revision) {
       if (revision < (mvcc.compactedRevision ?? 0)) return undefined;
-      // By its number, the revision of a compaction would give the hash that was taken before it.
+      // Passing the current revision explicitly would, if it is the compacted one, return the hash from before the
+      // compaction.
       const { hash, compactRevision } = await mvcc.hashKv(
         revision === mvcc.revision ? undefined : (revision as Revision),
       );

@@ -1,4 +1,4 @@
-/** What the daemon itself refuses. The packages' own faults stand beside these in `public-errors.ts`. */
+/** The server's own reasons to reject a request. `public-errors.ts` combines them with the errors of the packages. */
 export type ServerFault =
   | { code: "server/empty-key" }
   | { code: "server/key-not-found" }
@@ -33,7 +33,7 @@ export type ServerFault =
   | { code: "server/timed-out-connection-lost" }
   | { code: "server/timed-out-apply" }
   | { code: "server/timed-out-transfer" }
-  /** A proposal that waited for a leader as long as its caller did. */
+  /** The caller's deadline passed while the proposal waited for a leader. */
   | { code: "server/deadline" }
   | { code: "server/unhealthy" }
   | { code: "server/stopped" }
@@ -51,7 +51,7 @@ export type ServerFault =
   | { code: "server/repair-refused"; reason: string }
   | { code: "server/malformed-request"; reason: string }
   | { code: "server/member-not-found" }
-  /** It was in the cluster once. */
+  /** The member was removed from the cluster. */
   | { code: "server/member-removed" }
   | { code: "server/member-exists" }
   | { code: "server/member-not-learner" }
@@ -63,7 +63,7 @@ export type ServerFault =
   | { code: "server/learner-not-ready" }
   | { code: "server/promote-at-leader" }
   | { code: "server/not-enough-started" }
-  /** Who waited for a lock has lost its lease, and its place. */
+  /** The lease of a client that waited for a lock has expired, which removes it from the queue. */
   | { code: "server/session-expired" }
   | { code: "server/election-no-leader" }
   | { code: "server/election-not-leader" }
@@ -76,5 +76,5 @@ export type ServerFault =
   /** A request that is unsafe while etcd may be a member. */
   | { code: "server/migrating"; reason: string }
   | { code: "server/migration-not-ready"; reason: string }
-  /** A role was to be given a right, and the request does not say which. */
+  /** A request to grant a permission to a role contains no permission. */
   | { code: "server/permission-not-given" };

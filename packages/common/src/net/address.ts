@@ -30,7 +30,7 @@ export function unmappedAddress(address: string): string {
   return address.startsWith("::ffff:") && address.includes(".") ? address.slice("::ffff:".length) : address;
 }
 
-/** The one spelling of an IP address, so that addresses compare as texts. @returns undefined for a name. */
+/** The canonical form of an IP address, which can be compared as a string. @returns undefined for a host name. */
 export function canonicalAddress(host: string): string | undefined {
   const { isIPv4, isIPv6, SocketAddress } = nodeNet();
   if (!host.includes(":")) return isIPv4(host) ? host : undefined;
@@ -39,7 +39,7 @@ export function canonicalAddress(host: string): string | undefined {
   return unmappedAddress(new SocketAddress({ address: bare, family: "ipv6" }).address) + host.slice(bare.length);
 }
 
-/** Loaded on first use: the single-file command line reaches an IPv4 address without this module, and starts sooner. */
+/** Loads `node:net` lazily. The bundled CLI can connect to an IPv4 address without it, and so starts faster. */
 export function nodeNet(): typeof import("node:net") {
   return process.getBuiltinModule("node:net");
 }

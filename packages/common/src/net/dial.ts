@@ -60,7 +60,9 @@ async function dialHost({ host, port }: HostPort, options: DialOptions): Promise
   return firstConnected(attempts, nextAddressMs, signal);
 }
 
-/** A family that is unreachable then delays the other by one attempt only (RFC 8305 section 4). */
+/**
+ * Interleaves IPv6 and IPv4, so that an unreachable family delays the other by only one attempt (RFC 8305 section 4).
+ */
 function alternateFamilies(addresses: readonly string[]): readonly string[] {
   const isPreferred = (address: string): boolean => address.includes(":") === addresses[0]?.includes(":");
   const others = addresses.filter((address) => !isPreferred(address));
@@ -111,7 +113,7 @@ export function firstConnected(
   });
 }
 
-/** Such an error is about this machine. That of another address says more about the server. */
+/** Such an error describes this machine. The error of another address is more useful, as it describes the server. */
 function isFamilyMissing({ code }: NodeJS.ErrnoException): boolean {
   return code === "EAFNOSUPPORT" || code === "EADDRNOTAVAIL" || code === "ENETUNREACH";
 }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../clock.js";
 
-/** Why an endpoint does not serve. `responds`: it said so itself, so it is connected. */
+/** Why an endpoint cannot serve. `responds` is true if the endpoint itself reported it, and so is reachable. */
 export type EndpointFault = Readonly<{ reason: string; responds: boolean }>;
 
 /** "leader" asks whether a member knows a leader, which is cheap. "quorum" is a linearizable read. */
@@ -24,14 +24,14 @@ class Health<Endpoint> {
   state: "unknown" | "serving" | "avoided" = "unknown";
   fault: EndpointFault | undefined;
   failures = 0;
-  /** How often it was avoided lately, and when last. */
+  /** How often the endpoint was recently marked as avoided again, and when that last happened. */
   relapses = 0;
   avoidedAtMs = Number.NEGATIVE_INFINITY;
   probe: Probe | undefined;
   probedAtMs = Number.NEGATIVE_INFINITY;
   failedProbes = 0;
   failedProbeStartMs = Number.NEGATIVE_INFINITY;
-  /** Of successful probes. */
+  /** The durations of successful probes. */
   latestMs = 0;
   fastestMs: number | undefined;
 
@@ -44,7 +44,7 @@ class Health<Endpoint> {
 const staggerMs = 100;
 /** A call or probe is overdue after this time plus two round trips. */
 const patienceMs = 150;
-/** The least time between two probes of an endpoint. It doubles with each relapse while other endpoints serve. */
+/** The minimum time between probes of an endpoint. While others serve, it doubles each time it is avoided again. */
 const probeGapMs = 250;
 const probeGapMaxMs = 8_000;
 const relapseMemoryMs = 30_000;
@@ -55,8 +55,11 @@ const probeTimeoutMaxMs = 8_000;
 const monitorMs = 2_000;
 
 /**
- * Chooses among the endpoints of one cluster (docs/decisions/0068-endpoint-policy.md). Slowness counts only relative to other
- * endpoints, and only a probe readmits one. Use starts the probes, so an idle client has no timer. A sole endpoint is never probed.
+ * Chooses the endpoint of a cluster for each call, and avoids members that are down, cut off or slow.
+ *
+ * An endpoint counts as slow only in comparison with the others, so that an overload of the whole cluster moves no
+ * work. An avoided endpoint is used again only after a successful probe. Probes are triggered by calls, so an idle
+ * client has no timer, and a sole endpoint is never probed. See docs/decisions/0068-endpoint-policy.md.
  */
 export class EndpointPolicy<Endpoint> {
   readonly #ports: EndpointPolicyPorts<Endpoint>;
@@ -108,7 +111,7 @@ export class EndpointPolicy<Endpoint> {
     return allowed.filter((_, index) => ranks[index] === best).map(({ endpoint }) => endpoint);
   }
 
-  /** The next of the preferred endpoints. @param previous has just failed this call, which goes on behind it. */
+  /** Picks a preferred endpoint, round-robin. @param previous has just failed this call. The search starts after it. */
   pick(previous?: Endpoint, excluded?: readonly Endpoint[]): Endpoint {
     const areAlike = !excluded?.length && this.#all.every((one) => isServing(one) && one.probe === undefined);
     const preferred = this.#all.length > 1 && !areAlike ? this.preferred(excluded) : [];
@@ -126,7 +129,9 @@ export class EndpointPolicy<Endpoint> {
     return this.#all.some((one) => one.endpoint !== endpoint && isServing(one));
   }
 
-  /** A response readmits only a sole endpoint: a member without a quorum serves some calls too. */
+  /**
+   * Records a response. Only a sole endpoint stops being avoided, as a member without a quorum also serves some calls.
+   */
   succeeded(endpoint: Endpoint): void {
     const one = this.#of(endpoint);
     if (one === undefined) return;
@@ -148,7 +153,7 @@ export class EndpointPolicy<Endpoint> {
   /** Probes the endpoint of a call once it is overdue, or that of a stream periodically, until cancelled. */
   monitor(endpoint: Endpoint, use: "call" | "stream", listener: Listener = () => {}): Timer | undefined {
     const one = this.#of(endpoint);
-    // A stream may live to see more endpoints.
+    // Streams are monitored even with one endpoint, because others may be added while they are open.
     if (one === undefined || (use === "call" && !this.#hasChoice)) return undefined;
     let timer: Timer;
     const wait = (delayMs: number): void => {
@@ -264,7 +269,10 @@ export class EndpointPolicy<Endpoint> {
     for (const other of rivals) if (other.probe !== undefined) this.#outrun(other, other.probe, one.latestMs);
   }
 
-  /** Another endpoint has reached a quorum in `rivalMs`. This one gets as long again, because latency varies widely under overload. */
+  /**
+   * Gives a running probe a deadline, after another endpoint has completed a quorum read in `rivalMs`. The probe gets
+   * that much extra time, because latency varies widely under overload.
+   */
   #outrun(one: Health<Endpoint>, probe: Probe, rivalMs: number): void {
     if (probe.isOutrun) return;
     probe.isOutrun = true;
@@ -294,7 +302,7 @@ export class EndpointPolicy<Endpoint> {
       const { fault, listeners } = one;
       if (fault === undefined || listeners.size === 0) continue;
       const hasFailed = one.failedProbes > 0;
-      // A refusal from before the others passed may be from an election that is over now.
+      // A rejection that predates the other endpoints' successful probes may stem from an election that has ended.
       const isOutdated = fault.responds && confirmed.every(({ probedAtMs }) => probedAtMs > one.failedProbeStartMs);
       if (hasFailed && isOutdated) this.#probe(one, "quorum", 0);
       for (const listener of [...listeners]) listener(fault, hasFailed && !isOutdated);

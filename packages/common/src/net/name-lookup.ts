@@ -4,9 +4,9 @@ import { canonicalAddress, withoutZone } from "./address.js";
 import { hostsFileLines, lookUpDirectly } from "./direct-lookup.js";
 import { RecentAnswers } from "./recent-answers.js";
 
-/** Node runs only this many lookups of the system's resolver at a time. A further one would wait for names that it does not need. */
+/** Node runs only this many system lookups at a time. Further ones are queued behind unrelated names. */
 const systemLookupsMax = 2;
-/** A queue that is this short is waited for. */
+/** How long a queued system lookup may take before a direct lookup is started beside it. */
 const queuedMs = 100;
 const queued = new Map<string, Promise<readonly string[]>>();
 let systemLookups = 0;

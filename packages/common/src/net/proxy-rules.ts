@@ -1,7 +1,7 @@
 import { canonicalAddress, type HostPort, nodeNet, splitHostPort, withoutZone } from "./address.js";
 import { parseServerAddress, type SocketPlace } from "./server-address.js";
 
-/** An HTTP proxy that is asked for tunnels. */
+/** An HTTP proxy that supports CONNECT. */
 export type HttpProxy = HostPort & Readonly<{ /** `user:password`, unescaped. */ credentials?: string }>;
 
 type Environment = Readonly<Record<string, string | undefined>>;

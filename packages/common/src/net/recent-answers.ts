@@ -2,14 +2,14 @@ import type { Clock } from "../clock.js";
 
 type Answer = readonly string[];
 
-/** How long a lookup is waited for when there is a recent answer. */
+/** How long to wait for a lookup before a cached result is returned instead. */
 const patienceMs = 250;
 const recentMs = 60_000;
 const answersMax = 1_024;
 
 /**
- * Shares lookups in progress, and lets a recent answer stand in for a slow one. A connection attempt can time out before its
- * lookups end; without their answers, so would every further attempt.
+ * Shares DNS lookups that are in progress, and returns a recent result if a lookup is slow. A lookup can take longer
+ * than the timeout of a connection attempt. Without the cache, every further attempt would then time out too.
  */
 export class RecentAnswers {
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;

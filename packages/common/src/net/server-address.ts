@@ -65,7 +65,7 @@ function unescaped(path: string): string {
   }
 }
 
-/** What a request names the server, in `Host` or `:authority`. */
+/** The server's name for the `Host` or `:authority` header. */
 export function authorityOf(place: SocketPlace): string {
   return "path" in place ? "localhost" : joinHostPort(withoutZone(place.host), place.port);
 }
@@ -75,12 +75,12 @@ export function serverNameOf(place: SocketPlace): string {
   return "path" in place ? place.path.replace(/^.*\//s, "").replace(/:[^:]*$/, "") : withoutZone(place.host);
 }
 
-/** The name for a TLS handshake to announce; undefined for an IP address, which it may not (RFC 6066 section 3). */
+/** The name to send as SNI. It is undefined for an IP address, which SNI does not allow (RFC 6066 section 3). */
 export function announcedName(serverName: string): string | undefined {
   return nodeNet().isIP(serverName) === 0 && /^[\w.-]+$/.test(serverName) ? serverName.replace(/\.$/, "") : undefined;
 }
 
-/** The names of which a server's certificate needs one. A socket that is known only by its file name may be `localhost` too. */
+/** A server's certificate must have one of these names. For a Unix socket, `localhost` is accepted by default too. */
 export function acceptedNames(place: SocketPlace, serverName: string): readonly string[] {
   return "path" in place && serverName === serverNameOf(place) ? [serverName, "localhost"] : [serverName];
 }

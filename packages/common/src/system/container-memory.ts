@@ -11,7 +11,7 @@ const v1KernelBytesMax = 8 * 1024 * 1024;
 type ContainerMemory = Readonly<{
   /** The lowest limit of the machine, the cgroup and its ancestors. */
   limitBytes(): number;
-  /** What other processes and files in memory leave of the cgroup's own limit; infinite without one. */
+  /** The cgroup's own limit minus the memory of other processes and in-memory files. Infinite without a limit. */
   roomBytes(ownBytes: number): number;
   /** What else is charged to the cgroup and cannot be reclaimed: kernel memory and socket buffers. */
   overheadBytes(): number;
@@ -22,7 +22,7 @@ type ContainerMemory = Readonly<{
 export function containerMemory(read: ReadText = readText, machineBytes = totalmem()): ContainerMemory {
   const groups = cgroupsOf("memory", read);
   const last = new Map<string, string | undefined>();
-  // A read also fails when no file descriptor is left, which lifts no limit.
+  // A read also fails when file descriptors run out. The last content is used then, so that the limit still holds.
   const text = (path: string): string => {
     last.set(path, read(path) ?? last.get(path));
     return last.get(path) ?? "";
@@ -31,7 +31,8 @@ export function containerMemory(read: ReadText = readText, machineBytes = totalm
     Number(new RegExp(`^${name} (\\d+)$`, "m").exec(stat)?.[1] ?? 0);
   const hardLimitOf = ({ directory, isV2 }: (typeof groups)[number]): number =>
     Number(text(`${directory}/${isV2 ? "memory.max" : "memory.limit_in_bytes"}`));
-  // What shares an ancestor is another container, which the kernel or the kubelet may end first.
+  // Usage is read from the innermost cgroup only. Its ancestors also count other containers, which the kernel or the
+  // kubelet may kill first.
   const own = groups.findLast(({ isV2 }) => !isV2) ?? groups.at(-1);
   const processes = (): number[] => (own && text(`${own.directory}/cgroup.procs`).match(/\d+/g)?.map(Number)) ?? [];
   return {

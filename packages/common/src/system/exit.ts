@@ -11,7 +11,7 @@ const shell = "/bin/sh";
  */
 export function tryExitAtOnce(code: number, from: string): void {
   ifAvailable(() => loadSystemCalls(from).call("void _exit(int status)")(code));
-  // Another program in this one's place also ends all threads, and can choose the status.
+  // Replacing the process image also ends all threads, and the shell then exits with the status.
   if (process.execve !== undefined && existsSync(shell)) process.execve(shell, ["sh", "-c", `exit ${code}`], {});
 }
 

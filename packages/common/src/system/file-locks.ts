@@ -60,7 +60,10 @@ export class FileLocks {
     return hold(path, O_RDONLY, "shared", process.platform === "linux" ? this.#recordLock() : this.#wholeFileLock());
   }
 
-  /** Whether SQLite has the database open elsewhere. Asking drops the locks that SQLite holds on it in this process. */
+  /**
+   * Whether another process has the database open in SQLite. As a side effect, this process's SQLite locks on it are
+   * dropped.
+   */
   isOpenInSqlite(path: string): boolean {
     const control = this.#control();
     const descriptor = openSync(path, O_RDONLY);

@@ -1,5 +1,6 @@
-// Decides who owns a new file. What root adds to a service's existing data, as under sudo, must stay usable for that service.
-// A refused change of owner is never an error: containers and network file systems refuse it, and root can work without.
+// Chooses the owner of a new file. A file that root adds to a service's existing data, for example under sudo, must
+// stay usable for that service. A failed chown is never an error: containers and network file systems deny it, and root
+// can work without it.
 import {
   accessSync,
   chmodSync,
@@ -60,9 +61,9 @@ const otherWritersOf = ({ mode }: Stats): number =>
 const pathOnly = 0o10000000;
 
 /**
- * Lets those who can write the existing data through its group or as others use a new file too. The
- * service may be one of them: a container often runs as an arbitrary user, or as root without capabilities.
- * @returns the file whose owner and group the new one is to get.
+ * If the existing data is writable by its group or by others, grants the new file the same access. The service may
+ * depend on that: a container often runs as an arbitrary user, or as root without capabilities.
+ * @returns the file whose owner and group the new file should get.
  */
 function shareLike(path: string, data: Stats, directory: Stats): Stats {
   const classes = otherWritersOf(data);
@@ -79,13 +80,15 @@ function shareLike(path: string, data: Stats, directory: Stats): Stats {
   return data;
 }
 
-/** The directory's owner could have put a link to any of root's files in the place of the new one. */
+/**
+ * Excludes links, because the directory's owner could have replaced the new file with a link to any of root's files.
+ */
 function shouldInherit(created: Stats, directory: Stats): boolean {
   const isUnlinked = created.isDirectory() || (created.isFile() && created.nlink === 1);
   return isUnlinked && created.uid === 0 && (directory.mode & stickyBit) === 0;
 }
 
-/** A service can use root's own data through its group. A model counts only if it is another user's. */
+/** A service can use root's files through their group. An explicit `model` counts only if root does not own it. */
 function mayBeOfService(owner: Stats, model: string | undefined): boolean {
   return owner.uid !== 0 || (model === undefined && otherWritersOf(owner) !== 0);
 }

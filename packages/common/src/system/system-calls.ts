@@ -1,6 +1,7 @@
-// The only code that loads the C library. A call is *unavailable* when koffi or the function is missing, or when the
-// kernel, a sandbox or the file system declines it. An optimization is then skipped (`ifAvailable`). A guard uses an
-// equivalent substitute or refuses, and so does a feature that was asked for. Any other error is a real failure.
+// Calls the C library through the FFI package koffi. A call is *unavailable* if koffi or the function is missing, or if
+// the kernel, a sandbox or the file system does not permit it. An optimization is then skipped (`ifAvailable`). A
+// safety check, or a feature that the user has enabled, must use an equivalent fallback or fail. Any other error is a
+// real failure.
 import { createRequire } from "node:module";
 import { getSystemErrorName } from "node:util";
 
@@ -11,9 +12,9 @@ export type SystemCall = (...values: readonly unknown[]) => number;
 export interface SystemCalls {
   /** @param prototype the function as C declares it. */
   call(prototype: string): SystemCall;
-  /** The same on another thread, for what may wait for a disk. Rejects when it fails, without the code. */
+  /** Like `call`, but runs on another thread, for calls that may block on a disk. Its errors lack the system's code. */
   callAside(prototype: string): (...values: readonly unknown[]) => Promise<void>;
-  /** Where bytes lie, for structures that point to them. They have to be kept until the call is over. */
+  /** The address of a buffer, for use in C structs. The caller must keep the buffer alive until the call returns. */
   addressOf(bytes: Uint8Array): bigint;
 }
 

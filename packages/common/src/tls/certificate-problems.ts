@@ -1,4 +1,4 @@
-// What Node alone can tell about a single certificate.
+// Checks of single certificates that need only Node's `X509Certificate`, and not the X.509 library.
 import { X509Certificate } from "node:crypto";
 
 /** The certificates in a PEM text. Blocks that cannot be parsed are left out. */

@@ -7,7 +7,7 @@ import { type Authorities, authoritiesOf, loadPeerVerifier } from "./verify-peer
 import { verificationErrorOf, verifyServerChain } from "./openssl-verdict.js";
 import { presentedCertificates } from "./presented-certificates.js";
 
-/** How a server is spoken to over TLS. */
+/** The TLS settings of a client. */
 export type ClientTls = Readonly<{
   context: SecureContext;
   /** The trusted certificates of `context`; `clientContext` makes both. With them Go's rules apply, otherwise OpenSSL's. */
@@ -17,19 +17,19 @@ export type ClientTls = Readonly<{
    * trusted certificates to the chain that the client presents.
    */
   separated?: Readonly<{ identity: SecureContext; trustStore(): SecureContext }> | undefined;
-  /** False: any certificate will do. */
+  /** If false, any server certificate is accepted. */
   verifiesServer: boolean;
-  /** What the certificate has to be for. */
+  /** The name that the server's certificate must be valid for. */
   serverName: string;
-  /** A last look at a certificate that is fine so far. */
+  /** An additional check of a certificate that has passed verification. */
   checkServer?: ((certificate: PeerCertificate) => Error | undefined) | undefined;
-  /** What the handshake offers; "h2" by default. */
+  /** The ALPN protocol, "h2" by default. */
   protocol?: "h2" | "http/1.1";
 }>;
 
 /** Prepares TLS options for connections to servers. @throws OpenSSL's error for certificates that it cannot use. */
 export function clientContext(options: SecureContextOptions): Pick<ClientTls, "context" | "authorities" | "separated"> {
-  // Asked for here, not imported: a command line that never speaks TLS would wait for it at each start.
+  // Loaded lazily, so that a command that uses no TLS starts faster.
   const { createSecureContext } = process.getBuiltinModule("node:tls");
   const whole = { context: createSecureContext(options), authorities: authoritiesOf(options) };
   if (whole.authorities === undefined || options.cert === undefined) return whole;
@@ -39,8 +39,8 @@ export function clientContext(options: SecureContextOptions): Pick<ClientTls, "c
 }
 
 /**
- * Makes the client's handshake on a connected socket. Nobody gets the TLS socket before the server is verified.
- * @param signal gives up an attempt that has not come to an end.
+ * Performs the client's handshake on a connected socket. Resolves only after the server has been verified.
+ * @param signal aborts a handshake that is still in progress.
  */
 export async function connectTls(
   plain: Socket,
@@ -65,7 +65,7 @@ export async function connectTls(
 
   async function refusal(): Promise<Error | undefined> {
     if (!verifiesServer) return undefined;
-    // It comes first because Node 22 forgets it when the chain is read.
+    // This must be read first, because Node 22 discards the certificate when the chain is read.
     const certificate = socket.getPeerCertificate();
     if (verify === undefined || authorities === undefined) return checkServer?.(certificate);
     const presented = presentedCertificates(socket);

@@ -8,7 +8,7 @@ type Chain = readonly X509Certificate[];
 /** Further certificates of a handshake are ignored. */
 const chainLengthMax = 100;
 
-/** Reads the chains of connections, and limits what a leaking Node loses by that. */
+/** Reads the certificate chains of connections, and bounds the memory that older Node versions leak in doing so. */
 export class ChainReader {
   readonly #limits: Readonly<{ knownChainsMax: number; leakedBytesMax: number }>;
   readonly #known = new Map<string, Chain>();

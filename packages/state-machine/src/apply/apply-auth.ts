@@ -30,15 +30,12 @@ import { EntryField, type EntryView } from "../wire/entry-codec.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { beginTransaction } from "./apply-kv.js";
 
-/** What a request gave: records to keep, and the answer but for its header. */
+/** The result of an auth request: the records to persist, and the encoded response without its header. */
 type Given = Readonly<{ records?: readonly AuthRecord[]; body?: Uint8Array }>;
 
 const nothing = new Uint8Array(0);
 
-/**
- * Requests about users, roles and logins that everybody may make, or whose own rule is below. All
- * others are for those who have the role root.
- */
+/** Auth requests that need no permission, or have their own check below. All others require the root role. */
 const open: ReadonlySet<number> = new Set([
   EntryField.authStatus,
   EntryField.authenticate,
@@ -51,7 +48,7 @@ export function isAuthField(field: number): boolean {
   return field >= EntryField.authEnable && field <= EntryField.roleRevokePermission;
 }
 
-/** Changes or tells users, roles and rights, or lets somebody log in. */
+/** Applies a request that reads or changes users, roles and permissions, or a login. */
 export function applyAuth(state: MemberState, data: Uint8Array, view: EntryView, context: ApplyContext): Outcome {
   if (!open.has(view.field) && context.waived?.permissions !== true) {
     const authorize = () => state.auth.authorizeAdmin(context.identity);
@@ -136,7 +133,7 @@ function carryOutForRole(
     case EntryField.roleGrantPermission: {
       const { name, perm } = AuthRoleGrantPermissionRequest.decode(data, start, end);
       if (perm === undefined) return refuse({ code: "server/permission-not-given" });
-      // The keys are kept for long: they must not hold on to the whole entry.
+      // The keys are copied, because a view would keep the whole entry in memory for as long as the role exists.
       const range = keyRangeFromWire(perm.key.slice(), perm.rangeEnd.slice());
       const keepsInvalid = context.waived?.grantRange === true;
       return { records: auth.grantPermission(name, { access: perm.permType, range }, { keepsInvalid }) };
@@ -149,7 +146,7 @@ function carryOutForRole(
   }
 }
 
-/** The member that was asked has compared the password. */
+/** Issues a token. The member that proposed the entry has already verified the password. */
 function logIn(
   state: MemberState,
   request: InternalAuthenticateRequest,
@@ -161,7 +158,7 @@ function logIn(
   const issue = (offset: number = compatibility.tokenIndexOffset) =>
     auth.login({
       user: request.name,
-      // etcd's entry names no revision: the member that was asked compares revisions afterwards.
+      // An entry from etcd has no auth revision. Its proposer compares the revisions after apply instead.
       revision: (view.authRevision as AuthRevision) || auth.revision,
       nonce: request.simpleToken,
       index: (context.index - offset) as LogIndex,
@@ -185,14 +182,14 @@ function tellRole(state: MemberState, name: string, context: ApplyContext): Give
   if (decision.kind === "refused") return refuse(decision.fault);
   const role = state.auth.role(name);
   if (role === undefined) return refuse({ code: "auth/role-not-found" });
-  // This role may do everything, whatever it was given.
+  // The root role has all permissions, regardless of its grants.
   const everything = { permType: Permission_Type.READWRITE, key: nothing, rangeEnd: new Uint8Array(1) };
   return { body: AuthRoleGetResponse.encode({ perm: name === rootName ? [everything] : grantsToWire(role.grants) }) };
 }
 
 /**
- * A hash travels as base64 of its text, as in etcd. Before 3.5 etcd wrote the password itself into its log, which may have been
- * taken over: it is hashed here, with a salt that is the same on every member.
+ * Returns the password hash of a request, which is base64-encoded in the log, as in etcd. Entries from etcd before 3.5
+ * hold the plain password instead. That is hashed here, with a salt that is the same on every member.
  */
 function hashOf(
   { membership }: MemberState,

@@ -38,7 +38,7 @@ export function applyAlarm(state: MemberState, request: AlarmRequest, context: A
   return { kind: "done", reply: message.take(), committed };
 }
 
-/** A member says its name and where clients reach it. */
+/** Publishes a member's name and client URLs. */
 export function applyMemberAttributes(
   state: MemberState,
   request: ClusterMemberAttrSetRequest,
@@ -54,7 +54,7 @@ export function applyMemberAttributes(
   return { kind: "done", reply: new Uint8Array(0), committed };
 }
 
-/** The members agree on a version. */
+/** Sets the cluster version. */
 export function applyClusterVersion(
   state: MemberState,
   request: ClusterVersionSetRequest,
@@ -66,7 +66,7 @@ export function applyClusterVersion(
   return { kind: "done", reply: new Uint8Array(0), committed };
 }
 
-/** A downgrade begins or ends. The answer names the version that the cluster has. */
+/** Starts or ends a downgrade. The response has the current cluster version. */
 export function applyDowngrade(state: MemberState, request: DowngradeInfoSetRequest, context: ApplyContext): Outcome {
   const txn = beginTransaction(state, context);
   state.membership.setDowngrade(txn, request.enabled ? { target: request.ver } : undefined);

@@ -14,10 +14,9 @@ import {
 import { MessageBuilder } from "../wire/message-builder.js";
 
 /**
- * Applies a change of the members: to the consensus core, to the table of members, and to the
- * configuration that a restart reads. A change that does not fit the members as they are has no
- * effect, on every member alike, and its caller learns why.
- * @param learnersMax this member's own limit, by which etcd judges the entries that it has written.
+ * Applies a membership change to Raft, to the member table and to the persisted `ConfState`. A change that is invalid
+ * for the current members is rejected identically on every member, and has no effect.
+ * @param learnersMax this member's configured limit. It applies to entries from etcd, which carry no limit.
  */
 export function applyConfChange(
   state: MemberState,
@@ -44,7 +43,7 @@ export function applyConfChange(
   return { kind: "done", reply: encodeMembersReply(header, membership, changes[0]), committed };
 }
 
-/** Makes a change for which `findMemberFault` has found no fault. */
+/** Applies a change that `findMemberFault` has accepted. */
 export function applyToTable(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
   // Only a race or version 0.5.0 proposes a third voter beside a witness. That version applies it, so this one must too.
   if (membership.witness !== undefined && (addsThirdVoter(membership, change) || membership.voters().length > 2))
@@ -58,10 +57,7 @@ export function applyToTable(membership: Membership, writer: MembershipWriter, c
   else membership.put(writer, { ...known, peerURLs: change.record.peerURLs });
 }
 
-/**
- * The answer to the caller of a change: the member that was added, and all members after the
- * change.
- */
+/** Encodes the response to a change: the added member, if any, and all members after the change. */
 function encodeMembersReply(header: Uint8Array, membership: Membership, change: MemberChange | undefined): Uint8Array {
   const members = membership.list().map(memberToWire);
   const message = new MessageBuilder().raw(header);

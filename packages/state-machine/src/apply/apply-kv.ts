@@ -45,8 +45,7 @@ export function applyPut(state: MemberState, request: PutRequest, context: Apply
   if (previous === "corrupt" || (previous !== undefined && previous.length > gatheredBytesMax)) {
     return { kind: "done", reply: previousValueBody(state, header, request.key, context), committed };
   }
-  // Without a previous value the answer is the header alone. Its bytes are never written to again,
-  // so they can be shared.
+  // Without a previous value, the response is only the header. That is immutable, so responses can share it.
   const reply = previous === undefined ? header : builder.raw(header).bytes(2, previous).take();
   return { kind: "done", reply, committed };
 }
@@ -61,7 +60,7 @@ function previousOf(put: Readonly<{ previous: Uint8Array | undefined }>): Uint8A
   }
 }
 
-/** The response to the put that has just been applied, read again when its client can take it. */
+/** A response to the put that has just been applied, which reads the previous value when the client is ready for it. */
 function previousValueBody(
   { mvcc }: MemberState,
   header: Uint8Array,
@@ -103,7 +102,7 @@ export function* applyDeleteRange(
   }
 }
 
-/** Runs a transaction: chooses its branches, checks them whole, and only then writes. */
+/** Applies a transaction: chooses its branches, validates all their operations, and only then writes. */
 export function* applyTxn(state: MemberState, request: TxnRequest, context: ApplyContext): WaitingSteps<KvOutcome> {
   const snapshot = openTxnSnapshot(state.mvcc, request, context.memory);
   let reply: ResponseBody | undefined;
@@ -113,14 +112,14 @@ export function* applyTxn(state: MemberState, request: TxnRequest, context: Appl
     if (fault !== undefined) return refuse(fault);
     const { committed, counts } = yield* write(state, writesOf(plan), context);
     countTxn(state.operations, plan, "write");
-    // If no caller waits, nothing is read: a start that applies the log again does not gather its answers.
+    // No response is built if no client waits for it, as during the replay of the log after a restart.
     if (!context.isAwaited) return { kind: "done", reply: nothing, committed };
     const header = headerAt(state, committed.revision, context.term);
     reply = new AppliedTxnBody(header, request, { plan, snapshot, counts });
     return { kind: "done", reply, committed };
   } catch (error) {
-    // A delete "from a key on" may have taken a key that a later put keeps. etcd's members crash on
-    // that entry, at each start.
+    // An open-ended delete may have removed a key whose value or lease a later put wants to keep. etcd's members crash
+    // on such an entry, at every start.
     if (!(error instanceof MvccError) || error.fault.code !== "mvcc/key-not-found") throw error;
     return refuse({ code: "server/key-not-found" });
   } finally {
@@ -138,7 +137,7 @@ export function applyCompaction(state: MemberState, request: CompactionRequest, 
     txn.compact(requested);
   } catch (error) {
     txn.abort();
-    // Corruption is this member's alone, so it must not decide the outcome of an entry.
+    // Corruption is local to this member, so it must not decide the outcome of an entry.
     if (error instanceof MvccError && error.fault.code !== "mvcc/corrupt") return refuse(error.fault);
     throw error;
   }

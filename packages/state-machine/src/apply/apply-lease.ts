@@ -10,7 +10,7 @@ import { beginTransaction, write } from "./apply-kv.js";
 const builder = new MessageBuilder();
 const nothing = new Uint8Array(0);
 
-/** Grants a lease. The front has chosen the id. */
+/** Grants a lease. The API layer has chosen the ID before proposing the entry. */
 export function applyLeaseGrant(state: MemberState, request: LeaseGrantRequest, context: ApplyContext): Outcome {
   const lease = { id: request.ID as LeaseId, ttlSeconds: Number(request.TTL), grantedAt: context.index };
   return refusable(() => {
@@ -43,13 +43,13 @@ export function* applyLeaseRevoke(
 }
 
 /**
- * Carries out what a leader's clock asks for: ends many overdue leases by one entry, each at a
- * revision of its own as if it had been revoked alone, and writes down how long others still have,
- * so that neither a restart nor a new leader gives them their whole time again.
+ * Applies the leader's periodic batch of lease expirations and checkpoints. Each expired lease gets its own revision,
+ * as if it had been revoked alone. A checkpoint stores a remaining TTL, so that neither a restart nor a new leader
+ * resets the lease to its full TTL.
  */
 export function* applyLeaseWork(state: MemberState, work: LeaseWork, context: ApplyContext): WaitingSteps<Outcome> {
   const writes: Write[] = [];
-  /** The leases that end, each with the place of the write that deletes its keys. */
+  /** For each expired lease, the index in `writes` of the deletion of its keys. */
   const ended = new Map<LeaseId, number>();
   const { expired, checkpoints } = state.lessor.validWork(entryOf(work), context.term);
   let revisionsLeft = (context.revisionMax ?? Number.POSITIVE_INFINITY) - state.mvcc.revision;

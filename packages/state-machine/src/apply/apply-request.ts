@@ -38,10 +38,9 @@ const refusedWhenCorrupt: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Applies one request of the log to the state: the same answer and the same change on every member.
- * Alarms come first, as in etcd. A request that may touch any number of keys is applied in steps.
- * @throws AssertionError for a request no version of this server has written: to skip it would let
- *   members diverge.
+ * Applies one request from the log. The response and the state change are the same on every member. Alarms are checked
+ * first, as in etcd. A request that may touch any number of keys is applied in steps.
+ * @throws AssertionError for an unknown request, because skipping it would let members diverge.
  */
 export function applyRequest(
   state: MemberState,

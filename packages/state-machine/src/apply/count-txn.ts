@@ -7,7 +7,10 @@ type Tally = { checks: number; ranges: number; puts: number; deletes: number };
 /** How often etcd reads the key of a put. */
 export const rangesOfPut = (put: PutRequest): number => (put.prevKv || put.ignoreValue || put.ignoreLease ? 1 : 0);
 
-/** etcd compares and validates in one transaction of its store, and opens a second one if any branch writes. */
+/**
+ * Counts a transaction for the metrics as etcd does. etcd compares and validates in one store transaction, and opens a
+ * second one if any branch writes.
+ */
 export function countTxn(counts: OperationCounts, plan: TxnPlan, kind: "read" | "write"): void {
   const { checks, ranges, puts, deletes } = tally(plan, { checks: 0, ranges: 0, puts: 0, deletes: 0 });
   if (kind === "read") counts.add(checks + ranges, 0, 0);

@@ -3,7 +3,10 @@ import type { Snapshot } from "@quorate/mvcc";
 import { TxnRequest } from "@quorate/proto";
 import { planTxn, sizeOfTxn, type TxnPlan } from "./txn-plan.js";
 
-/** A transaction whose response is being read. While that waits, it is held encoded, in a thirtieth of the memory. */
+/**
+ * A transaction that is retained until its response has been sent. While the response waits, `release` replaces the
+ * decoded request with its encoding, which takes about a thirtieth of the memory.
+ */
 export class HeldTxn {
   readonly snapshot: Snapshot;
   readonly operations: number;

@@ -131,8 +131,8 @@ function holdsFor(compare: Compare, kv: Compared): boolean {
 }
 
 /**
- * The sign of (what the key has) - (what the comparison names). A named value of another kind than
- * the target counts as zero or empty.
+ * Returns the sign of the key's field minus the comparison's operand. An operand of another kind than the target counts
+ * as zero or empty.
  */
 function differenceOf(compare: Compare, kv: Compared): number {
   const named = compare.targetUnion;
@@ -156,7 +156,7 @@ function signOf(a: bigint | number, b: bigint): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The revision a range inside a transaction tells: one more once something was written. */
+/** The revision in the header of a response inside a transaction. It is one higher after the first change. */
 export function revisionInside(begin: Revision, hasChanged: boolean): Revision {
   return (hasChanged ? begin + 1 : begin) as Revision;
 }

@@ -20,7 +20,7 @@ const emptyHeader = new Uint8Array([10, 0]);
 /** A transaction that has been carried out. */
 export type ExecutedTxn = Readonly<{
   plan: TxnPlan;
-  /** The store before it. */
+  /** The store as it was before the transaction. */
   snapshot: Snapshot;
   /** For each of its writes, how many keys it has changed. */
   counts: readonly number[];
@@ -83,7 +83,7 @@ export function* writeDeleteResponse(
 class TxnResponseWriter {
   readonly #out: ResponseWriter;
   readonly #txn: ExecutedTxn;
-  /** Writes that the snapshot has not been told of: most transactions read nothing after them. */
+  /** Writes that are not yet replayed on the snapshot. That is done lazily, since usually no read follows them. */
   #untold: (PutRequest | DeleteRangeRequest)[] = [];
   #writes = 0;
   #hasChanged = false;
@@ -120,7 +120,7 @@ class TxnResponseWriter {
     return writeRange(this.#out, this.#upToDate(), rangeQueryFromWire(request), this.#txn.trace);
   }
 
-  /** The usual range of a transaction takes no steps. */
+  /** The fast path for a read of one key, which needs no generator. */
   #get(key: Uint8Array): void {
     const out = this.#out.open(responseField.range).raw(innerHeader(this.#revision));
     const record = this.#upToDate().get(key);
@@ -175,7 +175,7 @@ class TxnResponseWriter {
   }
 }
 
-/** True for the present record of one key, whole. A limit or a sort order changes nothing about it. */
+/** Whether a range reads the current key and value of a single key. A limit or a sort order does not affect that. */
 function isPlainGet(request: RangeRequest): boolean {
   const { rangeEnd, revision, keysOnly, countOnly } = request;
   const isFiltered =

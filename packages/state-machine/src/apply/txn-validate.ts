@@ -6,12 +6,12 @@ import type { MemberState } from "../state/replicated-state.js";
 import { clampedRevision, requestedLease } from "../wire/from-wire.js";
 import type { TxnPlan } from "./txn-plan.js";
 
-/** What a reader of the store must know to judge a revision. */
+/** The bounds of the revisions that can be read. */
 type Revisions = Pick<MemberState["mvcc"], "revision" | "compactedRevision">;
 
 /**
- * Looks through the path a transaction will take, in order, before anything is written.
- * @returns the first fault.
+ * Validates the operations of the chosen branches in order, before anything is written.
+ * @returns the first error.
  */
 export function findPlanFault(state: Pick<MemberState, "lessor">, txn: Snapshot, plan: TxnPlan): Fault | undefined {
   for (const { operation, nested } of plan.steps) {
@@ -25,7 +25,7 @@ export function findPlanFault(state: Pick<MemberState, "lessor">, txn: Snapshot,
   return undefined;
 }
 
-/** A put needs the lease it names, and the key when it keeps something of it. */
+/** A put's lease must exist, and so must its key if it sets `ignoreValue` or `ignoreLease`. */
 export function findPutFault(
   state: Pick<MemberState, "lessor">,
   txn: Pick<Snapshot, "getMeta">,
@@ -42,10 +42,7 @@ export function findPutFault(
 /** What etcd takes for the compacted revision before the first compaction. */
 const neverCompacted = -1 as Revision;
 
-/**
- * A range may name a revision that is still kept. Any but 0 is judged: a negative one is below
- * every compaction, as in etcd.
- */
+/** Rejects a future or compacted revision. As in etcd, a negative revision is compared with the compacted one too. */
 export function findRevisionFault(store: Revisions, request: Pick<RangeRequest, "revision">): Fault | undefined {
   if (request.revision === 0n) return undefined;
   const requested = clampedRevision(request.revision);

@@ -7,8 +7,8 @@ import { MessageBuilder } from "../wire/message-builder.js";
 import { decodeLeniently } from "../wire/normalize-message.js";
 
 /**
- * An entry that has the same effect when it is replayed, but holds no token and no password. A login has the
- * secret part of its token, and entries that etcd 3.4 has to read have passwords.
+ * Returns an entry that has the same effect on replay, but holds no token and no password. A login entry contains the
+ * secret part of its token, and entries that etcd 3.4 must read contain plain passwords.
  */
 export function withoutCredentials(entry: Entry): Entry {
   const { kind, data } = entry;

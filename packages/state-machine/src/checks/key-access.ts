@@ -6,13 +6,12 @@ import type { Fault } from "../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { requestedLease } from "../wire/from-wire.js";
 
-/** What rights are looked up in. */
+/** The state that permission checks read. */
 type Holders = Pick<MemberState, "auth" | "lessor" | "mvcc">;
 
 /**
- * May this user put this key? A put needs the right to write the key; with a lease, the right to
- * write whatever hangs on that lease, since the keys of a lease go together; and the right to read
- * the key when the previous value is asked for.
+ * A put needs write permission for its key, and read permission if it requests the previous value. With a lease, it
+ * also needs write permission for every key of that lease, because those keys expire together.
  */
 export function findPutRefusal(
   holders: Holders,
@@ -41,8 +40,8 @@ export function findDeleteRefusal(
 }
 
 /**
- * May this user have all that a transaction names? Both branches count, at every depth: which of
- * them is taken would tell something of keys that the user may not read.
+ * Checks the permissions for both branches of a transaction, at every depth. Checking only the chosen branch would
+ * reveal something about keys that the user may not read.
  */
 export function findTxnRefusal(
   holders: Holders,
@@ -83,7 +82,7 @@ function findOperationRefusal(
   }
 }
 
-/** May this user write every key that hangs on a lease? A lease that is unknown has none. */
+/** Requires write permission for every key that is attached to a lease. An unknown lease has no keys. */
 export function findLeaseRefusal(holders: Holders, identity: Identity | undefined, lease: LeaseId): Fault | undefined {
   if (holders.auth.authorizeAdmin(identity).kind === "allowed") return undefined;
   return findLeaseKeysRefusal(holders, identity, "write", lease);

@@ -17,8 +17,8 @@ export function txnMessagesMax(operationsMax: number): number {
 }
 
 /**
- * Arguments of a range, in etcd's order.
- * @returns the first fault, or undefined when there is none.
+ * Validates a range request, in etcd's order.
+ * @returns the first error, or undefined.
  */
 export function checkRange(request: RangeRequest): ServerFault | undefined {
   if (request.key.length === 0) return { code: "server/empty-key" };
@@ -30,7 +30,7 @@ export function checkRange(request: RangeRequest): ServerFault | undefined {
   return hasKnownSort ? undefined : { code: "server/invalid-sort" };
 }
 
-/** Arguments of a streamed range: those of a range, then what a stream cannot do. */
+/** Validates a streamed range, which supports neither custom sort orders nor revision filters. */
 export function checkRangeStream(request: RangeRequest): ServerFault | undefined {
   const fault = checkRange(request);
   if (fault !== undefined) return fault;
@@ -44,7 +44,7 @@ export function checkRangeStream(request: RangeRequest): ServerFault | undefined
   return isFiltered ? { code: "server/range-stream-filter" } : undefined;
 }
 
-/** Arguments of a put, in etcd's order. */
+/** Validates a put request, in etcd's order. */
 export function checkPut(request: PutRequest): ServerFault | undefined {
   if (request.key.length === 0) return { code: "server/empty-key" };
   if (request.ignoreValue && request.value.length !== 0) return { code: "server/value-provided" };
@@ -56,10 +56,7 @@ export function checkDeleteRange(request: DeleteRangeRequest): ServerFault | und
   return request.key.length === 0 ? { code: "server/empty-key" } : undefined;
 }
 
-/**
- * Arguments of a transaction at every depth, then the overlap of its writes: success first, then
- * failure.
- */
+/** Validates a transaction at every depth, and then checks each branch for overlapping writes. */
 export function checkTxn(request: TxnRequest, operationsMax: number): ServerFault | undefined {
   return checkTxnArguments(request, operationsMax) ?? findOverlap(request.success) ?? findOverlap(request.failure);
 }

@@ -5,20 +5,17 @@ import type { ServerFault } from "../server-fault.js";
  * Keys from `start` up to, not including, `end`, as latin1 text, which is ordered as the bytes are.
  */
 type Span = Readonly<{ start: string; end: string }>;
-/**
- * What the writes of one branch touch: keys put, and spans deleted, which ascend and do not meet.
- */
+/** The keys that one branch puts, and the spans that it deletes. The spans are sorted and disjoint. */
 type Touched = { puts: Set<string>; deletions: readonly Span[] };
 
 /**
- * Looks for two writes of one branch that touch the same key: no key may be put twice, and no key
- * put may lie in a range deleted. The two branches of a nested transaction may agree with each
- * other, since only one runs. A range end of one zero byte ("and all that follows") is taken
- * literally, as etcd does, so that such a deletion never overlaps.
+ * Looks for two writes of one branch that touch the same key: no key may be put twice, or be put and lie in a deleted
+ * range. The two branches of a nested transaction may overlap each other, since only one runs. As in etcd, a range end
+ * of one zero byte ("no upper bound") is taken literally, so such a deletion never overlaps.
  *
- * A request may hold a hundred thousand operations, so none is compared with all others: keys are
- * looked up, and spans by halving.
- * @returns the fault "server/duplicate-key", or undefined.
+ * A request may hold a hundred thousand operations, so they are not compared pairwise. Keys are looked up in a set, and
+ * spans by binary search.
+ * @returns the error "server/duplicate-key", or undefined.
  */
 export function findOverlap(operations: readonly RequestOp[]): ServerFault | undefined {
   return touchedBy(operations) === undefined ? { code: "server/duplicate-key" } : undefined;
@@ -69,7 +66,7 @@ function spanOf({ key, rangeEnd }: DeleteRangeRequest): Span {
   return { start, end: rangeEnd.length === 0 ? `${start}\0` : textOf(rangeEnd) };
 }
 
-/** Two lists that ascend as one, in which spans that meet have become one. */
+/** Merges two sorted lists of spans, and coalesces the spans that overlap or touch. */
 function joined(one: readonly Span[], other: readonly Span[]): readonly Span[] {
   const spans: { start: string; end: string }[] = [];
   let [a, b] = [0, 0];
@@ -103,7 +100,7 @@ function meets(one: ReadonlySet<string>, other: ReadonlySet<string>): boolean {
   return false;
 }
 
-/** The larger set with what the smaller has; neither is used any more. */
+/** Adds the smaller set to the larger one and returns that. The caller must not use the arguments afterwards. */
 function union(one: Set<string>, other: Set<string>): Set<string> {
   const [small, large] = one.size < other.size ? [one, other] : [other, one];
   for (const key of small) large.add(key);

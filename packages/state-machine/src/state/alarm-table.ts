@@ -2,10 +2,7 @@ import { AlarmMember, AlarmType } from "@quorate/proto";
 import type { SideTable } from "@quorate/datadir/internal";
 
 const bucket: SideTable = "alarm";
-/**
- * Alarms remembered after their end. A client may raise any number of them, for members that never
- * were.
- */
+/** How many deactivated alarms are remembered. Clients can raise any number of alarms for nonexistent members. */
 const seenMax = 100;
 
 /** Where alarms are kept: a side table of the store. */
@@ -21,7 +18,7 @@ export interface AlarmWriter {
 /** The alarms that are active in the cluster, replicated and kept over restarts. */
 export class AlarmTable {
   readonly #active = new Map<string, AlarmMember>();
-  /** Those that have been active since the start, for people who look later. */
+  /** The alarms that have been active since this member started, for `history`. */
   readonly #seen = new Map<string, AlarmMember>();
 
   constructor(store: AlarmStore) {

@@ -51,19 +51,22 @@ export class Compatibility {
     return this.#isFinished;
   }
 
-  /** The oldest etcd that must understand the log, 4 for 3.4. Undefined until the log has told. */
+  /**
+   * The minor version of the oldest etcd that must understand the log (4 for 3.4). Undefined until the log sets a
+   * version.
+   */
   get etcdMinor(): number | undefined {
     const { clusterVersion, downgrade } = this.#membership;
     const minor = Number((downgrade?.target ?? clusterVersion)?.split(".")[1]);
     return minor >= oldestMinor ? minor : undefined;
   }
 
-  /** The version to state on the peer port. A higher one would make an etcd leader raise the cluster's. */
+  /** The version to advertise to peers. A higher one would make an etcd leader raise the cluster version. */
   get claimedVersion(): string | undefined {
     return this.isMigrating && this.etcdMinor !== undefined ? this.#membership.clusterVersion : undefined;
   }
 
-  /** etcd applies entries that are called committed before it has stored them. */
+  /** An etcd follower would apply entries on an early commit notification before it has persisted them. */
   get mayForetellCommit(): boolean {
     return !this.isMigrating;
   }
@@ -102,8 +105,9 @@ export class Compatibility {
   }
 
   /**
-   * How a member publishes its name and URLs. No form suits all versions. The cluster has no version while one of its
-   * members has never started, so the running members decide then, as soon as the leader's program is known.
+   * Whether this member publishes its name and URLs with a v2 or a v3 request, since neither suits all etcd versions.
+   * The cluster has no version while one of its members has never started. The releases of the running members decide
+   * then, and the result is undefined until it is known whether the leader runs etcd or Quorate.
    */
   attributesForm({ self, leader }: Readonly<{ self: MemberId; leader: MemberId }>): "v2" | "v3" | undefined {
     if (!this.isMigrating) return "v3";
@@ -173,7 +177,7 @@ export class Compatibility {
     return { etcdReleases: this.etcdReleases, mislistedLearners: this.#mislistedSince };
   }
 
-  /** Takes over what another member has learned. The last member to be swapped never meets an etcd itself. */
+  /** Merges what another member has learned. The last member to be replaced never has an etcd peer itself. */
   adopt({ etcdReleases, mislistedLearners = {} }: EtcdFacts): void {
     if (this.etcdReleases.length === 0 && etcdReleases.length > 0) this.#update({ etcdReleases });
     const known = this.#record?.mislistedLearners ?? {};

@@ -6,19 +6,19 @@ import type { EtcdRuling } from "./replicated-state.js";
 const entriesMax = 65_536;
 
 /**
- * The requests that this member has applied as an older etcd release does, since its start. A backup
- * needs them, because the log does not say which release that was.
+ * Records the entries that this member, since its start, has applied like an older etcd release instead of like etcd
+ * 3.7.1. A backup needs these deviations to replay the log, because the log does not record the release.
  */
 export class DepartureLog {
   #entries: Departures[number][] = [];
   #unknownThrough: number;
 
-  /** @param unknownThrough the last entry that may have had a departure before the start; 0 for none. */
+  /** @param unknownThrough the last index that may have had a deviation before the start, or 0. */
   constructor(unknownThrough: number) {
     this.#unknownThrough = unknownThrough;
   }
 
-  /** Entries up to this one may have departures that are not recorded here. */
+  /** Entries up to this index may have deviations that are not recorded here. */
   get unknownThrough(): number {
     return this.#unknownThrough;
   }
@@ -31,7 +31,7 @@ export class DepartureLog {
     this.#entries = this.#entries.slice(entriesMax / 2);
   }
 
-  /** Those of the entries `first` to `last`. */
+  /** The deviations of the entries `first` to `last`, inclusive. */
   between(first: number, last: number): Departures {
     return this.#entries.filter(([index]) => first <= index && index <= last);
   }

@@ -5,16 +5,14 @@ import type { ConfChange } from "@quorate/raft";
 import type { Fault } from "../public-errors.js";
 import type { Membership, WitnessAddress } from "./membership.js";
 
-/** What a client asks to be changed. URLs are checked, and sorted as etcd sorts them. */
+/** A client's request to change the membership. Its URLs are validated, and sorted as etcd sorts them. */
 export type MemberRequest =
   | Readonly<{ kind: "add"; peerURLs: readonly string[]; isLearner: boolean }>
   | Readonly<{ kind: "remove"; id: MemberId }>
   | Readonly<{ kind: "update"; id: MemberId; peerURLs: readonly string[] }>
   | Readonly<{ kind: "promote"; id: MemberId }>;
 
-/**
- * A change of one member, with all that is needed to judge it: the same judgement on every member.
- */
+/** A membership change, with all that every member needs to validate it identically. */
 export type MemberChange =
   | Readonly<{ kind: "add"; record: MemberRecord; learnersMax: number }>
   | Readonly<{ kind: "remove"; id: MemberId }>
@@ -25,10 +23,13 @@ export type MemberChange =
 
 type Context = Readonly<{ isPromote?: boolean; learnersMax?: number; etcd?: string; witness?: WitnessAddress | null }>;
 
-/** A witness travels as an update of this member. Raft ignores that, and version 0.5.0 refuses it without stopping. */
+/**
+ * A witness change is logged as an update of this member. Raft ignores it, and version 0.5.0 rejects it without
+ * stopping.
+ */
 const nobody: MemberRecord = { id: 0n as MemberId, name: "", peerURLs: [], clientURLs: [], isLearner: false };
 const nothing = new Uint8Array(0);
-/** Without a bound: the founders of a cluster, and what older entries hold. */
+/** The learner limit of entries that carry none: those of the initial members, and those of older releases. */
 const unbounded = Number.MAX_SAFE_INTEGER;
 
 /** The change in the form in which the log carries it. Removing needs no more than the id. */
@@ -87,8 +88,8 @@ function asJson(record: MemberRecord): object {
 }
 
 /**
- * Says why a change cannot be made, in the order in which etcd looks.
- * @returns undefined when it can.
+ * Validates a change, in etcd's order.
+ * @returns the error, or undefined if the change is valid.
  * @see etcd 3.7.1, RaftCluster.ValidateConfigurationChange.
  */
 export function findMemberFault(membership: Membership, change: MemberChange): Fault | undefined {

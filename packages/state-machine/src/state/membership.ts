@@ -41,7 +41,7 @@ export class Membership {
   #downgrade: DowngradeJob | undefined;
   #witness: WitnessAddress | undefined;
 
-  /** @param assumed members that a new member was told of before it had any of the log. */
+  /** @param assumed the members that a joining member has fetched from its peers before it has any log. */
   constructor(cluster: ClusterId, store: MembershipStore, assumed: readonly MemberRecord[] = []) {
     this.cluster = cluster;
     this.#assumed = assumed;
@@ -88,16 +88,13 @@ export class Membership {
     return this.#members.get(id);
   }
 
-  /**
-   * All members as far as they are known: those of the log, and the assumed ones until the log has
-   * told of all.
-   */
+  /** The members from the log, and the assumed ones that the log has not reached yet. */
   known(): readonly MemberRecord[] {
     const assumed = this.#assumed.filter(({ id }) => !this.#members.has(id) && !this.#removed.has(id));
     return [...this.list(), ...assumed].filter(({ id }) => !this.#expelled.includes(id));
   }
 
-  /** The log has told of all members: the assumed ones are forgotten. */
+  /** Forgets the assumed members. Call it when the applied log contains the complete membership. */
   settle(): void {
     this.#assumed = [];
   }
@@ -112,14 +109,14 @@ export class Membership {
     return this.#removed.has(id);
   }
 
-  /** Names the removed members that this one stays connected to until they have learned of it. */
+  /** Sets the removed members to which this member stays connected until they have learned of their removal. */
   keepInTouch(members: readonly MemberId[]): void {
     this.#parting = members;
   }
 
   /**
-   * Names the members that a forced start removes. They are gone at once, before their removal is
-   * applied: if they still have a leader, its entries would mix with those of the new cluster.
+   * Sets the members that `--force-new-cluster` removes. They are cut off before their removal is applied, because they
+   * may still have a leader whose entries would mix with those of the new cluster.
    */
   expel(members: readonly MemberId[]): void {
     this.#expelled = members;
@@ -142,10 +139,7 @@ export class Membership {
     writer.setBucket(removedBucket, id.toString(16), removedMark);
   }
 
-  /**
-   * A member that runs tells its name and URLs. An unknown member was removed meanwhile, and is
-   * ignored.
-   */
+  /** Stores a member's name and client URLs. Does nothing if the member has been removed meanwhile. */
   publish(writer: MembershipWriter, id: MemberId, attributes: { name: string; clientURLs: readonly string[] }): void {
     const member = this.#members.get(id);
     if (member !== undefined) this.put(writer, { ...member, ...attributes });

@@ -5,5 +5,5 @@ export type MigrationFault =
   | { code: "migration/stopped"; reason: string }
   | { code: "migration/over-quota"; bytes: number; quotaBytes: number };
 
-/** A migrating member would harm the cluster if it went on. */
+/** Stops a migrating member that would harm the cluster if it continued. */
 export class MigrationStop extends CodedError<MigrationFault> {}

@@ -9,7 +9,7 @@ export function putCost(request: PutRequest): number {
   return putOverheadBytes + request.key.length + request.value.length;
 }
 
-/** What a transaction counts for against the quota: its dearer branch. Only puts count. */
+/** The quota cost of a transaction, which is that of its more expensive branch. Only puts count. */
 export function txnCost(request: TxnRequest): number {
   return Math.max(branchCost(request.success), branchCost(request.failure));
 }
@@ -26,7 +26,7 @@ function branchCost(operations: readonly RequestOp[]): number {
 /** What a lease grant counts for against the quota, in bytes. */
 export const leaseGrantCost = 64;
 
-/** The database as it will be: its file, and what has not reached it yet. */
+/** The size that counts against the quota: the database file plus the unflushed write buffer. */
 export function databaseBytesOf(mvcc: Mvcc): number {
   return mvcc.chargedBytes() + mvcc.headBytes();
 }

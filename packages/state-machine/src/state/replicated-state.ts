@@ -13,7 +13,7 @@ import { OperationCounts } from "./operation-counts.js";
 import { restoreAuth } from "./stored-auth.js";
 import { loadLeases } from "./stored-leases.js";
 
-/** Everything apply changes, and what its answers need. */
+/** The replicated state that apply changes, and the helpers that it needs for responses. */
 export type MemberState = Readonly<{
   cluster: ClusterId;
   member: MemberId;
@@ -30,10 +30,10 @@ export type MemberState = Readonly<{
   leaseSpans?: LeaseSpans | undefined;
 }>;
 
-/** The checks that an entry passes in an older etcd release, whatever 3.7.1 makes of them. */
+/** The checks that are skipped for an entry, because the cluster's older etcd release would not reject it. */
 export type WaivedChecks = Readonly<{ alarms: boolean; permissions: boolean; grantRange: boolean }>;
 
-/** How a migrating member departs from etcd 3.7.1 for one entry, to stay equal to the etcd members. */
+/** How a migrating member deviates from etcd 3.7.1 for one entry, to keep the same state as the older etcd members. */
 export type EtcdRuling = Readonly<{
   refusal?: Fault;
   waived?: WaivedChecks;
@@ -51,7 +51,7 @@ export type ApplyContext = Readonly<{
   term: Term;
   /** The moment at which the entry is applied here. */
   nowMs: number;
-  /** Whether a caller at this member waits for the answer. If not, nothing is read for it. */
+  /** Whether a client of this member waits for the response. If not, no data is read for the response. */
   isAwaited: boolean;
   /** The user who made the entry; undefined without credentials, and while authorization is off. */
   identity: Identity | undefined;
@@ -65,9 +65,9 @@ export type ApplyContext = Readonly<{
    * leases and of permission checks.
    */
   trace?: SpanContext | undefined;
-  /** The memory in which the response is read. */
+  /** The memory budget for reading the response. */
   memory?: ReadMemory | undefined;
-  /** Sees the changes of an entry that has too many to be in its outcome. */
+  /** Receives the changes in parts, if the entry makes too many to return them in its outcome. */
   onPart?: WriteOptions["onPart"];
   /** Only during a migration from etcd. */
   waived?: WaivedChecks | undefined;
@@ -76,15 +76,15 @@ export type ApplyContext = Readonly<{
 }>;
 
 /**
- * What applying an entry gave: the encoded response, and what changed in the store. A refusal is
- * the same on every member.
+ * The result of applying an entry: the encoded response and the store's changes, or a rejection, which is the same on
+ * every member.
  */
 export type Outcome<Reply = Uint8Array> =
   | {
       kind: "done";
       reply: Reply;
       committed: Committed | LargeCommit | undefined;
-      /** Of a lease that was granted. */
+      /** The TTL of the lease, if the entry granted one. */
       ttlSeconds?: number;
     }
   | { kind: "refused"; fault: Fault };
@@ -97,12 +97,12 @@ export type KvOutcome = Outcome<Uint8Array | ResponseBody>;
 
 export const refuse = (fault: Fault): Outcome => ({ kind: "refused", fault });
 
-/** Field 1 of an answer given now. */
+/** The encoded `ResponseHeader`, as field 1 of a response. */
 export function headerAt(state: MemberState, revision: Revision, term: Term): Uint8Array {
   return state.headers.field(revision, term);
 }
 
-/** What a start knows beyond the database. */
+/** The state at startup that does not come from the database. */
 type StartFacts = Readonly<{
   /** The members to assume until the log has named them. */
   knownMembers?: readonly MemberRecord[] | undefined;

@@ -21,7 +21,7 @@ interface AuthWriter {
 
 type Store = Readonly<{ bucket(name: string): ReadonlyMap<string, Uint8Array> }>;
 
-/** Users, roles and rights that a store holds. */
+/** Reads the users, roles and permissions from the store. */
 export function loadAuth(store: Store): readonly AuthRecord[] {
   const users = currentRows(store.bucket(userBucket)).map((value) =>
     userFromStored(decodeLeniently(StoredUser, value)),
@@ -64,7 +64,7 @@ export function saveAuth(store: Store, txn: AuthWriter, records: readonly AuthRe
   }
 }
 
-/** A role's rights as clients see them. */
+/** Converts a role's permissions to their protobuf form. */
 export function grantsToWire(grants: readonly Grant[]): Permission[] {
   return grants.map(({ access, range }) => ({ permType: access, ...rangeToWire(range) }));
 }

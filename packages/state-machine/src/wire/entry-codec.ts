@@ -1,12 +1,13 @@
+// Encodes and parses log entries, which are etcd's `InternalRaftRequest` messages. The code is written by hand, so that
+// a client's request can be wrapped, and later located, without decoding it.
 import type { AuthRevision, Identity } from "@quorate/auth";
 import { assert } from "@quorate/common";
 import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 import { readV2Request } from "@quorate/datadir/internal";
 
 /**
- * Numbers of the members of `etcdserverpb.InternalRaftRequest` that this server writes, by what
- * they ask for, or reads in a log of etcd's. `leaseWork` is our own: what a leader's clock asks of
- * many leases, in one entry. So is `migrationFinish`.
+ * The field numbers of `etcdserverpb.InternalRaftRequest` that this server writes, or reads in etcd's log. `leaseWork`,
+ * a batch of lease expirations and checkpoints, and `migrationFinish` are Quorate's extensions.
  */
 export const EntryField = {
   v2: 2,
@@ -47,10 +48,10 @@ export const EntryField = {
 const headerField = 100;
 const utf8 = new TextEncoder();
 type Utf8Slice = (this: Uint8Array, start: number, end: number) => string;
-/** Reads text where it lies, without the view that a decoder would need. */
+/** Decodes UTF-8 in place. A `TextDecoder` would need a subarray to be allocated. */
 const utf8Slice: Utf8Slice = (Buffer.prototype as unknown as { utf8Slice: Utf8Slice }).utf8Slice;
 const slab = new ByteSlab();
-/** What the upper half of a 64-bit number counts in. */
+/** The weight of the upper half of a 64-bit integer. */
 export const two32 = 4_294_967_296;
 
 /**
@@ -60,9 +61,8 @@ export const two32 = 4_294_967_296;
 export type RequestId = Readonly<{ proposer: number; serial: number }>;
 
 /**
- * An entry taken apart. The request itself stays where it is, from `start` to `end`; so does the
- * name of the user who made it, from `userStart` to `userEnd`. `authRevision` is 0 when nobody has
- * signed it.
+ * The parsed envelope of an entry. `start` and `end` are the offsets of the request in the entry's bytes, and
+ * `userStart` and `userEnd` those of the user name. `authRevision` is 0 if the entry has no identity.
  */
 export type EntryView = {
   field: number;
@@ -75,15 +75,14 @@ export type EntryView = {
   authRevision: number;
 };
 
-/** What an entry has before and after its request is at most this long, each. */
+/** The maximum size of the envelope before the request, and of the part after it. */
 const wrappingBytesMax = 32;
 
 /**
- * Encodes an internal request around a request that is already encoded.
- * @param body the request as the client sent it; it is copied, once, unless there is room around it.
- * @param room bytes on either side of `body` in its buffer that may be written to.
- * @returns bytes that nobody else writes to, the same that a protobuf encoder of
- *   `InternalRaftRequest` would write.
+ * Wraps an encoded request in an `InternalRaftRequest`.
+ * @param body the request as the client sent it. It is copied unless there is enough padding around it.
+ * @param room how many bytes on each side of `body` in its buffer may be overwritten.
+ * @returns the bytes that a protobuf encoder would produce. Nothing else writes to them.
  */
 export function encodeEntry(field: number, body: Uint8Array, id: RequestId, room = 0): Uint8Array {
   const idHigh = id.proposer * 65_536 + Math.floor(id.serial / two32);
@@ -106,9 +105,8 @@ export function encodeEntry(field: number, body: Uint8Array, id: RequestId, room
 }
 
 /**
- * Finds the request in an entry that this server, or another member, has written. Empty data is a
- * leader's first entry: `field` is 0. What is damaged here was damaged on a disk that did not
- * notice: nothing may be served then.
+ * Parses the envelope of an entry. For the empty entry of a new leader, `field` is 0. A malformed entry means
+ * undetected disk corruption, so it fails an assertion.
  */
 export function viewEntry(data: Uint8Array): EntryView {
   const view: EntryView = {
@@ -144,7 +142,7 @@ export function viewEntry(data: Uint8Array): EntryView {
     }
     at += length;
   }
-  // etcd writes a v2 request bare: with its id as a number in front, and without a header.
+  // etcd logs a v2 request without an envelope. It begins with its ID as a varint field, and has no header.
   if (hasNumbers && view.serial === 0 && readV2Request(data) !== undefined) {
     return { ...view, field: EntryField.v2, start: 0, end: data.length };
   }
@@ -157,13 +155,13 @@ export function fieldOf(entry: Uint8Array): number {
 }
 
 /**
- * Writes into an entry who made it, as it stands behind the entry's id in etcd's `RequestHeader`.
- * @param entry made by `encodeEntry`, which puts the header last, and in it nothing but the id.
+ * Returns a copy of an entry whose `RequestHeader` also has the user name and the auth revision.
+ * @param entry must come from `encodeEntry`, which puts the header last and only the ID in it.
  */
 export function signEntry(entry: Uint8Array, identity: Identity): Uint8Array {
   const signature = signatureOf(identity);
   let idStart = entry.length - 2;
-  while ((entry[idStart] as number) >= 128) idStart--; // bytes of a number, but for its last one
+  while ((entry[idStart] as number) >= 128) idStart--; // skips the continuation bytes of the ID's varint
   const idLength = entry.length - idStart;
   const length = idLength + signature.length;
   const more = varintLength(length) - 1;
@@ -175,9 +173,7 @@ export function signEntry(entry: Uint8Array, identity: Identity): Uint8Array {
   return out;
 }
 
-/**
- * Identities come back for as long as nothing changes: what is written of them is kept beside them.
- */
+/** Caches the encoding of identities. The same `Identity` object is reused until the auth state changes. */
 const signatures = new WeakMap<Identity, Uint8Array>();
 
 function signatureOf(identity: Identity): Uint8Array {
@@ -198,8 +194,8 @@ function signatureOf(identity: Identity): Uint8Array {
 }
 
 /**
- * Who signed an entry.
- * @param view of an entry that somebody has signed: its `authRevision` is not 0.
+ * The user on whose behalf an entry was proposed.
+ * @param view must have an identity: its `authRevision` is not 0.
  */
 export function signerOf(data: Uint8Array, view: EntryView): Identity {
   const user = utf8Slice.call(data, view.userStart, view.userEnd);
@@ -223,7 +219,7 @@ function readHeader(data: Uint8Array, start: number, end: number, view: EntryVie
   }
   view.proposer = high >>> 16;
   view.serial = (high & 0xffff) * two32 + (low >>> 0);
-  // Up to 0.3.0, a token with a negative revision left the last number incomplete. Such an entry counts as unsigned.
+  // Releases up to 0.3.0 truncated the last varint for a token with a negative revision. Such an entry has no identity.
   if (at + 1 < end && !endsInIncompleteRevision(data, end)) readSignature(data, at + 1, view);
 }
 

@@ -22,8 +22,7 @@ export function requestedBound(value: bigint): number | undefined {
 }
 
 /**
- * Reads a revision that is compared, not looked up: any int64, brought into the range where a
- * number is exact. Below -1 all are alike.
+ * Converts an int64 revision that is only compared, and clamps it to the safe integers. All values below -1 become -2.
  */
 export function clampedRevision(value: bigint): Revision {
   return Number(value > greatest ? greatest : value < -2n ? -2n : value) as Revision;
@@ -49,7 +48,7 @@ const byKey = { order: "none", target: "key" } as const;
  */
 export function rangeQueryFromWire(request: RangeRequest): RangeQuery {
   return {
-    // Most ask for one key: what is empty need not be copied.
+    // Most requests are for a single key, and their empty range end needs no copy.
     range: keyRangeFromWire(
       new Uint8Array(request.key),
       request.rangeEnd.length === 0 ? noBytes : request.rangeEnd.slice(),

@@ -4,14 +4,14 @@ import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 const slab = new ByteSlab();
 
 const nothing = new Uint8Array(0);
-/** What a builder takes at first. Those inside a transaction's answer are many and short-lived. */
+/** The initial capacity is small, because the builders for a transaction's response are many and short-lived. */
 const firstBytes = 96;
-/** From here on a view and one copy are faster than a loop. */
+/** Above this size, copying through a subarray is faster than a loop. */
 const viewBytesMin = 48;
 
 /**
- * A message that is written into one growing buffer and copied out when it is done. One is used for
- * all: a core does one thing at a time.
+ * Builds a protobuf message in a growing buffer, and copies it out in `take`. Callers can share one builder as long as
+ * each finishes its message synchronously.
  */
 export class MessageBuilder {
   #bytes: Uint8Array = nothing;
@@ -24,7 +24,7 @@ export class MessageBuilder {
   /** What was written since the last `take`, in bytes that nobody else writes to. */
   take(): Uint8Array {
     const out = slab.take(this.#length);
-    // Most answers are short, and a view costs more than to copy a few bytes one by one.
+    // Most responses are short, and creating a subarray costs more than copying a few bytes in a loop.
     if (this.#length > viewBytesMin) out.set(this.#bytes.subarray(0, this.#length));
     else for (let i = 0; i < this.#length; i++) out[i] = this.#bytes[i] ?? 0;
     this.#length = 0;
@@ -41,7 +41,7 @@ export class MessageBuilder {
     return this;
   }
 
-  /** A field of a whole number from 0 to 2^53; zero is left out. */
+  /** Appends a varint field with a value from 0 to 2^53. Zero is omitted. */
   number(field: number, value: number): this {
     if (value === 0) return this;
     this.#reserve(20);
@@ -105,7 +105,7 @@ export class MessageBuilder {
   }
 }
 
-/** Writes response headers: the ids never change, and one revision is told to many callers. */
+/** Encodes response headers. It caches the cluster and member IDs, and the last header, which many responses share. */
 export class HeaderWriter {
   readonly #ids: Uint8Array;
   #revision = -1;
@@ -116,7 +116,7 @@ export class HeaderWriter {
     this.#ids = new MessageBuilder().wide(1, cluster).wide(2, member).take();
   }
 
-  /** Field 1 of a response, `ResponseHeader`, with all four members. */
+  /** The encoded `ResponseHeader`, as field 1 of a response. */
   field(revision: Revision | 0, term: Term): Uint8Array {
     if (revision === this.#revision && term === this.#term) return this.#header;
     const revisionLength = revision === 0 ? 0 : 1 + varintLength(revision);

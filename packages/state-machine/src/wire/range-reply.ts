@@ -8,9 +8,9 @@ const field = { kvs: 2, more: 3, count: 4 } as const;
 const slab = new ByteSlab();
 
 /**
- * Encodes a `RangeResponse`, in parts that make the message in a row. The store's records are
- * `mvccpb.KeyValue` already and go in as they are.
- * @param header field 1 of the message, encoded.
+ * Encodes a `RangeResponse` as a list of consecutive parts. The store's records are already encoded `mvccpb.KeyValue`
+ * messages, and are used unchanged.
+ * @param header the encoded field 1 of the message.
  */
 export function encodeRangeReply(header: Uint8Array, result: Omit<RangeResult, "revision">): Uint8Array[] {
   const record = result.records[0];

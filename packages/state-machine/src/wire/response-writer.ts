@@ -4,16 +4,16 @@ import type { RangePiece, Snapshot } from "@quorate/mvcc";
 import type { Fault } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";
 
-/** A response that is read from a snapshot of the store. Whoever sends it closes the snapshot. */
+/** A response that is produced later from a snapshot of the store. Its sender must close the snapshot. */
 export type ResponseBody = Readonly<{
   snapshot: Snapshot;
-  /** Of a transaction. Each takes about 500 bytes until `release`. */
+  /** The number of operations, if this is a transaction. Each holds about 500 bytes until `release`. */
   operations?: number;
-  /** Drops what the next `write` can work out again. No `write` is in progress. */
+  /** Frees the state that the next `write` can recompute. Must not be called during a `write`. */
   release?(): void;
-  /** Writes all of it, the same each time. @returns why there is none, before it has written anything. */
+  /** Writes the whole response, identically on each call. An error is returned before anything is written. */
   write(out: ResponseWriter): Steps<Fault | undefined>;
-  /** Of a transaction: the ranges of the next `write` get spans under `parent`. */
+  /** For a transaction: traces the ranges of the next `write` as children of `parent`. */
   traceNext?(parent: SpanContext): void;
 }>;
 
@@ -25,8 +25,9 @@ const builder = new MessageBuilder();
 const placeholder = new Uint8Array(0);
 
 /**
- * A nested message that has begun: its place among all of them, and the bytes before it. It begins `at`
- * an offset of the builder until that is emptied. From then on `part` keeps a place for its length.
+ * A nested message that is not closed yet. `number` is its index among all nested messages, and `start` its offset in
+ * the response. `at` is its offset in the builder. Once the builder has been emptied, `part` is the index of the
+ * placeholder for its length prefix.
  */
 type Opened = Readonly<{ field: number; number: number; start: number; at: number }> & { part: number | undefined };
 
@@ -40,16 +41,16 @@ export class ResponseWriter {
   length = 0;
   /** Set by a step that has ended because a reader thread is at work. */
   wait: Wait | undefined;
-  /** Undefined while it only measures. */
+  /** The buffered output. Undefined while the writer only measures. */
   #parts: Uint8Array[] | undefined = [];
-  /** Of the nested messages, in the order in which they begin. */
+  /** The lengths of the nested messages, in the order in which they begin. */
   readonly #lengths: number[];
   readonly #isMeasured: boolean;
   readonly #opened: Opened[] = [];
   #openedCount = 0;
   #expectedLength = 0;
 
-  /** @param measured has written the same response before. */
+  /** @param measured the writer of the first pass over the same response, which knows the nested lengths. */
   constructor(measured?: ResponseWriter) {
     this.#isMeasured = measured !== undefined;
     this.#lengths = measured === undefined ? [] : measured.#lengths;
@@ -84,7 +85,7 @@ export class ResponseWriter {
     return this;
   }
 
-  /** A field for each record. Nobody writes to a record again, so a response may wait for its client with it. */
+  /** Appends a field for each record. Records are immutable, so large ones are referenced instead of copied. */
   records(field: number, records: readonly Uint8Array[]): void {
     for (const record of records) {
       this.length += 1 + varintLength(record.length) + record.length;
@@ -138,12 +139,12 @@ export class ResponseWriter {
     return this;
   }
 
-  /** To be called before any other response is written to. */
+  /** Moves the shared builder's bytes into this response. Must be called before another response is written to. */
   endStep(): void {
     const parts = this.#parts;
     if (parts === undefined) return;
     const bytes = builder.length > 0 ? builder.take() : placeholder;
-    // Each piece of a measured response is sent once, as a whole.
+    // In the second pass each chunk is sent exactly once, so its memory can be freed right afterwards.
     if (this.#isMeasured) giveAway(bytes);
     let from = 0;
     for (const opened of this.#opened) {

@@ -41,8 +41,8 @@ export function validatePath(leaf: X509Certificate, options: PathOptions): strin
 }
 
 /**
- * Finds the paths on which each certificate is signed by the next. The search descends from the anchors, so a stranger's keys are never
- * used, and a stranger's certificates never reach the parser.
+ * Yields the paths on which each certificate is signed by the next. The search descends from the trust anchors, so
+ * untrusted keys are never used, and untrusted certificates never reach the parser.
  */
 function* signedPaths(leaf: X509Certificate, options: PathOptions): Generator<readonly X509Certificate[]> {
   const anchors = options.anchors
@@ -134,7 +134,7 @@ export function insecureSignature({ certificate }: ParsedCertificate): string {
 const notAnAuthority = "certificate is not authorized to sign other certificates";
 const tooManyIntermediates = "too many intermediates for path length constraint";
 
-/** What Go refuses although it is harmless once OpenSSL has accepted it, and what only OpenSSL can check. */
+/** Finds what Go would reject but is tolerable if OpenSSL has accepted the chain, or what only OpenSSL can check. */
 function findDeviation(path: Path, { intermediates }: PathOptions): string | undefined {
   // Go parses every certificate of a handshake, whether or not the path uses it.
   const malformed = [...path, ...intermediates.map(parseCertificate)].find((one) => one.malformed !== undefined);

@@ -2,12 +2,16 @@ import type { Clock } from "@quorate/common";
 import { encodeHardState, type HardState } from "@quorate/raft";
 import type { Wal } from "@quorate/wal";
 
-/** How long a commit index waits for an entry to be written with it, in milliseconds. A member without peers commits its whole log at a start anyway. */
+/**
+ * How long a new commit index waits for an entry to share its WAL write, in milliseconds. A member without peers waits
+ * longer, because it commits its whole log at startup anyway.
+ */
 const patience = { withPeers: 20, alone: 500 };
 
 /**
- * Writes down how far the log is committed. Nobody waits for that, and it is not synced: a start begins there, but finds out by itself what came later.
- * So it goes along with the next entry, which spares each write of a client one of its two writes to the log, or goes alone when there is none.
+ * Writes the commit index to the WAL lazily. Raft does not need it to be durable: a restarted member begins at the
+ * stored index and learns of later commits again. So the index is written with the next entry, which saves one of the
+ * two WAL writes per client write, or alone and unsynced if no entry comes.
  */
 export class CommitRecord {
   readonly #wal: Pick<Wal, "append">;
@@ -22,7 +26,7 @@ export class CommitRecord {
     this.#clock = ports.clock;
   }
 
-  /** Only the commit index of this state is new. */
+  /** Delays the write of a hard state in which only the commit index has changed. */
   postpone(state: HardState, { isAlone } = { isAlone: false }): void {
     const patienceMs = isAlone ? patience.alone : patience.withPeers;
     if (this.#waiting === undefined) this.#dueMs = this.#clock.monotonicMs() + patienceMs;
@@ -30,19 +34,21 @@ export class CommitRecord {
     if (!this.#isTimed) this.#lookAfter(patienceMs);
   }
 
-  /** What waits, to be written with an entry now. A newer state stands for it, too. */
+  /** Returns the hard state to write with an entry now. A newer state supersedes the pending one. */
   take(newer: HardState | undefined): HardState | undefined {
     const state = newer ?? this.#waiting;
     this.#waiting = undefined;
     return state;
   }
 
-  /** A change of members is committed. A start that does not know this may wait for a quorum that no longer exists. */
+  /**
+   * Syncs the commit index of a membership change. Without it, a restart may wait for a quorum that no longer exists.
+   */
   sync(): void {
     this.#write({ mustSync: true });
   }
 
-  /** Writes what still waits. */
+  /** Writes the pending state. */
   stop(): void {
     this.#write();
     this.#isStopped = true;
@@ -53,7 +59,7 @@ export class CommitRecord {
     const look = (): void => {
       this.#isTimed = false;
       if (this.#waiting === undefined) return;
-      // The state that this timer was set for may have gone with an entry: a later one has its own time.
+      // The state that this timer was set for may have been written with an entry. A later state has a later deadline.
       const restMs = this.#dueMs - this.#clock.monotonicMs();
       if (restMs >= 1) this.#lookAfter(restMs);
       else this.#write();

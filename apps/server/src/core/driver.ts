@@ -39,27 +39,27 @@ import type { ClaimKeeper } from "./witness/claim-keeper.js";
 
 type Proposal = Extract<RaftInput, { kind: "propose" }>;
 
-/** Bytes of proposals in one batch: a follower passes a batch on to the leader as one message. */
+/** The most bytes of proposals in one batch. A follower forwards a batch to the leader as one message. */
 const batchBytesMax = 1_048_576;
 
-/** Entries with more data than this are not joined with their heads: that would be one copy more. */
+/** An entry with more data is passed to the WAL separately from its header, which saves a copy. */
 const joinedBytesMax = 8192;
 
-/** How long reads wait for the quickest members before all are asked, at least, in milliseconds. */
+/** A ReadIndex request first goes only to the fastest quorum. After this many milliseconds it goes to all members. */
 const readConfirmationMs = 1;
 
 /**
- * So many promises wait behind one write, on a disk that hangs. Further ones are lost, as any
- * message may be: the leader asks again.
+ * The most acknowledgements that wait behind one write on a stalled disk. Further ones are dropped, which is safe
+ * because the leader retries.
  */
 const followingMax = 4096;
 
-/** What the consensus core wants to be durable, and the messages that may leave then. */
+/** A write that Raft has requested, and the messages that may be sent once it is durable. */
 type Write = Readonly<{
   request: PersistRequest;
   after: readonly Envelope[];
   timing: LogWrite | undefined;
-  /** Later ones that have nothing to write, and only wait for this one. */
+  /** Later requests that have nothing to write, and only wait for this one. */
   following: Write[];
 }>;
 
@@ -89,9 +89,13 @@ type DriverParts = Readonly<{
 }>;
 
 /**
- * Moves the consensus core, which does no work itself: steps everything that has arrived in one
- * turn of the event loop, and has the results carried out by the other parts. Only this class takes
- * raft's `Ready`. A leader's own lease entries, applied changes of members and claims at a witness are stepped elsewhere.
+ * The Raft driver: the equivalent of etcd's `Ready` loop. Raft is a pure state machine that does no I/O. The driver
+ * steps it with all inputs of one event loop iteration, takes one `Ready`, and has its entries persisted, its
+ * messages sent and its committed entries applied. A message that acknowledges entries or grants a vote is sent only
+ * after the write that it depends on is durable.
+ *
+ * Only this class takes a `Ready`. A leader's own lease entries, applied membership changes and witness claims are
+ * stepped elsewhere.
  */
 export class Driver {
   readonly #parts: DriverParts;
@@ -119,11 +123,11 @@ export class Driver {
       this.#stepAll(inputs);
       return this.#carryOut();
     };
-    // Each part costs a message to each of the other members and one back.
+    // With peers, each early step would cost an extra round of messages to every one of them.
     parts.inbox.open(take, () => !this.#hasPeers());
   }
 
-  /** Completions of the disk that come later are ignored. */
+  /** WAL writes that complete later are ignored. */
   stop(): void {
     this.#isStopped = true;
     this.#commitRecord.stop();
@@ -176,7 +180,7 @@ export class Driver {
     return true;
   }
 
-  /** Keeps the proposal of another member, which has no other way to learn that it was refused. */
+  /** Queues a forwarded proposal for a later attempt, because its sender would not learn that it was dropped. */
   #defer(input: RaftInput, sinceMs = this.#clock.monotonicMs()): void {
     if (input.kind !== "message" || input.message.kind !== "propose" || input.from === this.#raft.id) return;
     this.#parts.deferred.add(input, input.message.entries, this.#raft.term, sinceMs);
@@ -201,8 +205,8 @@ export class Driver {
   }
 
   /**
-   * Proposals that came together take one step, and go to each follower in one message.
-   * @returns the place of the last one in the batch.
+   * Steps consecutive proposals as one batch, so that they go to each follower in one message.
+   * @returns the position in `inputs` of the last proposal in the batch.
    */
   #proposeBatch(inputs: readonly RaftInput[], first: number): number {
     const proposals: Proposal[] = [];
@@ -222,8 +226,9 @@ export class Driver {
   }
 
   /**
-   * A request that was checked without a read index enters Raft only at a leader that accepts the check.
-   * @returns true if it has been sent to the leader instead, or is checked again.
+   * A request whose permissions were checked without a ReadIndex may enter Raft only at a leader that confirms that
+   * they have not changed since.
+   * @returns true if the proposal was instead sent to the leader directly, or is being checked again.
    */
   #diverts(proposal: ClientProposal): boolean {
     const { checkedAt } = proposal;
@@ -232,7 +237,8 @@ export class Driver {
     const { isLeader, leader, term } = this.#raft;
     if (checkedAt.term === term && leader !== undefined) {
       if (isLeader && permissions.isUnchangedSince(checkedAt.index)) return false;
-      // A stalled follower could not respond. Its read index refuses the request before it has an effect.
+      // A stalled follower could not respond. The ReadIndex of a second check rejects the request before it has an
+      // effect.
       if (!isLeader && !stall.isStalled && peers.forwardChecked(leader, proposal, checkedAt)) return true;
     }
     proposals.checkAgain(proposal);
@@ -244,7 +250,7 @@ export class Driver {
     return voters.length + learners.length > 1;
   }
 
-  /** Has the results of the steps carried out. @returns false when there were none. */
+  /** Takes Raft's `Ready` and processes it. @returns false if there was none. */
   #carryOut(): boolean {
     const ready = this.#raft.takeReady();
     if (ready === undefined) {
@@ -257,8 +263,7 @@ export class Driver {
     for (const event of ready.events) this.#note(event);
     for (const fault of ready.refused) proposals.refused(fault);
     peers.put(ready.sendNow);
-    // The entries leave for the followers once they are handed to this member's own disk, so that
-    // all write at the same time.
+    // Entries are sent to the followers as soon as the local write has started, so that all members write in parallel.
     if (ready.persist !== undefined) this.#persist(ready.persist, ready.sendAfterPersist);
     peers.flush();
     spans.sent();
@@ -268,7 +273,7 @@ export class Driver {
     return true;
   }
 
-  /** Sees to it that a member which does not answer holds up no read. */
+  /** Sends unconfirmed ReadIndex requests to all members after a delay, so that one silent member blocks no read. */
   #watchReads(): void {
     if (this.#isWatchingReads) return;
     this.#isWatchingReads = true;
@@ -304,8 +309,8 @@ export class Driver {
   }
 
   /**
-   * Writes to the log.
-   * @param after messages that promise something: they leave when the write is durable.
+   * Appends to the WAL.
+   * @param after the messages to send once the write is durable.
    */
   #persist(request: PersistRequest, after: readonly Envelope[]): void {
     const { log, wal, spans, stages, stall, installSnapshot } = this.#parts;
@@ -343,8 +348,8 @@ export class Driver {
   }
 
   /**
-   * Nothing is new but perhaps the commit index, so the log has nothing to do. What is promised
-   * holds as soon as the writes before it are durable.
+   * Handles a request in which at most the commit index is new. It needs no write of its own, so its messages may be
+   * sent as soon as the previous writes are durable.
    */
   #followLastWrite(request: PersistRequest, after: readonly Envelope[]): void {
     if (request.hardState !== undefined) this.#commitRecord.postpone(request.hardState, { isAlone: !this.#hasPeers() });
@@ -354,7 +359,7 @@ export class Driver {
     else if (this.#lastWrite.following.length < followingMax) this.#lastWrite.following.push(write);
   }
 
-  /** The log copies the data of a large entry from where it lies. */
+  /** Encodes an entry for the WAL. The WAL copies the data of a large entry directly from its buffer. */
   #recordOf(entry: Entry): WalEntry {
     const { index, data } = entry;
     if (data.length > joinedBytesMax) return { index, head: encodeEntryHead(entry), data };
@@ -385,7 +390,7 @@ export class Driver {
     });
   }
 
-  /** Sends the promises that depend on a write, and tells the consensus core that it is durable. */
+  /** Sends the messages that depend on a write, and notifies Raft that the write is durable. */
   #acknowledge(write: Write): void {
     const { request, after, timing, following } = write;
     const { inbox, peers, spans, stages } = this.#parts;
@@ -395,7 +400,7 @@ export class Driver {
     peers.flush();
     spans.sent();
     if (timing !== undefined && after.length > 0) stages.told(timing);
-    for (const next of following) this.#acknowledge(next); // also those that are added meanwhile
+    for (const next of following) this.#acknowledge(next); // This includes those that are added during the loop.
     if (this.#lastWrite === write) this.#lastWrite = undefined;
   }
 }

@@ -1,3 +1,5 @@
+// The kernel is the part of the core that features (maintenance, diagnosis, migration and so on) build on. A member
+// is assembled in three stages: the kernel, then the features, then `MemberCore`, which connects both to requests.
 import type { LeaseExpiry } from "@quorate/lease";
 import type { Disk, LogIndex } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
@@ -47,24 +49,21 @@ import type { Watch } from "./watch/watch-streams.js";
 import type { RequestIds } from "./wire/request-ids.js";
 import { ClaimKeeper } from "./witness/claim-keeper.js";
 
-/**
- * What a core is built on: the state, and the consensus core with its log, as a start has found
- * them.
- */
+/** The replicated state, the Raft node and its log, as recovered at startup. */
 export type CoreParts = Readonly<{
   state: MemberState;
   raft: RaftNode;
   log: MemoryLog;
   wal: Wal;
-  /** Where the files of `wal` are read. */
+  /** The directory of the WAL's segment files. */
   walDirectory: string;
   disk: Disk;
   files: MemberFiles;
-  /** The policy that all background work follows. `wal` tells it about its syncs. */
+  /** Throttles all background work. `wal` reports its syncs to it. */
   pacing: Pacing;
   hub: WatchHub<Watch>;
   ids: RequestIds;
-  /** The last snapshot that the log has a record of; 0 when there is none. */
+  /** The index of the last snapshot record in the WAL, or 0 if there is none. */
   markedIndex: LogIndex;
 }>;
 

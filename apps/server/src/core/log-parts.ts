@@ -27,7 +27,7 @@ export type LogParts = Readonly<{
   driver: Driver;
 }>;
 
-/** Builds what replicates and applies the log. The driver, which empties the inbox, comes last. */
+/** Builds the components that replicate and apply the log. The driver comes last, because it starts to step inputs. */
 export function openLogParts(kernel: Kernel, served: RequestParts, roles: Features, features: FeatureSet): LogParts {
   const { state, raft, log, wal, hub, ids, markedIndex, options, ports, inbox, progress, requests, spans } = kernel;
   const { stages, report, gate, leadership, leaderLease, voteDelay, stall, heartbeats } = kernel;

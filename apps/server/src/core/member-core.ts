@@ -22,12 +22,12 @@ const idleHeartbeatsMax = 5;
 const catchUpElections = 3;
 
 /**
- * The heart of a member: takes requests from its fronts, gets them through the log, applies them,
- * and answers. It runs in one thread and never waits: work that takes time is started here, and
- * finished when it calls back.
+ * The core of a member. It receives messages from the API layer, checks their permissions, and routes each request
+ * to its component: writes to the write queue and from there to Raft, reads to `Reads`, and so on. It also drives the
+ * Raft tick and orders the shutdown. It runs in one thread and never blocks: slow work completes through callbacks.
  */
 export class MemberCore implements CoreLink {
-  /** Learns when this member is not part of its cluster any more. */
+  /** Reports when this member has been removed from its cluster. */
   readonly cluster: LeaveCluster;
   readonly #kernel: Kernel;
   readonly #served: RequestParts;
@@ -52,7 +52,7 @@ export class MemberCore implements CoreLink {
     });
     this.#logParts = openLogParts(kernel, this.#served, features, this.#features);
     this.#ready = features.origins.passedAfter(kernel.publishMember.published).then(() => this.#catchUp());
-    // Whoever awaits `ready` learns of its rejection.
+    // A rejection is reported through `ready`.
     this.#caughtUp = this.#ready.then(
       () => this.#keepCatchingUp(),
       () => {},
@@ -96,12 +96,12 @@ export class MemberCore implements CoreLink {
     return this.#served.watches.streamCount;
   }
 
-  /** What this member is waiting for when it cannot persist or apply; otherwise undefined. */
+  /** The cause of the stall while this member cannot persist or apply; otherwise undefined. */
   get stall(): StallCause | undefined {
     return this.#kernel.stall.cause;
   }
 
-  /** Whether this member takes requests. */
+  /** Whether this member accepts requests. */
   get availability(): Pick<Kernel["availability"], "service" | "isStarved" | "wasPaused"> {
     return this.#kernel.availability;
   }
@@ -114,14 +114,14 @@ export class MemberCore implements CoreLink {
     return this.#kernel.availability.linkTo(peer)?.state;
   }
 
-  /** Where this member stands, for metrics and pages. */
+  /** This member's Raft status, for metrics and HTTP pages. */
   facts(): { leader: MemberId | undefined; isLeader: boolean; term: Term; commit: LogIndex; applied: LogIndex } {
     const { leader, isLeader } = this.#kernel.leadership;
     const { commit, applied } = this.#kernel.progress;
     return { leader, isLeader, term: this.#kernel.raft.term, commit, applied: applied.index };
   }
 
-  /** What waits in this member, and how the others are as it sees them, for metrics. */
+  /** This member's queue lengths and its view of its peers, for metrics. */
   load(): CoreLoad {
     return coreLoad(
       { status: this.#kernel.raft.status(), progress: this.#kernel.progress, others: this.#kernel.others },
@@ -155,13 +155,16 @@ export class MemberCore implements CoreLink {
     this.#features.start();
   }
 
-  /** Takes a message of a front. */
+  /** Receives a message from the API layer. */
   send(message: ToCore): void {
     this.#kernel.flows.observer?.received(message);
     this.#schedule(message);
   }
 
-  /** Decides what waits for its client's share. Reads and watch requests queue later, once they can be served. */
+  /**
+   * Queues the requests that are subject to fair scheduling. Reads and watch requests queue later, once they can be
+   * served.
+   */
   #schedule(message: ToCore): void {
     if (this.#isStopped) return;
     const { flows } = this.#kernel;
@@ -177,13 +180,13 @@ export class MemberCore implements CoreLink {
     }
   }
 
-  /** @returns undefined when the message has been refused, or has to wait. */
+  /** Checks permissions and migration rules. @returns undefined if the message was rejected, or has to wait. */
   #admit<Message extends ToCore>(given: Message): Message | undefined {
     const admitted = this.#isStopped ? undefined : this.#served.admission.admit(given);
     return admitted && (this.#logGuard.admit(admitted) as Message | undefined);
   }
 
-  /** @returns true when it has been proposed. */
+  /** Checks and proposes a write request. @returns false if it was rejected, or has to wait for admission. */
   #admitWrite(given: WriteRequest): boolean {
     const message = this.#admit(given);
     if (message === undefined) return false;
@@ -198,7 +201,7 @@ export class MemberCore implements CoreLink {
     return verdict !== false;
   }
 
-  /** Once its caller may ask that, each kind of request goes to the part that works on it. */
+  /** Checks the caller's permissions, and routes the message to the component that handles its kind. */
   readonly #dispatch = (given: Exclude<ToCore, WriteRequest>): void => {
     const message = this.#admit(given);
     if (message === undefined) return;
@@ -255,8 +258,8 @@ export class MemberCore implements CoreLink {
   };
 
   /**
-   * Lets another voter lead, if this member does, so that the others need not wait for an election.
-   * Takes no longer than a request may.
+   * Transfers the leadership, if this member has it, so that the others need not wait for an election. It takes at most
+   * the request timeout.
    */
   async handOver(): Promise<void> {
     this.#features.prepareStop();
@@ -264,10 +267,7 @@ export class MemberCore implements CoreLink {
     if (!this.#isStopped) await this.#kernel.leadership.handOver();
   }
 
-  /**
-   * Hands leadership over, writes down what a restart should not forget, and stops. Nothing is
-   * answered after this.
-   */
+  /** Transfers the leadership, persists the state that a restart needs, and stops. No response is sent after this. */
   async stop(): Promise<void> {
     await this.handOver();
     this.#kernel.leaseExpiry.checkpointAll();
@@ -281,7 +281,7 @@ export class MemberCore implements CoreLink {
     for (const part of this.#stopOrder()) part.stop();
   }
 
-  /** A part that refuses its waiters when it stops comes before those that might retry. */
+  /** A component that rejects its waiters when it stops comes before those that might retry. */
   #stopOrder(): readonly { stop(): void }[] {
     const parts = { ...this.#kernel, ...this.#served, ...this.#logParts };
     return [
@@ -318,10 +318,7 @@ export class MemberCore implements CoreLink {
     ];
   }
 
-  /**
-   * Waits until everything that was proposed here is applied, but not for ever: leadership may be
-   * lost meanwhile.
-   */
+  /** Waits until the leader has applied its whole log, but at most an election timeout, since it may be deposed. */
   #whenAllApplied(): Promise<void> {
     this.#kernel.proposals.flush();
     if (!this.#kernel.leadership.isLeader) return Promise.resolve();
@@ -347,14 +344,14 @@ export class MemberCore implements CoreLink {
     if (!isKnown) this.#kernel.proposals.cancel(serial);
   }
 
-  /** Drops what has not begun. Unlike after `cancel`, the front waits to hear that the work has ended. */
+  /** Drops work that has not started. Unlike after `cancel`, the API layer still waits for a response. */
   #abandon(serial: number): void {
     const { requests, proposals } = this.#kernel;
     if (this.#served.reads.cancel(serial)) requests.fail(serial, { code: "server/deadline" });
     else if (!requests.abandon(serial)) proposals.abandon(serial);
   }
 
-  /** The caller has waited as long as it may. A request that nobody knows is a proposal on its way. */
+  /** Fails a request that has timed out. One that no component has registered must be a proposal in flight. */
   #giveUp(serial: number, waitedMs: number): void {
     const isKnown = this.#kernel.requests.giveUp(serial, waitedMs) || this.#served.reads.giveUp(serial);
     if (!isKnown) this.#kernel.proposals.giveUp(serial, waitedMs);
@@ -393,7 +390,10 @@ export class MemberCore implements CoreLink {
     this.#kernel.ports.clock.after(nextMs, () => this.#tick());
   }
 
-  /** A leader without peers sends no heartbeats, so it needs frequent ticks only to time work that waits, and to end refusals. */
+  /**
+   * A leader without peers sends no heartbeats, so it needs frequent ticks only to time pending work and to stop
+   * rejecting requests.
+   */
   #tickIntervalMs(): number {
     const { raft, log, progress, scheduler, stall, options, ports } = this.#kernel;
     const { voters, learners } = raft.confState;

@@ -48,9 +48,7 @@ type MilestoneParts = Readonly<{
   features: FeatureSet;
 }>;
 
-/**
- * The moments at which several parts of the core have something to do, and what each of them does.
- */
+/** Notifies the core's components of ticks, leader changes, commits and applied entries, in a fixed order. */
 export class Milestones {
   readonly #parts: MilestoneParts;
   readonly #masksFaults: boolean;
@@ -60,7 +58,7 @@ export class Milestones {
     this.#masksFaults = options.masksFaults !== false;
   }
 
-  /** A heartbeat interval has passed. @returns whether the consensus core gets its tick next. */
+  /** A heartbeat interval has passed. @returns whether Raft should get this tick. */
   ticked(): boolean {
     const { availability, forwarded, leaderLease } = this.#parts;
     const isCounted = availability.ticked();
@@ -101,12 +99,12 @@ export class Milestones {
     }
   }
 
-  /** A run of entries is committed, and has been handed to the applier. */
+  /** A batch of entries is committed, and has been passed to the applier. */
   committed(entries: readonly Entry[]): void {
     reportCommitted(this.#parts.leaseExpiry, entries, this.#parts.raft.term);
   }
 
-  /** A run of entries is applied. @param entry the last of them. */
+  /** A batch of entries is applied. @param entry the last of them. */
   applied(entry: Entry): void {
     const { inbox, availability, logCompaction } = this.#parts;
     inbox.push({ kind: "applied", index: entry.index });
@@ -123,7 +121,7 @@ export class Milestones {
     this.#goOn();
   }
 
-  /** The parts that wait for entries to be applied go on. */
+  /** Notifies the components that wait for the applied index to advance. */
   #goOn(): void {
     const { progress, gate, leaseExpiry, clusterVersion, publishMember, report } = this.#parts;
     this.#lookWhetherUpToDate();
@@ -139,9 +137,8 @@ export class Milestones {
   }
 
   /**
-   * A member is up to date when it has applied an entry of the current leader's term: it knows
-   * everything that was committed before. Only then may a leader count the time of leases, and a
-   * member tell the others of itself.
+   * A member is up to date when it has applied an entry of the current term, and thus everything that earlier terms
+   * committed. Only then may a leader start the lease timers, and a member publish its name and URLs.
    */
   #lookWhetherUpToDate(): void {
     const { leadership, leaseExpiry, clusterVersion, features, publishMember } = this.#parts;

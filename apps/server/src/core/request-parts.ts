@@ -39,7 +39,7 @@ export type RequestParts = Readonly<{
   downgrade: Downgrade;
 }>;
 
-/** Builds what takes the requests of clients. @param core takes those that have had to wait. */
+/** Builds the components that handle client requests. @param core receives the requests that resume after a wait. */
 export function openRequestParts(
   kernel: Kernel,
   features: FeatureSet,

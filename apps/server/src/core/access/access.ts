@@ -20,19 +20,16 @@ import type { Caller, ClientQuestion, ToCore } from "../contract/core-link.js";
 import type { Permission } from "../contract/rpc.js";
 import { ifSampled } from "../tracing/sampled.js";
 
-/**
- * Who somebody is: known by name, nobody in particular, or refused because of a token that is not
- * valid.
- */
+/** The caller's identity, which is undefined without credentials, or the error of an invalid token. */
 export type Identified = { readonly identity: Identity | undefined } | { readonly fault: Fault };
 
 const invalidToken: Identified = { fault: { code: "auth/invalid-token" } };
 const anonymous: Identified = { identity: undefined };
 
 /**
- * The one place where it is decided whether a client may ask what it asks, whichever front it came
- * through. What is written is looked at again when its entry is applied, with the identity that is
- * signed into it here: rights may have changed on the way.
+ * The one place that decides whether a client may make a request, whichever API it used. Permissions may change before
+ * a write is applied, so the caller's identity is added to its entry ("signed", without cryptography), and apply checks
+ * it again.
  */
 export class Access {
   readonly #state: Pick<MemberState, "auth" | "mvcc" | "lessor" | "authSpans" | "compatibility">;
@@ -46,20 +43,17 @@ export class Access {
     this.#permissionOf = permissionOf;
   }
 
-  /** While this is false nobody is asked for anything. */
+  /** Whether authentication is enabled. While it is not, no permission is checked. */
   get isEnabled(): boolean {
     return this.#state.auth.isEnabled;
   }
 
-  /** Grows with each change of users, roles and rights. */
+  /** The auth revision, which grows with each change of users, roles or permissions. */
   get revision(): number {
     return this.#state.auth.revision;
   }
 
-  /**
-   * A token that is there counts, valid or not; without one the name in the client's certificate
-   * does.
-   */
+  /** A token takes precedence, even if it is invalid. Without one, the name in the client's certificate is used. */
   identify(caller: Caller, trace?: SpanContext): Identified {
     const { auth } = this.#state;
     if (caller.token !== undefined) {
@@ -71,8 +65,8 @@ export class Access {
   }
 
   /**
-   * The entry that a member has to apply before it can say that a token is not valid; undefined
-   * when it can say so now.
+   * A token may be unknown here only because the entry that issued it is not applied yet. Returns that entry's index,
+   * or undefined if the token can be judged now.
    */
   entryToAwait(caller: Caller, applied: LogIndex): LogIndex | undefined {
     const { auth, compatibility } = this.#state;
@@ -82,7 +76,7 @@ export class Access {
     return index !== undefined && index > applied ? index : undefined;
   }
 
-  /** Why a question is not answered, or undefined. Only to be asked while `isEnabled`. */
+  /** Returns the error for a request that is not permitted. Call it only while `isEnabled`. */
   findRefusal(question: ClientQuestion): Fault | undefined {
     const { caller } = question;
     if (caller.isMember) return undefined;
@@ -93,7 +87,7 @@ export class Access {
     return this.#findRefusalOf(identified.identity, question);
   }
 
-  /** Signs an entry with who makes it. Only to be asked while `isEnabled`. */
+  /** Checks a write, and adds the caller's identity to its entry. Call it only while `isEnabled`. */
   sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { fault: Fault } {
     const identified = this.identify(caller, ifSampled(trace));
     if ("fault" in identified) return identified;
@@ -104,7 +98,7 @@ export class Access {
   }
 
   /**
-   * Repeats the check of a request that is admitted now, if users, roles or permissions have changed by then.
+   * Returns a function that repeats the check of a request, if users, roles or permissions have changed since now.
    * @returns undefined if apply checks all that the request needs.
    */
   laterCheck(request: ClientQuestion | Extract<ToCore, { kind: "propose" }>): (() => Fault | undefined) | undefined {
@@ -124,7 +118,7 @@ export class Access {
     };
   }
 
-  /** May this caller see these keys? For an answer that was made elsewhere. */
+  /** Checks that the caller may read these keys, in a response that another member has built. */
   findKeysRefusal(caller: Caller, keys: Iterable<Uint8Array>): Steps<Fault | undefined> {
     return this.#checkEach(caller, keys, 2048, (identity, key) =>
       findKeysRefusal(this.#state.auth, identity, "read", [key]),
@@ -138,7 +132,7 @@ export class Access {
     );
   }
 
-  /** The identity is that of the first step, so a change of permissions in between refuses it as outdated. */
+  /** The caller is identified in the first step, so a later change of permissions rejects it as outdated. */
   *#checkEach<Item>(
     caller: Caller,
     items: Iterable<Item>,
@@ -174,7 +168,7 @@ export class Access {
       case "range-stream":
         return faultOf(auth.authorize(identity, "read", question.query.range));
       case "read-txn":
-        // As in etcd, an outdated token is refused even if the transaction names no key.
+        // As in etcd, an outdated token is rejected even if the transaction names no key.
         if (identity !== undefined && identity.revision < auth.revision) return { code: "auth/old-revision" };
         return findTxnRefusal(this.#state, identity, TxnRequest.decode(question.request));
       case "lease-renew":
@@ -196,8 +190,8 @@ export class Access {
   }
 
   /**
-   * What is asked for before an entry is made. Rights on keys, users and roles are looked at when
-   * it is applied.
+   * Checks the role that a write needs before it is proposed. Permissions on keys, users and roles are checked at
+   * apply.
    */
   #findEntryRefusal(
     identity: Identity | undefined,

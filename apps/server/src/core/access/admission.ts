@@ -14,28 +14,26 @@ type AdmissionParts = Readonly<{
   progress: Progress;
   gate: Readonly<{ hasCaughtUp: boolean; caughtUp(timeoutMs: number): Promise<boolean> }>;
   requests: Requests;
-  /** Takes a message that had to wait, as if it came only then. */
+  /** Receives a message again after its wait, as if it had just arrived. */
   core: CoreLink;
 }>;
 
-/**
- * Messages that may wait for the entry of their token. Beyond it a token that is unknown is not
- * valid.
- */
+/** The most messages that may wait for the entry that issued their token. Beyond this, an unknown token is invalid. */
 const waitingMax = 20_000;
 /** A watch stream that has sent more than this does not wait for its token beyond the usual time. */
 const patientStream = { messagesMax: 64, bytesMax: 4096 };
 
 /**
- * Looks at what fronts say while authorization is on. Reads that wait for a leader are looked at
- * when they are served, as in etcd: whoever may not read learns first that there is no leader.
+ * Checks each message from the API layer before the core processes it. It rejects requests while the member is halted
+ * or has not caught up, delays those whose token is not known here yet, and checks permissions. As in etcd, the
+ * permissions of a read are checked later, when it is served.
  */
 export class Admission {
   readonly #parts: AdmissionParts;
   readonly #requestBytesMax: number;
   readonly #waitMs: number;
   #waiting = 0;
-  /** Watch streams whose token is waited for, with what came on them since. */
+  /** Watch streams that wait for their token, with the messages that have arrived on them since. */
   readonly #held = new Map<number, WatchMessage[]>();
 
   constructor(parts: AdmissionParts, options: { raft: RaftOptions; limits: Limits }) {
@@ -45,8 +43,8 @@ export class Admission {
   }
 
   /**
-   * @returns the message to carry out, its entry signed; undefined when it was refused, or has to
-   *   wait.
+   * @returns the message to process, with the caller's identity in its entry; undefined if it was rejected or has to
+   * wait.
    */
   admit(message: ToCore): ToCore | undefined {
     if (this.#parts.progress.halt !== undefined && this.#refusesWhileHalted(message)) return undefined;
@@ -82,7 +80,7 @@ export class Admission {
       case "watch-move":
       case "watch-close":
         return this.#admitWatch(message);
-      // What waits for the leader's word waits for the entries of all tokens that there are.
+      // A linearizable read needs no wait for its token, because its ReadIndex covers every token issued so far.
       case "range":
       case "range-stream":
       case "read-txn":
@@ -101,7 +99,7 @@ export class Admission {
     }
   }
 
-  /** A member that applies nothing could not answer a write. Diagnosis and the request for a repair still work. */
+  /** A halted member applies nothing, so it could not respond to a write. Diagnosis and repair requests still work. */
   #refusesWhileHalted(message: ToCore): boolean {
     const { progress, requests } = this.#parts;
     if (progress.halt === undefined) return false;
@@ -162,9 +160,7 @@ export class Admission {
     return undefined;
   }
 
-  /**
-   * The requests of a stream keep their order: while its token is waited for, they wait behind it.
-   */
+  /** While a stream waits for its token, its later messages queue behind it, so that they keep their order. */
   #admitWatch(message: WatchMessage): ToCore | undefined {
     const held = this.#held.get(message.stream);
     if (held !== undefined) held.push(message);
@@ -174,9 +170,8 @@ export class Admission {
   }
 
   /**
-   * A token that another member has given may be younger than what this one has applied. It is
-   * waited for as long as an election takes, not longer: the member may be cut off, or the token
-   * made up.
+   * Defers a message whose token another member may have issued in an entry that is not applied here yet. The wait ends
+   * after an election timeout, because this member may be partitioned or the token forged.
    */
   #mustWait(message: ToCore, caller: Caller): boolean {
     const { access, progress, core } = this.#parts;
@@ -185,8 +180,8 @@ export class Admission {
     this.#waiting++;
     const run = (): void => {
       this.#waiting--;
-      // What is still unknown comes back with an empty token, which is never valid and waits for
-      // nothing.
+      // If the token is still unknown, the message resumes with an empty token, which is invalid and causes no second
+      // wait.
       const isKnown = access.entryToAwait(caller, progress.applied.index) === undefined;
       const held = message.kind === "watch-open" ? (this.#held.get(message.stream) ?? []) : [];
       if (message.kind === "watch-open") this.#held.delete(message.stream);
@@ -199,8 +194,8 @@ export class Admission {
   }
 
   /**
-   * The Go client closes all watches of a stream whose token is refused. So a stream waits, as on etcd, until this member
-   * has caught up and knows whether the token was made up.
+   * The Go client closes all watches of a stream whose token is rejected. So a stream waits, as on etcd, until this
+   * member has caught up and knows whether the token is forged.
    */
   #awaitWatchToken(stream: number, index: LogIndex, run: () => void): void {
     const { progress, gate } = this.#parts;

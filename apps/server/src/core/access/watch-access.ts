@@ -11,12 +11,12 @@ const outdatedTokensMax = 1024;
 
 type State = Pick<MemberState, "auth" | "authSpans">;
 
-/** Who may watch which keys: when a watcher is made, and as long as it lives. */
+/** Checks the permissions of watchers, when they are created and whenever permissions change. */
 export class WatchAccess {
   readonly #state: State;
   readonly #auth: MemberState["auth"];
   readonly #access: Access;
-  /** What the watchers were last held against. */
+  /** The auth revision against which the watchers were last checked. */
   #seenRevision: number;
   #wasEnabled: boolean;
   /** Tokens that were already outdated when a stream was opened with them. */
@@ -31,10 +31,7 @@ export class WatchAccess {
     this.#wasEnabled = auth.isEnabled;
   }
 
-  /**
-   * May this caller watch these keys?
-   * @returns for whom the watcher is made, or the reason for its end in etcd's words.
-   */
+  /** Checks that the caller may watch a range. @returns the watcher's user, or etcd's message for the rejection. */
   findWatcher(
     caller: Caller,
     range: KeyRange,
@@ -49,14 +46,14 @@ export class WatchAccess {
   }
 
   /**
-   * For a stream that is opened now.
-   * @returns a check that is true once its credentials are no longer valid, and another login would help.
+   * Called when a stream is opened. @returns a check that is true once its credentials are invalid and another login
+   * would help.
    */
   loginCheck(caller: Caller): (() => boolean) | undefined {
     const auth = this.#auth;
     if (!auth.issuesTokens) return undefined;
     if (!auth.isEnabled) return () => this.isRefused(caller);
-    // A client that comes without valid credentials would do so again and again.
+    // A client that connects without valid credentials would reconnect endlessly.
     const identity = this.#identityOf(caller);
     if (identity === undefined || (this.isRefused(caller) && !this.#takeRetry(caller))) return undefined;
     const passwordHash = auth.user(identity.user)?.passwordHash;
@@ -64,7 +61,7 @@ export class WatchAccess {
     return () => this.isRefused(caller) && auth.user(identity.user)?.passwordHash === passwordHash;
   }
 
-  /** Whether a caller is refused for its credentials, whatever its permissions are. */
+  /** Whether a caller's credentials are missing, invalid or outdated, regardless of its permissions. */
   isRefused(caller: Caller): boolean {
     if (!this.#auth.isEnabled) return false;
     const identity = this.#identityOf(caller);
@@ -84,7 +81,7 @@ export class WatchAccess {
     return "fault" in identified ? undefined : identified.identity;
   }
 
-  /** True once for each time that rights may have changed. */
+  /** Whether permissions may have changed since the last call. */
   hasChanged(): boolean {
     const { revision, isEnabled } = this.#auth;
     if (revision === this.#seenRevision && isEnabled === this.#wasEnabled) return false;
@@ -94,9 +91,9 @@ export class WatchAccess {
   }
 
   /**
-   * Why a watcher may not go on, or undefined. Its token does not matter any more: it may well have
-   * ended while the watcher was open.
-   * @param user whom it was made for, if authorization was on then.
+   * Returns the reason for which a watcher must be cancelled, if any. Its token is not checked again, because that may
+   * expire while the watcher is open.
+   * @param user the user who created it, if authentication was enabled then.
    */
   findLoss(caller: Caller, user: string | undefined, range: KeyRange): string | undefined {
     if (!this.#auth.isEnabled) return undefined;
@@ -113,7 +110,7 @@ function findReadRefusal({ auth }: State, identity: Identity | undefined, range:
   return faultOf(auth.authorize(identity, "read", range));
 }
 
-/** A status as Go's gRPC library writes it: etcd puts that into the answer. */
+/** Formats an error as Go's gRPC library does, because etcd puts that text into `cancel_reason`. */
 function reasonOf(fault: Fault): string {
   const { status, message } = publicError(fault);
   const name = Object.entries(Code).find(([, code]) => code === status)?.[0];

@@ -4,12 +4,14 @@ import { CompactionRequest } from "@quorate/proto";
 import type { EntryView } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";
 
-/** The compaction is applied, and goes on. Only its caller knows how long that may take. */
+/**
+ * The compaction is applied and still running. It ignores the request timeout, so only the caller's deadline applies.
+ */
 const patient = { giveUp: () => {} };
 
 /**
- * Says when the caller of a compaction may be told. With `physical` it waits until the space of all
- * compactions so far is free, even when its own was refused, and as long as that takes.
+ * Calls `tell` when a compaction request may get its response. With `physical` that is once all compactions so far have
+ * freed their space, however long it takes, and even if this request was rejected.
  */
 export function whenCompacted(
   { mvcc, requests }: { mvcc: Mvcc; requests: Requests },
@@ -21,10 +23,10 @@ export function whenCompacted(
   if (!CompactionRequest.decode(entry.data, start, end).physical) return tell();
   requests.enter(serial, patient);
   mvcc.whenCompacted().then(tell, (error: unknown) => {
-    // The compaction is applied. Its rows have gone with a file that a snapshot has replaced, or go
-    // when the disk has room again.
+    // The compaction is applied. Its rows went with a file that a snapshot replaced, or will go once the disk has free
+    // space.
     if (isPassing(error)) return tell();
-    // The member has stopped and told its callers so. Its next start resumes the compaction.
+    // The member has stopped and has failed its pending requests. Its next start resumes the compaction.
     if (error instanceof MvccError && error.fault.code === "mvcc/closed") return;
     ports.fatal(error instanceof Error ? error : new Error(String(error)));
   });

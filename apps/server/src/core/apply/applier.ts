@@ -51,7 +51,7 @@ import { logAuthChange } from "./log-auth-change.js";
 import { touchedKeys } from "./touched-keys.js";
 import { traceField } from "../tracing/sampled.js";
 
-/** A request whose entry is being applied, and what was found out before that. */
+/** A request whose entry is being applied, and the state that was recorded before its apply began. */
 type Applying = Readonly<{
   entry: Entry;
   view: EntryView;
@@ -64,7 +64,7 @@ type Applying = Readonly<{
 
 type Answer = Readonly<{ reply: Uint8Array } | { fault: Fault }>;
 
-/** Requests of the log whose size counts against the quota. */
+/** The request types whose size counts against the quota. */
 const costly: ReadonlySet<number> = new Set([EntryField.put, EntryField.txn, EntryField.leaseGrant]);
 
 type ApplierParts = Readonly<{
@@ -94,14 +94,18 @@ type ApplierParts = Readonly<{
   leaveCluster: LeaveCluster;
   logGuard: Pick<LogGuard, "delayOf" | "examine">;
   milestones: {
-    /** All entries up to this one are applied. Called once for a run of entries. */
+    /** All entries up to this one are applied. Called once for each batch of entries. */
     applied(entry: Entry): void;
   };
 }>;
 
 /**
- * Applies committed entries to the member's state, in order, and answers the requests that were
- * made at this member.
+ * Applies committed entries to the member's state, in log order. The state change itself is deterministic, and is made
+ * by `applyRequest`. This class adds the effects that are local to a member: it notifies watchers, and responds if the
+ * request ID in the entry shows that the client called this member.
+ *
+ * A large entry is applied in steps, between which other work runs. Those steps are a generator, which yields either
+ * nothing or a `Wait`: a function that calls back when the next step may run.
  */
 export class Applier {
   readonly #parts: ApplierParts;
@@ -145,21 +149,18 @@ export class Applier {
     );
   }
 
-  /** These entries are being written to the WAL. What they will read can be fetched meanwhile. */
+  /** Prefetches the keys that these entries will read, while the entries are written to the WAL. */
   prefetch(entries: readonly Entry[]): void {
     this.#parts.state.mvcc.prefetch(touchedKeys(entries));
   }
 
-  /** Takes a run of committed entries. */
+  /** Queues a batch of committed entries. */
   push(entries: readonly Entry[]): void {
     this.#queue.push(entries);
     this.#parts.progress.backlog = this.#queue.backlog;
   }
 
-  /**
-   * Forgets the entries that are not applied yet: a snapshot that is about to be installed covers
-   * them.
-   */
+  /** Discards the entries that are not applied yet, because a snapshot that is about to be installed covers them. */
   drop(): void {
     this.#queue.drop();
     this.#parts.progress.backlog = 0;
@@ -175,6 +176,7 @@ export class Applier {
   }
 
   #apply(entry: Entry, nowMs: number): WaitingSteps<void> | undefined {
+    // A halted member waits on a function that never calls back, so it applies nothing more.
     const delay = this.#parts.progress.halt === undefined ? this.#parts.logGuard.delayOf(entry) : () => {};
     return delay === undefined ? this.#applyNow(entry, nowMs) : this.#applyAfter(delay, entry);
   }
@@ -263,7 +265,7 @@ export class Applier {
     }
   }
 
-  /** A caller is not told that its request has timed out while that is being applied. */
+  /** Keeps a request from timing out for as long as its apply makes progress. */
   #keepWaiting(serial: number): void {
     const { requests, progress, proposals } = this.#parts;
     let { steps } = progress;

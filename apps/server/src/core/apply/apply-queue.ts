@@ -3,30 +3,30 @@ import { isDamage } from "@quorate/mvcc/internal";
 import type { Entry } from "@quorate/raft";
 import type { Scheduler } from "../schedule/scheduler.js";
 
-/** A step of a large entry counts at least this much, also under a simulated clock. */
+/** The minimum charge for a step of a large entry, so that the budget also runs out under a simulated clock. */
 const stepMsMin = 1;
 
 type Budget = Pick<Scheduler, "mayApply" | "applied" | "continueApply">;
 
-/** Applies the entries that the queue hands out, one after the other. */
+/** Applies the entries of the queue, one at a time. */
 export interface ApplyTarget {
-  /** @returns the steps that are left of an entry which takes more than one. */
+  /** @returns the remaining steps, if the entry takes more than one. */
   apply(entry: Entry, nowMs: number): WaitingSteps<void> | undefined;
-  /** An entry has been applied, and has had the thread for `ms` in all its steps. The queue was last empty `busyMs` ago. */
+  /** An entry has been applied, and its steps took `ms` in total. The queue was last empty `busyMs` ago. */
   finished(ms: number, nowMs: number, busyMs: number): void;
-  /** False while the store's head is full: apply has to wait for the disk. */
+  /** False while the store's write buffer is full, so that apply has to wait for a flush. */
   hasRoom(): boolean;
-  /** Runs `run` once there may be room again. */
+  /** Calls `run` once the write buffer may have space again. */
   onRoom(run: () => void): void;
-  /** All entries up to this one have been applied. Called once for a run of entries. */
+  /** All entries up to this one have been applied. Called once for each batch of entries. */
   applied(entry: Entry): void;
-  /** An entry has met a corrupt record, and may be half applied. Nothing is applied afterwards. */
+  /** An entry has read a corrupt record, and may be half applied. No later entry is applied. */
   damaged(error: Error): void;
 }
 
 /**
- * Hands out committed entries to be applied, in order: within the scheduler's budget,
- * and no faster than the store can take them.
+ * Queues committed entries and applies them in order, within the scheduler's time budget and no faster than the store
+ * can flush them.
  */
 export class ApplyQueue {
   readonly #target: ApplyTarget;
@@ -52,7 +52,7 @@ export class ApplyQueue {
     return this.#queue.length - this.#next;
   }
 
-  /** Takes a run of entries. They are applied now, unless earlier ones still wait. */
+  /** Queues a batch of entries. They are applied immediately, unless earlier ones still wait. */
   push(entries: readonly Entry[]): void {
     if (this.backlog === 0) {
       this.#busySinceMs = undefined;
@@ -65,7 +65,7 @@ export class ApplyQueue {
     if (!this.#isWaiting) this.#work();
   }
 
-  /** Forgets the entries that are not applied yet. One that has begun is taken back. */
+  /** Discards the entries that are not applied yet. One that is partly applied is rolled back. */
   drop(): void {
     this.#abandon();
     this.#queue = [];
@@ -136,7 +136,7 @@ export class ApplyQueue {
     return this.#steps !== undefined || this.#target.hasRoom();
   }
 
-  /** @returns true when the entry has been applied. If its next step has to wait, that has been arranged for. */
+  /** Runs one step, and arranges to resume if the next one has to wait. @returns true if the entry is fully applied. */
   #step(steps: WaitingSteps<void>): boolean {
     const step = steps.next();
     if (step.done === true) this.#steps = undefined;
@@ -147,7 +147,7 @@ export class ApplyQueue {
     return step.done === true;
   }
 
-  /** Continues, unless the entry that has begun is abandoned meanwhile. */
+  /** Returns a callback that resumes apply, unless the current entry has been abandoned by then. */
   #resumption(): () => void {
     const steps = this.#steps;
     return () => {

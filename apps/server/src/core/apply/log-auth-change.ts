@@ -15,7 +15,7 @@ import { EntryField, type EntryView } from "@quorate/state-machine";
 
 type Change = Readonly<{
   message: string;
-  /** Names what has changed. Requests also have passwords and their hashes, which no log may show. */
+  /** Selects the fields to log. Requests also contain passwords and their hashes, which must never be logged. */
   fields?: (...request: [data: Uint8Array, start: number, end: number]) => LogFields;
 }>;
 
@@ -74,7 +74,7 @@ const changes: Readonly<Record<number, Change>> = {
   },
 };
 
-/** Writes down who may do what from here on, in etcd's words. Requests that only ask are passed over. */
+/** Logs an applied change of users, roles or permissions, with etcd's messages. Read-only requests are ignored. */
 export function logAuthChange(logger: Logger, data: Uint8Array, { field, start, end }: EntryView): void {
   const change = changes[field];
   if (change !== undefined) logger.info(change.message, change.fields?.(data, start, end));

@@ -2,7 +2,7 @@ import { PutRequest, TxnRequest } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { EntryField, viewEntry } from "@quorate/state-machine";
 
-/** Of a batch of entries, no more than this is decoded. */
+/** The most bytes of a batch of entries that are decoded. */
 const decodedBytesMax = 262_144;
 
 /** The keys that the first entries of a batch put or compare. It decodes them only as far as it is iterated. */

@@ -2,9 +2,7 @@ import type { Revision } from "@quorate/common";
 import type { MemberState } from "@quorate/state-machine";
 import type { Progress } from "./progress.js";
 
-/**
- * Headers of answers that are given now. Their term is that of the last entry applied, as in etcd.
- */
+/** Encodes response headers. As in etcd, their term is that of the last applied entry. */
 export class AnswerHeaders {
   readonly #state: Pick<MemberState, "headers" | "mvcc">;
   readonly #progress: Pick<Progress, "applied">;
@@ -14,12 +12,12 @@ export class AnswerHeaders {
     this.#progress = parts.progress;
   }
 
-  /** Field 1 of an answer that names this revision; 0 for one that names none. */
+  /** Encodes the header (protobuf field 1 of a response) with this revision. Pass 0 to omit the revision. */
   at(revision: Revision | 0): Uint8Array {
     return this.#state.headers.field(revision, this.#progress.applied.term);
   }
 
-  /** Field 1 of an answer that names the newest revision. */
+  /** Encodes the header with the store's current revision. */
   now(): Uint8Array {
     return this.at(this.#state.mvcc.revision);
   }

@@ -1,6 +1,6 @@
 /** One connection of a client, as the API layer sees it. */
 export type ClientConnection = Readonly<{
-  /** Tells the connections of one address apart. */
+  /** Distinguishes connections from the same address. */
   id: number;
   /** Without the port; empty for a Unix socket. */
   address: string;

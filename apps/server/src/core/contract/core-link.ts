@@ -1,34 +1,33 @@
+// The protocol between the API layer, which serves client sockets, and the core, which runs Raft, apply and reads.
+// The API layer may run in other threads, so messages hold only plain data and encoded bytes, never a shared object.
+// A request keeps that name until it is encoded for the log; from then on its bytes are called an entry.
 import type { LeaseId, MemberId, Revision, SpanContext } from "@quorate/common";
 import type { MirrorState, RangeQuery } from "@quorate/mvcc";
 import type { Fault, MemberRequest } from "@quorate/state-machine";
 import { isSameService, type Service } from "./service-level.js";
 
-/**
- * Who a client is, as far as a front can tell. The core finds out what a token is worth; a name
- * from a certificate is one that the connection has verified.
- */
+/** A client's credentials. The core validates the token. A certificate name was verified by the TLS connection. */
 export type Caller = Readonly<{
   token: string | undefined;
   certifiedName: string | undefined;
-  /** The member asks itself, for its pages. It may know everything. */
+  /** The member itself makes the request, to serve its own HTTP pages. It may read everything. */
   isMember?: true;
-  /** The encoded `ClientConnection`. It decides whose share of the member is used, and grants nothing. */
+  /** The encoded `ClientConnection`. It is used for fair scheduling only, and grants no permission. */
   connection?: string | undefined;
 }>;
 
-/** Somebody without credentials or a connection. */
+/** A caller without credentials or a connection. */
 export const anybody: Caller = { token: undefined, certifiedName: undefined };
-/** The member itself. */
+/** The caller of requests that the member makes itself. */
 export const memberItself: Caller = { token: undefined, certifiedName: undefined, isMember: true };
 
 /**
- * What a front and the core say to each other: plain data and encoded bytes, never a shared object,
- * so that a front may live in another thread. `serial` pairs an answer with its question and is
- * unique among a member's questions; `stream` names one open stream of a front.
+ * A message from the API layer to the core. `serial` pairs a response with its request, and is unique among a member's
+ * requests. `stream` identifies an open watch stream.
  */
 export type ToCore =
   | ClientQuestion
-  /** `client` is who asks, as `ChangeNotes` keeps it. */
+  /** A write request, already encoded as a log entry. `client` identifies its sender in the revision metadata. */
   | {
       kind: "propose";
       serial: number;
@@ -36,45 +35,40 @@ export type ToCore =
       entry: Uint8Array;
       trace: SpanContext | undefined;
       client?: string | undefined;
-      /** It names a range, revokes a lease or keeps a stored value, so its size says nothing about its cost. */
+      /** The request covers a range, revokes a lease or keeps a stored value, so its size does not predict its cost. */
       coversRange?: boolean | undefined;
     }
   /**
-   * Asks what a mirror of the store has to know before it may be read for clients: a front thread reads there by itself. Refused while
-   * clients need rights, of which only the core knows. The answer: a byte with the length of the header for answers, this header, and the news.
+   * Requests the update that an API thread's read replica needs before it may serve reads. It is rejected while
+   * authentication is enabled, because only the core knows the permissions. The response consists of one byte with the
+   * length of the response header, that header, and the replica update.
    */
   | { kind: "store-news"; serial: number; serializable: boolean; seen: MirrorState }
-  /** Asks for a token. The answer is that of `Authenticate`. */
+  /** Requests a token. The response is an `AuthenticateResponse`. */
   | { kind: "login"; serial: number; caller?: Caller; user: string; password: string; trace?: SpanContext | undefined }
-  /** More of a stream that the core answers piece by piece may be sent. */
+  /** Flow control: the core may send the next message or chunk of a streamed response. */
   | { kind: "pull"; serial: number }
   | { kind: "cancel"; serial: number }
-  /** The client has gone. If work can be saved, the request fails now; otherwise it is answered as usual. */
+  /** The client has gone. The request fails now if that saves work, and otherwise gets its usual response. */
   | { kind: "abandon"; serial: number }
-  /**
-   * The caller has waited this long, in milliseconds, which is as long as it may. Answered by a
-   * failure that says why.
-   */
+  /** The request has timed out after `waitedMs`. The core responds with an error that gives the cause. */
   | { kind: "give-up"; serial: number; waitedMs: number }
   | { kind: "raise-no-space" }
   /** `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches. */
   | { kind: "watch-open"; stream: number; caller: Caller; logsInAgain?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
-  /** Bytes that were sent on the stream have left the front. */
+  /** Flow control: the API layer has written this many bytes of the stream to its socket. */
   | { kind: "watch-drained"; stream: number; bytes: number }
   /** Moves the stream to another member, if its client has asked for fault masking or it expects progress notifications. */
   | { kind: "watch-move"; stream: number; hasAsked: boolean }
   | { kind: "watch-close"; stream: number };
 
-/**
- * What a client asks for that is not an entry of the log by itself. Each kind needs a right, which
- * `Access` knows.
- */
+/** A client request that is not itself a log entry. `Access` defines the permission that each kind needs. */
 export type ClientQuestion = Readonly<{ serial: number; caller: Caller; trace?: SpanContext | undefined }> &
   (
     | { kind: "range"; query: RangeQuery; serializable: boolean; trace: SpanContext | undefined }
     | { kind: "range-stream"; query: RangeQuery; serializable: boolean }
-    /** `newestRevision` is the newest that the ranges of a serializable one name. */
+    /** `newestRevision` is the highest revision that the ranges of a serializable transaction specify. */
     | {
         kind: "read-txn";
         request: Uint8Array;
@@ -90,53 +84,51 @@ export type ClientQuestion = Readonly<{ serial: number; caller: Caller; trace?: 
     | { kind: "rpc"; path: string; request: unknown; metadata: string | undefined }
     /** `action` is a number of `DowngradeRequest_DowngradeAction`. */
     | { kind: "downgrade"; action: number; version: string }
-    /** Hands leadership to another voter; answered with an empty message when that one leads. */
+    /** Transfers the leadership to another voter. The response is empty, and is sent once that voter leads. */
     | { kind: "move-leader"; to: MemberId }
     /**
-     * Changes the members; answered when the change is applied here, with the encoded answer, or
-     * refused. Waits as long as its caller does.
+     * Changes the membership. Unless it is rejected, the response is sent when this member has applied the change. The
+     * request has no timeout other than its caller's.
      */
     | { kind: "member-change"; request: MemberRequest }
     /** Adds a user or changes a password. Only a hash of the password leaves this member. */
     | { kind: "set-password"; change: PasswordChange }
   );
 
-/**
- * A new user, without password when that is undefined; or another password for one who is there.
- */
+/** Adds a user, who has no password if `password` is undefined, or changes the password of an existing user. */
 export type PasswordChange =
   | { readonly kind: "add-user"; readonly user: string; readonly password: string | undefined }
   | {
       readonly kind: "change-password";
       readonly user: string;
       readonly password: string;
-      /** Stored instead if `password` is empty. If both are, no password lets the user in. */
+      /** Stored instead if `password` is empty. If both are empty, no password authenticates the user. */
       readonly hashedPassword: string;
     };
 
-/** What a front must know to check a request without asking. */
+/** The part of the core's state that the API layer needs to validate a request without calling the core. */
 export type FrontState = Readonly<{
   leader: MemberId | undefined;
   isLearner: boolean;
-  /** Clients have to say who they are. */
+  /** Authentication is enabled, so requests must carry credentials. */
   needsCallers: boolean;
   /** Bytes of the database that count against the quota. */
   databaseBytes: number;
   quotaBytes: number | undefined;
   /** Entries committed and not yet applied. */
   applyBacklog: number;
-  /** Whether this member's disk has room for more data. */
+  /** Whether this member's disk has free space for more data. */
   hasRoom: boolean;
-  /** Whether this member is short of memory, which lowers the shares of what clients hold. */
+  /** Whether this member is short of memory, which lowers the limits on memory that clients may hold. */
   hasPressure: boolean;
-  /** False while this member is so close to its memory limit that it refuses writes. */
+  /** False while this member is so close to its memory limit that it rejects writes. */
   hasMemory: boolean;
   /** This member's disk is stalled, it has stopped applying entries, or the cluster has a `CORRUPT` alarm. */
   isImpaired: boolean;
   service: Service;
 }>;
 
-/** True when the two tell a front the same. The quota never changes. */
+/** Compares all fields except the quota, which never changes. */
 export function isSameState(one: FrontState, other: FrontState): boolean {
   return (
     one.leader === other.leader &&
@@ -152,26 +144,24 @@ export function isSameState(one: FrontState, other: FrontState): boolean {
   );
 }
 
+/** A message from the core to the API layer. `parts` are byte buffers that form one message when concatenated. */
 export type FromCore =
-  /** The whole answer: one encoded response message, in parts. */
+  /** A complete encoded response. */
   | { kind: "reply"; serial: number; parts: readonly Uint8Array[] }
-  /**
-   * One message of a streamed answer; `last` ends it. The core waits for a `pull` before it sends
-   * the next.
-   */
+  /** One message of a server stream, which `last` ends. The core waits for a `pull` before it sends the next. */
   | { kind: "chunk"; serial: number; parts: readonly Uint8Array[]; last: boolean }
   /**
-   * The next bytes of a large response, of which `restBytes` follow. The first piece is empty. The core
-   * waits for a `pull` before it sends the next.
+   * The next chunk of one large response, of which `restBytes` follow. The first chunk is empty. The core waits for a
+   * `pull` before it sends the next.
    */
   | { kind: "piece"; serial: number; parts: readonly Uint8Array[]; restBytes: number }
-  /** Ends a request, or the watch stream with that number. */
+  /** Ends a request, or the watch stream with that number, with an error. */
   | { kind: "fail"; serial: number; fault: Fault }
-  /** One encoded `WatchResponse`, in parts; or, with `restBytes`, the next piece of one. */
+  /** One encoded `WatchResponse` or, with `restBytes`, the next chunk of one. */
   | { kind: "watch"; stream: number; parts: readonly Uint8Array[]; restBytes?: number | undefined }
   | { kind: "state"; state: FrontState };
 
-/** One front's line to the core. */
+/** The API layer's channel to the core. */
 export interface CoreLink {
   send(message: ToCore): void;
 }

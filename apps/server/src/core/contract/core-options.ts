@@ -10,22 +10,22 @@ import type { Turn } from "../../ports/turn.js";
 import type { MemoryPressure } from "../../ports/memory-guard.js";
 import type { WitnessStore } from "./witness-store.js";
 
-/** How much history is kept without anybody asking for a compaction. */
+/** How much history automatic compaction retains. */
 export type AutoCompactionOptions =
   | Readonly<{ mode: "off" }>
-  /** What is older than this goes. */
+  /** Compacts revisions that are older than `retentionMs`. */
   | Readonly<{ mode: "periodic"; retentionMs: number }>
-  /** What is more than this many revisions back goes. */
+  /** Compacts all but the last `retention` revisions. */
   | Readonly<{ mode: "revision"; retention: number }>;
 
-/** What the leader looks after by itself. An interval of 0 means never. */
+/** Periodic maintenance that the leader runs. An interval of 0 disables its task. */
 export type MaintenanceOptions = Readonly<{
   autoCompaction: AutoCompactionOptions;
   /** How often members compare hashes of their whole history. */
   corruptCheckMs: number;
-  /** How often members compare the hash that the last compaction has taken anyway. */
+  /** How often members compare the hash that their last compaction computed. */
   compactHashCheckMs: number;
-  /** How often the leader looks whether a downgrade is over. */
+  /** How often the leader checks whether a downgrade has finished. */
   downgradeCheckMs: number;
   /** A leader whose disk is far slower than another voter's hands leadership over. */
   leavesSlowDisk?: boolean | undefined;
@@ -47,7 +47,7 @@ export type RaftOptions = Readonly<{
   heartbeatMs: number;
   /** Ticks without a leader after which a follower stands for election. */
   electionTicks: number;
-  /** Skip most of the first election timeout once enough others are there for an election. */
+  /** Skips most of the first election timeout once enough peers are connected for an election. */
   advancesFirstElection?: boolean | undefined;
   isPreVoteOn: boolean;
   /** The feature gate `FaultMasking`; on when absent. */
@@ -65,10 +65,7 @@ export type RaftOptions = Readonly<{
   logFilesKept: number;
   /** Size at which a segment is followed by a new one; the log's own default when absent. */
   segmentBytesMax?: number | undefined;
-  /**
-   * Bytes of entries that may wait for the disk or a quorum before more are refused; 256 MiB when
-   * absent.
-   */
+  /** Bytes of entries that may wait for the disk or a quorum before more are rejected; 256 MiB when absent. */
   uncommittedBytesMax?: number | undefined;
   /** Bytes of entries in one message to a member; 1 MiB when absent. */
   messageBytesMax?: number | undefined;
@@ -78,7 +75,7 @@ export type RaftOptions = Readonly<{
 export type StoreOptions = Readonly<{
   /** Bytes that the database may have; undefined for no bound. */
   quotaBytes: number | undefined;
-  /** Changes wait at most this long before the database gets them. The log has them already. */
+  /** The longest time before changes are flushed to the database. They are already durable in the WAL. */
   batchIntervalMs?: number | undefined;
   /** Bytes of changes that may wait for the database before apply waits; the store's default when absent. */
   headBytesMax?: number | undefined;
@@ -97,23 +94,23 @@ export type StoreOptions = Readonly<{
   defragmentMegabytes?: number | undefined;
 }>;
 
-/** What requests may take, and when the log mentions one that takes long. */
+/** Limits on requests, and the thresholds for logging slow ones. */
 export type Limits = Readonly<{
   requestBytesMax: number;
   /** Operations a transaction may have in one list. */
   txnOperationsMax: number;
-  /** How long a caller waits for its answer. */
+  /** How long a caller waits for its response. */
   requestTimeoutMs: number;
-  /** Applying one entry for longer is worth a line in the log. */
+  /** An entry that takes longer to apply is logged. */
   slowApplyMs: number;
   /** A request that takes longer is explained in the log. Absent: none is. */
   slowRequestMs?: number | undefined;
   watchProgressMs: number;
-  /** Watchers that this member takes, over all streams. Absent: as many as come. */
+  /** The most watchers on this member, over all streams. Absent: unlimited. */
   watchersMax?: number | undefined;
-  /** Memory of watchers, and of leases, beyond which more are taken only while the process has memory to spare. */
+  /** Memory for watchers, and for leases, beyond which more are accepted only if the process has memory to spare. */
   heapShareBytes?: number | undefined;
-  /** Leases that the cluster may have while this member grants more. Absent: as many as come. */
+  /** This member grants no more leases once the cluster has this many. Absent: unlimited. */
   leasesMax?: number | undefined;
 }>;
 
@@ -169,7 +166,7 @@ export const responseBoundsMax: ResponseBounds = {
   rangeBytes: 512 * mebibyte,
   pieceBytes: mebibyte / 4,
   sortBytes: 512 * mebibyte,
-  // Another member's answer has to fit into one message of the peer protocol.
+  // Another member's response has to fit into one message of the peer protocol.
   leaseKeysBytes: 48 * mebibyte,
   watchBytes: 128 * mebibyte,
   watchRevisionBytes: 16 * mebibyte,
@@ -179,7 +176,7 @@ export function responseBoundsOf(options: Readonly<{ memory?: ResponseBounds | u
   return options.memory ?? responseBoundsMax;
 }
 
-/** Bytes that each watch stream may have on their way, however much the others have. */
+/** Bytes that each watch stream may have in flight, however much the other streams have. */
 export function watchStreamBytesMin({ watchBytes }: ResponseBounds): number {
   return Math.min(65_536, watchBytes);
 }
@@ -187,7 +184,7 @@ export function watchStreamBytesMin({ watchBytes }: ResponseBounds): number {
 /** The largest gRPC message that etcd sends, and that clients accept. */
 export const messageBytesMax = 2 ** 31 - 1;
 
-/** What the core needs to know of memory that it does not hold itself. */
+/** Reports on the memory of the process that the core does not hold itself. */
 export interface MemoryGauge {
   pressure(): MemoryPressure;
   /** Bytes of responses that wait for their clients. */
@@ -200,23 +197,23 @@ export interface MemoryGauge {
   receivingSnapshot?(): void;
 }
 
-/** What a change of the members may do. */
+/** Constraints on membership changes. */
 export type ReconfigOptions = Readonly<{
-  /** Refuse changes after which the cluster could lose its quorum. */
+  /** Rejects changes after which the cluster could lose its quorum. */
   strictReconfigCheck: boolean;
   /** Learners that the cluster may have when this member adds one. */
   learnersMax: number;
-  /** Goes on alone with the data of a cluster that is lost: all other members are removed. */
+  /** `--force-new-cluster`: keeps the data and removes all other members. */
   forcesNewCluster?: boolean | undefined;
 }>;
 
-/** How clients say who they are, besides tokens. */
+/** How clients authenticate other than by token. */
 export type CallerOptions = Readonly<{
   /** A client without a token is the user whom its verified certificate names. */
   takesCertificateNames: boolean;
 }>;
 
-/** The bounds of the scheduler. They are no settings; tests shrink them. */
+/** The bounds of the scheduler. Users cannot configure them; tests shrink them. */
 export type SchedulingOptions = Readonly<{
   /** Time for apply and client work in one event loop iteration. */
   budgetMs: number;
@@ -225,7 +222,7 @@ export type SchedulingOptions = Readonly<{
   flowQueuedMin: number;
   /** The smallest `WriteWindow`. */
   writeWindowMs: number;
-  /** What apply delivers to watchers for one entry. Further watchers catch up in their clients' shares. */
+  /** Bytes that apply delivers to watchers for one entry. Further watchers catch up as scheduled client work. */
   deliveryBytes: number;
 }>;
 
@@ -242,10 +239,10 @@ export function schedulingOf({ scheduling }: Pick<CoreOptions, "scheduling">): S
 
 /** Settings of a core. */
 export type CoreOptions = Readonly<{
-  /** The name and client URLs this member tells the cluster. */
+  /** The name and client URLs that this member publishes to the cluster. */
   name: string;
   clientURLs: readonly string[];
-  /** Received databases lie beside it. */
+  /** Snapshots that are being received are stored in the same directory. */
   databasePath: string;
   /** False: all work on files is done in this thread. */
   hasStoreThread: boolean;
@@ -260,7 +257,7 @@ export type CoreOptions = Readonly<{
   memory?: MemoryOptions | undefined;
   scheduling?: Partial<SchedulingOptions> | undefined;
   bootstrap: ReconfigOptions;
-  /** Absent: the leader does nothing by itself. */
+  /** Absent: the leader runs no periodic maintenance. */
   maintenance?: MaintenanceOptions | undefined;
   /** Absent: no scheduled scrubs and no automatic repair. */
   integrity?: IntegrityOptions | undefined;
@@ -277,7 +274,7 @@ export function electionTimeoutMs({
   return heartbeatMs * electionTicks;
 }
 
-/** The world of a core. `fatal` ends the process: a promise cannot be kept any more. */
+/** The injected environment of a core. `fatal` ends the process, when the member can no longer keep its guarantees. */
 export type CorePorts = Readonly<{
   clock: Clock;
   random: Random;
@@ -291,9 +288,9 @@ export type CorePorts = Readonly<{
   verboseTracer?: Tracer | undefined;
   /** The tracer for the spans of a package, by its name. Absent: `tracer` for all. */
   tracerOf?: ((scope: string) => Tracer) | undefined;
-  /** Absent: a member that is alone for ever. */
+  /** Absent: the member can never have peers. */
   network?: PeerNetwork | undefined;
-  /** Whether the disk has room for what clients write. Absent: always. */
+  /** Whether the disk has free space for client writes. Absent: it always has. */
   hasRoom?: (() => boolean) | undefined;
   /** Free space on the disk of the database, if it is known. */
   freeDiskBytes?: (() => number | undefined) | undefined;
@@ -307,61 +304,64 @@ export type CorePorts = Readonly<{
   workTime?: WorkTime | undefined;
   /** Absent: only late ticks show a shortage of CPU time. */
   threadUsage?: (() => ThreadUsage) | undefined;
-  /** Keeps notes about changes over a restart. Absent: they are forgotten. */
+  /** Persists revision metadata (time and user) across restarts. Absent: it is kept in memory only. */
   noteFile?: NoteFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
   observe: CoreObserver;
-  /** Work has met corruption and has failed without other effects. `halts`: it was an entry, so no later one is applied. */
+  /**
+   * An operation found corruption and failed without side effects. With `halts` it was the apply of an entry, so no
+   * later entry is applied.
+   */
   damaged?: ((error: Error, options?: Readonly<{ halts: boolean }>) => void) | undefined;
   fatal: (error: Error) => void;
 }>;
 
 /**
- * Hashes and compares passwords, which takes a tenth of a second and is done elsewhere. Rejects
- * with an `AuthError` for what it refuses.
+ * Hashes and compares passwords off the main thread, because each takes a tenth of a second. Its promises reject with
+ * an `AuthError` for invalid input.
  */
 export interface PasswordWork {
   hash(password: string): Promise<string>;
   matches(password: string, hash: string, client?: string): Promise<boolean>;
 }
 
-/** Counts for people. Called on the hot path: implementations add a number and return. */
+/** Receives events for metrics. It is called on the hot path, so implementations only update a counter. */
 export interface CoreObserver {
-  /**
-   * Entries are committed, in order; called before they are applied. They may be looked at, not
-   * changed.
-   */
+  /** Called with committed entries, in order, before they are applied. They must not be modified. */
   committed?(entries: readonly Entry[]): void;
-  /** An entry was applied. @param field which request it was, a number of `EntryField`. */
+  /** An entry was applied. @param field the request type, a value of `EntryField`. */
   applied(field: number, seconds: number, isDone: boolean): void;
   /** Keys were changed. */
   changed(committed: Committed): void;
-  /** In place of `changed` for a large entry: its changes in parts before the commit, again after a retry; then the commit. */
+  /**
+   * Replaces `changed` for a large entry. It gets the changes in parts before the commit, and again after a retry.
+   * `changedLarge` then gets the commit.
+   */
   changedPart?(changes: readonly Change[]): void;
   changedLarge?(committed: LargeCommit): void;
   ranged(seconds: number, isDone: boolean): void;
   proposalFailed(): void;
   /** A write that a leader change has lost is proposed again. */
   proposedAgain?(): void;
-  /** A request or a stream is sent to another member. */
+  /** A request or a stream was rejected so that its client moves to another member. */
   refused?(cause: string): void;
-  /** `isNew`: there is a leader, and it is not the one of before. */
+  /** `isNew`: there is a leader, and it differs from the previous one. */
   leaderChanged(change: { isLeader: boolean; hasLeader: boolean; isNew: boolean }): void;
   /** A heartbeat left much later than it should. */
   heartbeatLate(): void;
-  /** A read index that was waited for too long, or came when nobody waited. */
+  /** A ReadIndex response was overdue, or arrived when no read was waiting. */
   readIndexSlow(): void;
   readIndexFailed(): void;
-  /** A learner was promoted by this member, or was not, for this reason in etcd's words. */
+  /** This member tried to promote a learner. The argument is etcd's message for the failure, if it failed. */
   learnerPromoted(refusal: string | undefined): void;
   leaseGranted?(ttlSeconds: number): void;
   leasesExpired(count: number): void;
   leaseRenewed(): void;
-  /** A database was received: how long all of it took, and its last sync. */
+  /** A snapshot was received. Reports the total time and that of the final sync. */
   snapshotSaved(took: { totalSeconds: number; syncSeconds: number }): void;
   snapshotInstalling(isInstalling: boolean): void;
-  /** Maintenance that an operator has asked for begins. @returns what to call when it ends. */
+  /** Maintenance that an operator requested has started. @returns the function to call when it ends. */
   maintenanceBegins?(kind: "hash" | "hash-kv" | "defragment"): (seconds: number) => void;
 }
 

@@ -1,5 +1,6 @@
-// The rule for everything that clients can hold: anybody may use its share of memory. Beyond that there is a reserve,
-// from which whoever holds the most is refused first.
+// Limits the memory that clients hold, such as watchers and leases, without letting one client lock out the others.
+// Each resource has a share of the member's memory budget, which any client may use up. Beyond the share there is a
+// small reserve, in which the client that holds the most is rejected first.
 
 /** The size of a reserve, as a fraction of its share. */
 export const reserveFraction = 1 / 8;
@@ -8,7 +9,10 @@ export const connectionFraction = 1 / 32;
 
 export type Holder = Readonly<{ client: string; connection: Readonly<{ id: number }> }>;
 
-/** Gives each client and connection only a part of what is left, so one that leaks is refused while others are served. */
+/**
+ * Gives each client and connection only a part of the remaining reserve, so that one which leaks is rejected while
+ * others are served.
+ */
 export class Reserve {
   #bytes = 0;
   readonly #byClient = new Map<string, number>();
@@ -39,7 +43,7 @@ type Bounds = Readonly<{
   shareBytes(): number | undefined;
   hasPressure(): boolean;
   countMax: number;
-  /** The least that one item takes. */
+  /** The minimum size of one item. */
   itemBytes: number;
 }>;
 
@@ -54,7 +58,7 @@ export class FairShare {
     this.#bounds = bounds;
   }
 
-  /** @returns undefined when the item is refused. */
+  /** @returns undefined when the item is rejected. */
   take(holder: Holder, bytes: number): Allotment | undefined {
     const { countMax, itemBytes, hasPressure } = this.#bounds;
     const shareBytes = this.#bounds.shareBytes() ?? Number.POSITIVE_INFINITY;

@@ -1,4 +1,5 @@
-// What a feature gives to the kernel. The kernel knows features only by these types.
+// The interfaces between the kernel (replication and request handling, in `core/`) and the features built on it.
+// The kernel knows features only by these types.
 import type { MemberId, Wait } from "@quorate/common";
 import type { OriginJudge } from "@quorate/common/internal";
 import type { Entry } from "@quorate/raft";
@@ -10,9 +11,9 @@ import type { Routes } from "./rpc.js";
 export type Feature<Name extends string = string> = {
   readonly routes: Routes<Name>;
   start(): void;
-  /** The member has applied an entry of the current term. Called at each tick and after each run of entries. */
+  /** The member has applied an entry of the current term. Called at each tick and after each batch of entries. */
   upToDate?(): void;
-  /** A run of entries has been applied, and is still in the log in memory. */
+  /** A batch of entries has been applied, and is still in the in-memory log. */
   applied?(): void;
   /** The member is about to hand over leadership and stop. */
   prepareStop?(): void;
@@ -21,7 +22,7 @@ export type Feature<Name extends string = string> = {
   stop?(): void;
 };
 
-/** Can refuse peers, and keep clients waiting, because of this member's data. */
+/** Rejects peers, and keeps clients waiting, while the origin of this member's data may differ from the cluster's. */
 export interface OriginGuard extends OriginJudge {
   /** Resolves when the data may be served. @param caughtUp resolves when this member has caught up with a leader. */
   passedAfter(caughtUp: Promise<void>): Promise<void>;
@@ -29,16 +30,16 @@ export interface OriginGuard extends OriginJudge {
   mayRecordSnapshot(at: Readonly<{ index: number; term: number }>): boolean;
 }
 
-/** Can refuse, change or delay requests and entries, so that the log stays safe for etcd members. */
+/** Can reject, change or delay requests and entries, so that the log stays safe for etcd members during a migration. */
 export interface LogGuard {
-  /** @returns the message to carry out; undefined if the guard has responded. */
+  /** @returns the message to process, or undefined if the guard has already responded. */
   admit(message: ToCore): ToCore | undefined;
   delayOf(entry: Entry): Wait | undefined;
   examine(entry: Entry): EtcdRuling | undefined;
   snapshotDelivered(to: MemberId): void;
 }
 
-/** Records who makes each revision, and when. Called for every write. */
+/** Records the client and the time of each revision. Called for every write. */
 export interface ChangeRecorder {
   proposed(serial: number, client: string): void;
   /** An entry has made the revisions after `before` up to `revision`, at `nowMs` on the monotonic clock. */

@@ -2,18 +2,17 @@ import type { RaftInput } from "@quorate/raft";
 import type { Turn } from "../../ports/turn.js";
 
 /**
- * So many inputs of one turn are stepped before the turn is over, where that pays: the disk has work while the rest comes in, and the first
- * clients have their answers meanwhile.
+ * If early stepping is allowed, this many queued inputs are stepped before the event loop iteration ends. The disk then
+ * works, and the first clients get their responses, while the remaining requests arrive.
  */
 const earlyInputs = 100;
 
-/** Rounds of one run before other work gets the thread. */
+/** The most rounds of stepping before the queue yields to the event loop. */
 const roundsMax = 64;
 
 /**
- * What is to be stepped into the consensus core. Everything that comes in one turn of the event
- * loop is handed over together at its end, so that proposals that arrive together share one write
- * and one sync.
+ * Queues the inputs for Raft. All inputs of one event loop iteration are stepped together at its end, so that proposals
+ * which arrive together share one WAL write and one sync.
  */
 export class Inbox {
   readonly #turn: Turn;
@@ -29,9 +28,9 @@ export class Inbox {
   }
 
   /**
-   * Says who steps the inputs: the driver, once it is built.
-   * @param take steps them and carries out what comes of it; returns false when nothing did.
-   * @param mayStepEarly whether inputs may be taken before their turn is over.
+   * Connects the Raft driver, which is built after this queue.
+   * @param take steps the inputs and processes the resulting `Ready`. It returns false if there was none.
+   * @param mayStepEarly whether inputs may be stepped before the iteration ends.
    */
   open(take: (inputs: readonly RaftInput[]) => boolean, mayStepEarly = (): boolean => false): void {
     this.#take = take;
@@ -39,7 +38,7 @@ export class Inbox {
     if (this.#inputs.length > 0) this.#schedule();
   }
 
-  /** Takes an input, which is stepped at the end of this turn. */
+  /** Queues an input, to be stepped at the end of this event loop iteration. */
   push(input: RaftInput): void {
     if (this.#isStopped) return;
     this.#inputs.push(input);
@@ -49,26 +48,23 @@ export class Inbox {
   }
 
   /**
-   * Takes inputs that came together.
-   * @param after "read" for what another member has made a batch of already: that only waits for
-   *   the end of the turn when something else does.
+   * Queues inputs that arrived together.
+   * @param after "read" for inputs that a peer has already batched. They are stepped after the current socket read,
+   * unless other inputs are already waiting for the end of the iteration.
    */
   pushAll(inputs: readonly RaftInput[], after?: "read"): void {
     if (after !== undefined && !this.#isScheduled && !this.#isStopped) this.#schedule(after);
     for (let i = 0; i < inputs.length; i++) this.push(inputs[i] as RaftInput);
   }
 
-  /**
-   * Steps everything that has arrived without waiting for the end of the turn.
-   * @param input comes last.
-   */
+  /** Steps all queued inputs now, followed by `input`. */
   stepNow(input?: RaftInput): void {
     if (this.#isStopped) return;
     if (input !== undefined) this.#inputs.push(input);
     this.#run();
   }
 
-  /** Nothing is taken or stepped after this. */
+  /** No input is accepted or stepped after this. */
   stop(): void {
     this.#isStopped = true;
   }

@@ -1,8 +1,8 @@
 import type { MemberId, PeerNetwork } from "@quorate/common";
 
 /**
- * Since when this member can exchange messages with another, whichever of them has connected, on the
- * monotonic clock. Undefined while it cannot.
+ * The monotonic time since which a peer has been reachable, over a connection in either direction. Undefined while it
+ * is unreachable.
  */
 export function reachableSinceMs(network: Pick<PeerNetwork, "status"> | undefined, id: MemberId): number | undefined {
   const { activeSinceMs, inboundSinceMs } = network?.status(id) ?? {};

@@ -4,7 +4,7 @@ import type { Fault } from "@quorate/state-machine";
 
 type Wait = { readonly index: LogIndex; readonly timer: Timer; run(isApplied: boolean): void };
 
-/** How far this member is in the log. */
+/** Tracks this member's commit and applied indexes, and the callers that wait for an index to be applied. */
 export class Progress {
   /** The last entry that this member knows to be committed. */
   commit: LogIndex;
@@ -12,21 +12,21 @@ export class Progress {
   applied: EntryId;
   /** Entries that are committed and wait to be applied. */
   backlog = 0;
-  /** Counts the steps of entries that take more than one, which is progress too. */
+  /** Counts the steps of large entries, so that a long apply is not mistaken for a stall. */
   steps = 0;
-  /** What requests made at this member have added to the store's write buffer. `quotaUsage` lowers it after a flush. */
+  /** Bytes that this member's own requests have added to the write buffer. `quotaUsage` lowers it after a flush. */
   ownBufferedBytes = 0;
   /**
-   * Set once corruption keeps this member from applying entries. It still stores them, and votes.
-   * `refusesReads`: what it has applied so far cannot be trusted either.
+   * Set once corruption keeps this member from applying entries. It still stores them, and votes. `refusesReads` means
+   * that the state applied so far cannot be trusted either.
    */
   halt: Readonly<{ fault: Fault; refusesReads: boolean }> | undefined;
-  /** A halted member has filled its memory with entries, and has dropped one. It helps to commit no more. */
+  /** A halted member has filled its memory with entries and dropped one, so it no longer contributes to a quorum. */
   isHaltedAndFull = false;
   readonly #clock: Clock;
   #waits: Wait[] = [];
 
-  /** @param applied the last entry that the database has seen. */
+  /** @param applied the last entry that the database contains. */
   constructor(applied: EntryId, ports: { clock: Clock }) {
     this.commit = applied.index;
     this.applied = applied;
@@ -35,8 +35,7 @@ export class Progress {
 
   /**
    * Waits until an entry is applied, but no longer than `timeoutMs`.
-   * @param run is called once, at once if the entry is applied already; with false when the time is
-   *   over.
+   * @param run is called once: immediately if the entry is already applied, and with false after a timeout.
    */
   whenApplied(index: LogIndex, timeoutMs: number, run: (isApplied: boolean) => void): void {
     if (this.applied.index >= index) return run(true);
@@ -52,7 +51,7 @@ export class Progress {
     this.whenApplied(this.commit, timeoutMs, run);
   }
 
-  /** Lets those go on who waited for the entries that are applied by now. */
+  /** Calls the waiters whose entries have been applied. */
   tell(): void {
     if (this.#waits.length === 0) return;
     const { index } = this.applied;

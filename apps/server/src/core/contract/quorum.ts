@@ -8,7 +8,7 @@ import { reportedAlone } from "./reported-witness.js";
 /** All that decides which members are a quorum. Get it from one of the three functions below. */
 export type Voters = Readonly<{
   ids: readonly MemberId[];
-  /** One of two voters that a claim at their witness has made a quorum by itself. */
+  /** In a cluster of two voters with a witness (an external arbiter): the voter that is a quorum by itself. */
   alone?: MemberId | undefined;
 }>;
 
@@ -51,7 +51,7 @@ export function quorumSize(voters: number): number {
 }
 
 /**
- * Whether so many equal copies outvote the rest. This says nothing about who can commit.
+ * Whether the agreeing copies of the data are a majority. This is unrelated to the quorum for commits.
  * @param copies how many exist, including those that could not be compared.
  */
 export function isMajorityOfCopies(agreeing: number, copies: number): boolean {

@@ -2,7 +2,7 @@ import type { Mvcc } from "@quorate/mvcc";
 import type { Progress } from "./progress.js";
 
 /**
- * The size by which a member refuses writes: its file, and what its own clients have written since the last flush.
+ * The size that counts against the quota: the database file, and this member's own writes since the last flush.
  * The write buffer is not compressed, so entries that the member replays or catches up with count only once they are
  * in the file. Otherwise a rebuilt member would raise NOSPACE over data that fits.
  */

@@ -1,4 +1,6 @@
-// What the members' conditions say about their witness.
+// Derives the state of the witness from the status reports (`MemberCondition`) of all members. The witness is an
+// external store that decides which of two voters may continue alone. Its newest record names the members that have
+// all acknowledged writes, and a voter may claim the right to serve alone only if that record names it.
 import type { MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto";
 
 type Members = readonly MemberCondition[];
@@ -8,7 +10,7 @@ export function supportsWitness({ witness, resources }: MemberCondition): boolea
   return witness !== undefined || resources !== undefined;
 }
 
-/** Members can differ while one lags. The one that has applied the most is right. */
+/** Reports can differ while a member lags, so this uses the one with the highest applied index. */
 export function reportedWitness(members: Members): WitnessCondition | undefined {
   return members.filter(supportsWitness).sort((a, b) => Number(b.appliedIndex - a.appliedIndex))[0]?.witness;
 }
@@ -28,7 +30,10 @@ export function canClaim({ memberId, witness, integrity }: MemberCondition, memb
   return isNamed && witness.record !== undefined && witness.problem === "" && witness.obstacle === "";
 }
 
-/** The voter that serves alone. If none says so, a silent one may, unless the witness excludes it. */
+/**
+ * The voter that serves alone. If no member reports doing so, one that sent no report may, unless the record excludes
+ * it.
+ */
 export function reportedAlone(members: Members): MemberCondition | undefined {
   if (reportedWitness(members) === undefined) return undefined;
   const named = newestRecord(members)?.memberIds;

@@ -2,27 +2,24 @@ import { IdMap } from "@quorate/common";
 import type { Fault } from "@quorate/state-machine";
 import type { FromCore } from "./core-link.js";
 
-/** The part of the core that works on a request, and what it can do before the answer is there. */
+/** The component that is processing a request. It receives the request's cancellation, flow control and timeout. */
 export interface RequestOwner {
   /** True when `cancel` ends all work on the request. */
   readonly isAbandonable?: boolean;
-  /** The caller has gone: the answer is not wanted any more. */
+  /** The caller has gone, and no longer wants the response. */
   cancel?(serial: number): void;
-  /** The caller has taken the last piece of a streamed answer and can take the next one. */
+  /** The caller has consumed the previous chunk of a streamed response, and is ready for the next. */
   pull?(serial: number): void;
-  /**
-   * The caller has waited as long as it may. The owner fails the request and says why there is no
-   * answer.
-   */
+  /** The request has timed out. The owner must fail it with an error that gives the cause. */
   giveUp?(serial: number, waitedMs: number): void;
 }
 
 /**
- * Requests that the core works on for more than a moment, and the part that works on each. That
- * part enters the request; the answer takes it out.
+ * Sends responses to the API layer, and maps each long-running request to its owner. The owner registers the
+ * request, and the response removes it.
  *
- * Proposals and ranges are not entered while they wait for the leader: they are so many that this
- * would be a twentieth of what the core does for a get. They are looked for when one is given up.
+ * Proposals and ranges are not registered while they wait for the leader, because that would cost a twentieth of the
+ * core's work for a get. When one is cancelled or times out, `MemberCore` searches for it instead.
  */
 export class Requests {
   readonly #owners = new IdMap<RequestOwner>();
@@ -33,12 +30,12 @@ export class Requests {
     this.#emit = emit;
   }
 
-  /** Enters a request, or hands it to the next part that works on it. */
+  /** Registers a request, or passes it to its next owner. */
   enter(serial: number, owner: RequestOwner): void {
     this.#owners.set(serial, owner);
   }
 
-  /** The part that has entered a request is done with it, and has not responded. */
+  /** The owner is done with a request, and has not responded. */
   leave(serial: number): void {
     this.#owners.delete(serial);
   }
@@ -57,7 +54,7 @@ export class Requests {
     return this.#permissionChecks.get(serial)?.();
   }
 
-  /** The client has gone. @returns false when the request is not here. */
+  /** The client has gone. @returns false if the request is not registered. */
   abandon(serial: number): boolean {
     const owner = this.#owners.get(serial);
     if (owner?.isAbandonable !== true) return owner !== undefined;
@@ -66,19 +63,19 @@ export class Requests {
     return true;
   }
 
-  /** The whole answer. */
+  /** Sends a complete response. */
   reply(serial: number, parts: readonly Uint8Array[]): void {
     this.#end(serial);
     this.#emit({ kind: "reply", serial, parts });
   }
 
-  /** One piece of a streamed answer. */
+  /** Sends one message of a server stream. */
   replyPiece(serial: number, parts: readonly Uint8Array[], { isLast }: { isLast: boolean }): void {
     if (isLast) this.#end(serial);
     this.#emit({ kind: "chunk", serial, parts, last: isLast });
   }
 
-  /** The next bytes of a response that is too large to be handed over at once. */
+  /** Sends the next chunk of a single response that is too large to send at once. */
   replyInPieces(serial: number, parts: readonly Uint8Array[], restBytes: number): void {
     if (restBytes === 0) this.#end(serial);
     this.#emit({ kind: "piece", serial, parts, restBytes });
@@ -89,7 +86,7 @@ export class Requests {
     this.#emit({ kind: "fail", serial, fault });
   }
 
-  /** @returns false when the request is not here. */
+  /** @returns false if the request is not registered. */
   cancel(serial: number): boolean {
     const owner = this.#owners.get(serial);
     this.#end(serial);
@@ -101,7 +98,7 @@ export class Requests {
     this.#owners.get(serial)?.pull?.(serial);
   }
 
-  /** @returns false when the request is not here. */
+  /** @returns false if the request is not registered. */
   giveUp(serial: number, waitedMs: number): boolean {
     const owner = this.#owners.get(serial);
     if (owner === undefined) return false;

@@ -8,16 +8,19 @@ import type { Requests } from "./requests.js";
 /** Who may call an RPC while authentication is enabled: any user, or those with the root role. */
 export type Permission = "user" | "admin";
 
-/** A gRPC method of a feature. A front decodes its request, and the kernel checks the permission. */
+/** A gRPC method of a feature. The API layer decodes its request, and the kernel checks the permission. */
 export type Rpc = Readonly<{
   path: string;
   request: Pick<MessageCodec<unknown>, "decode">;
   permission: Permission;
-  /** Its response is made from keys or values, so a member refuses it until it has caught up after its start. */
+  /** The response depends on keys or values, so a member rejects the call until it has caught up after its start. */
   revealsData?: true | undefined;
-  /** Absent: the request timeout applies. "long": only the caller's deadline does. "stream": also, and it has many responses. */
+  /**
+   * Absent: the request timeout applies. "long": only the caller's deadline applies. "stream": like "long", with many
+   * responses.
+   */
   duration?: "long" | "stream";
-  /** The core is told when the caller has gone, so that it can drop what it has not begun. */
+  /** The core is notified when the caller has gone, so that it can drop work that has not started. */
   isAbandonable?: true;
   /** The key of the one metadata value that the handler gets. */
   metadataKey?: string;
@@ -55,7 +58,7 @@ export function routesOf<Declared extends Rpcs>(
   return Object.fromEntries(routes);
 }
 
-/** A response without its header, or why there is none. */
+/** A response without its header, or an error. */
 export type Told<T> = { readonly answer: T } | { readonly fault: Fault };
 
 /** A handler that sends the result of `work`, after the usual header. `work` must not reject. */

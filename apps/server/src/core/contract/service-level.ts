@@ -1,13 +1,16 @@
-/** How far a member goes in sending its clients elsewhere. Each level includes those below it. */
+/**
+ * A member that cannot serve well rejects requests and ends streams, so that their clients move to another member
+ * (fault masking). The level says how far it goes. Each level includes those below it.
+ */
 export const ServiceLevel = {
   serving: 0,
-  /** It works, but another member is clearly better. It refuses clients that retry. */
+  /** The member works, but another is clearly better. It rejects clients that are known to retry. */
   degraded: 1,
-  /** It cannot serve, and is not ready. Reads that are already waiting are refused too. */
+  /** The member cannot serve, and is not ready. Reads that are already waiting are rejected too. */
   unavailable: 2,
   movingKeepAlives: 3,
   movingWatches: 4,
-  /** The outage has outlasted the request timeout. Only the metric shows this level: it refuses no further client. */
+  /** The outage has outlasted the request timeout. Only the metric shows this level: it rejects no further client. */
   refusingAll: 5,
 } as const;
 export type ServiceLevel = (typeof ServiceLevel)[keyof typeof ServiceLevel];
@@ -21,7 +24,7 @@ export const serviceCauses = [
   "disk-stalled",
   "disk-full",
   "catching-up",
-  // No member of this release has this cause. Its series stay at zero, and a diagnosis may hear it from an older member.
+  // Only older releases report this cause, so a diagnosis may still receive it. Its metric series stays at zero.
   "cpu-starved",
 ] as const;
 export type ServiceCause = (typeof serviceCauses)[number];

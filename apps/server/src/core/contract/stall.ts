@@ -1,4 +1,4 @@
-/** What waits for the disk: a write to the log, or committed entries for the database. */
+/** The disk operation that is stalled: a WAL write, or the flush that committed entries wait for. */
 export type StallCause = "log" | "database";
 
 /** Whether this member can persist and apply, as of the last tick. */

@@ -1,5 +1,6 @@
 /**
- * Every threshold of fault masking. Unless a comment names another unit, a time is in periods. A period is the election
+ * The thresholds of fault masking, which hides a faulty member or link from clients by sending them to another member
+ * and by moving the leadership. Unless a comment names another unit, a time is in periods. A period is the election
  * timeout, but at least `periodMsMin`.
  * @see docs/reference/thresholds.md
  */
@@ -29,15 +30,15 @@ export const thresholds = {
     severeShare: 0.2,
     /** A link loses packets if it has stalled this many times within as many windows. */
     lossyStalls: 3,
-    /** A delay that has lasted this long, or twice as long, is the link's distance. */
+    /** A delay that has lasted this long, or twice as long, becomes the link's baseline round trip. */
     distance: 3600,
-    /** Entries ahead of a report excuse the delay that they cause at this rate. */
+    /** Entries that were sent before a link report may delay it by their transfer time at this rate. */
     bytesPerMs: 1000,
-    /** A link that is far behind is still of use at this rate. */
+    /** A link with a large backlog still counts as usable at this rate. */
     usableBytesPerMs: 100,
     /** The time between two probes of a link between followers while nothing is wrong. */
     idleProbe: 2,
-    /** Busy followers share about this many probes a tick. With more, their overload would last. */
+    /** Busy followers share about this many probes per tick. More probes would prolong their overload. */
     busyProbes: 9,
     /** This many small probes must pass a cut link to show that it drops large packets. One can pass as a cut ends. */
     smallProbes: 2,
@@ -46,9 +47,9 @@ export const thresholds = {
   leader: {
     /** An election among healthy members takes less than this. */
     election: 0.3,
-    /** How long the evidence must last for a transfer that clients can do without. */
+    /** How long the evidence must last before a leadership transfer that is only an optimization. */
     optionalTransfer: 3,
-    /** A member that has given up the leadership is no successor for this long. */
+    /** A member that has given up the leadership is not chosen as a successor for this long. */
     backoff: 10,
     /** That time, and the pause between failed transfers, double up to this factor. */
     backoffFactorMax: 60,
@@ -61,7 +62,7 @@ export const thresholds = {
   },
 
   disk: {
-    /** In election timeouts: a stall is in its last stage. */
+    /** In election timeouts: a stall of this length has reached its last stage. */
     lastStage: 5,
     /** Before that stage, a stall must be this many times the successor's longest recent wait. */
     stallFactor: 2,
@@ -91,19 +92,22 @@ export const thresholds = {
 
   /** These times are in milliseconds, because they follow from the retries of etcd's Go client. */
   client: {
-    /** It pauses 25 ms after each quorum of its endpoints, so a request that returns for this long has no other one. */
+    /**
+     * The client pauses 25 ms after each quorum of its endpoints. One that keeps retrying a request at this member for
+     * this long has no other endpoint.
+     */
     returnMs: 100,
-    /** Two pauses. A member that is only degraded accepts it sooner, for clients that are set to make few attempts. */
+    /** The same for a member that is only degraded: two pauses, for clients that are set to make few attempts. */
     degradedReturnMs: 40,
     /** The attempts of one request have the same deadline, apart from this jitter. */
     deadlineStepMs: 50,
     /** An attempt without a deadline continues the previous one within this time. */
     retryGapMs: 150,
-    /** Refusals are remembered for at least this long. */
+    /** Rejections are remembered for at least this long. */
     memoryMs: 1000,
     /** Of this many requests in a row with the same content, one is accepted. The client makes 100 attempts. */
     refusalsInRow: 40,
-    /** This many new streams of a client are refused in a row. */
+    /** This many new streams of a client are rejected in a row. */
     streamRefusals: 8,
   },
 } as const;

@@ -1,6 +1,7 @@
 /**
- * The objects of a witness, named `<32 hex digits>/<name>`. A call may be slow or fail, with a message
- * for people that contains no credentials. An aborted call rejects with the reason of its signal.
+ * The object store of a witness, which decides which of two voters may continue alone. Objects are named `<32 hex
+ * digits>/<name>`. A call may be slow or fail, with an error message that contains no credentials. An aborted call
+ * rejects with the reason of its signal.
  */
 export interface WitnessStore {
   /** Undefined if there is no such object. */
@@ -9,7 +10,10 @@ export interface WitnessStore {
   create(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean>;
   /** Creates or overwrites an object. It is never used for a record. */
   replace(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<void>;
-  /** Marks that tell this store from a copy: two results for one store share a mark. None if the record `name` is missing. */
+  /**
+   * Returns fingerprints that distinguish this store from a copy: two results for the same store share at least one.
+   * Returns none if the record `name` is missing.
+   */
   identify(name: string, signal: AbortSignal): Promise<readonly string[]>;
   close(): void;
 }

@@ -17,9 +17,7 @@ type ReportParts = Readonly<{
   emit(message: FromCore): void;
 }>;
 
-/**
- * Tells the fronts what they must know to check a request by themselves, whenever that has changed.
- */
+/** Sends the API layer the state that it needs to validate requests, whenever that state has changed. */
 export class FrontReport {
   readonly #parts: ReportParts;
   readonly #quotaBytes: number | undefined;

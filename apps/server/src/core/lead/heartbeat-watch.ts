@@ -4,10 +4,7 @@ import type { Envelope } from "@quorate/raft";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { CoreObserver } from "../contract/core-options.js";
 
-/**
- * Notices when this member leads and sends its heartbeats late: its machine has too much to do, and
- * the others may take it for dead.
- */
+/** Warns when this member leads and sends its heartbeats late. It is then overloaded, and may cause an election. */
 export class HeartbeatWatch {
   readonly #intervalMs: number;
   readonly #clock: Clock;

@@ -14,7 +14,7 @@ const transferElections = 60;
 type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
 type Policy = Pick<Compatibility, "mayReuseLeaderConfirmation">;
 type Waiter = (isConfirmed: boolean) => void;
-/** One read index request. Raft returns the same `context` object with its answer. */
+/** One ReadIndex request. Raft returns the same `context` object with its response. */
 type Round = Readonly<{ context: Uint8Array; askedAtMs: number; waiters: readonly Waiter[] }>;
 
 /** How long a quorum's confirmation is reused. It is short because a failover has to wait for it. */
@@ -23,7 +23,7 @@ export function leaderLeaseMs({ heartbeatMs }: Options): number {
 }
 
 /**
- * Tells whether this member is certainly the only leader, for answers that do not go through the
+ * Decides whether this member is certainly the only leader, for responses that do not go through the
  * log. A follower that has confirmed its leader votes for no other member while the lease lasts
  * (`VoteDelay`), so one confirmation by a quorum serves all requests of that time. It is timed from
  * when it was requested, so it also lapses in a paused or partitioned process.
@@ -39,7 +39,7 @@ export class LeaderLease {
   readonly #electionMs: number;
   #confirmedAtMs = Number.NEGATIVE_INFINITY;
   #transferredAtMs = Number.NEGATIVE_INFINITY;
-  /** Callers of this turn, which share the next round. */
+  /** The callers of this event loop iteration, which share the next round. */
   #gathering: Waiter[] = [];
   /** Oldest first. */
   #rounds: Round[] = [];
@@ -58,7 +58,7 @@ export class LeaderLease {
     this.#electionMs = electionTimeoutMs(options);
   }
 
-  /** True when no other leader can exist now. A lease in use is extended ahead, so that steady requests never wait. */
+  /** True if no other leader can exist now. A lease in use is renewed early, so that steady requests never wait. */
   check(): boolean {
     if (!this.#raft.isLeader) return false;
     if (this.#raft.loneReadIndex !== undefined) return true;
@@ -81,7 +81,7 @@ export class LeaderLease {
     else tell(false);
   }
 
-  /** @returns false when the answer belongs to another request. */
+  /** @returns false if the ReadIndex response belongs to another component. */
   answered({ context }: ReadState): boolean {
     if (this.#rounds.length === 0) return false;
     const at = this.#rounds.findIndex((round) => round.context === context);
@@ -95,19 +95,21 @@ export class LeaderLease {
     this.#transferredAtMs = this.#clock.monotonicMs();
   }
 
-  /** A confirmation that this member has given itself, while it acted alone, binds no other member. */
+  /**
+   * Discards the confirmation. One that was obtained while this member was a quorum by itself binds no other member.
+   */
   forgetConfirmation(): void {
     this.#confirmedAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Nothing that was known about an earlier term counts any more. */
+  /** Invalidates the lease, and fails the rounds of the earlier term. */
   leaderChanged(): void {
     this.#confirmedAtMs = Number.NEGATIVE_INFINITY;
     this.#transferredAtMs = Number.NEGATIVE_INFINITY;
     end(this.#rounds.splice(0), false);
   }
 
-  /** Gives up the rounds that no quorum has answered. */
+  /** Fails the rounds that no quorum has confirmed within an election timeout. */
   ticked(): void {
     const oldestMs = this.#clock.monotonicMs() - this.#electionMs;
     const count = this.#rounds.filter(({ askedAtMs }) => askedAtMs < oldestMs).length;

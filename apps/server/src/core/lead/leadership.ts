@@ -11,7 +11,7 @@ type LeadershipParts = Readonly<{
   member: MemberId;
   raft: RaftNode;
   inbox: Inbox;
-  /** A transfer is about to begin. What is proposed now reaches the successor before it is elected. */
+  /** A transfer is about to begin. Entries proposed now reach the successor before it is elected. */
   transferring(): void;
   /** The voter that should lead when this member stops. */
   successor(): MemberId | undefined;
@@ -23,12 +23,10 @@ type LeadershipPorts = Readonly<{
   network?: PeerNetwork | undefined;
 }>;
 type LeadershipOptions = Readonly<{ raft: RaftOptions; limits: Limits }>;
-/** A leader's attempt to have another voter lead. */
+/** A leadership transfer in progress. */
 type Move = { readonly to: MemberId; readonly startMs: number; readonly timer: Timer; tell(fault?: Fault): void };
 
-/**
- * Knows who leads and since when, and hands leadership to another member.
- */
+/** Tracks and logs the current leader, and transfers the leadership to another member. */
 export class Leadership {
   readonly #parts: LeadershipParts;
   readonly #options: LeadershipOptions;
@@ -58,10 +56,7 @@ export class Leadership {
     return this.#soft.role === "leader";
   }
 
-  /**
-   * Takes what the consensus core says.
-   * @returns true when there is a leader, and it is not the one of before.
-   */
+  /** Records Raft's new soft state. @returns true if there is a leader, and it differs from the previous one. */
   changed(soft: SoftState): boolean {
     const had = this.#soft;
     this.#soft = soft;
@@ -77,7 +72,7 @@ export class Leadership {
     return isNew;
   }
 
-  /** Why a proposal that was made at this moment has no answer by now, in etcd's words. */
+  /** Chooses which of etcd's timeout errors explains a proposal that was made at `sinceMs`. */
   timeoutFault(sinceMs: number): Fault {
     const { member, raft } = this.#parts;
     const network = this.#network;
@@ -97,7 +92,7 @@ export class Leadership {
     return { code: hasQuorum ? "server/timed-out" : "server/timed-out-connection-lost" };
   }
 
-  /** Hands leadership over. @param tell runs once, with the refusal if there is one. */
+  /** Transfers the leadership. @param tell is called once, with an error if the transfer fails. */
   move(to: MemberId, tell: (fault?: Fault) => void, timeoutMs = this.#options.limits.requestTimeoutMs): void {
     const { member, raft } = this.#parts;
     if (!this.isLeader) return tell({ code: "server/not-leader" });
@@ -115,9 +110,9 @@ export class Leadership {
   }
 
   /**
-   * Hands leadership to the best connected voter, before this member stops, so
-   * that the others need not wait for an election. It is done once, however often it is asked for.
-   * @returns when it has happened, when there is no such voter, or when it takes too long.
+   * Transfers the leadership to the best connected voter before this member stops, so that the others need not wait for
+   * an election. Repeated calls share one attempt. It resolves when the transfer has finished or timed out, or if there
+   * is no such voter.
    */
   handOver(): Promise<void> {
     this.#handingOver ??= this.#handOver();
@@ -140,14 +135,14 @@ export class Leadership {
       if (to === undefined) resolve({ code: "server/unhealthy" });
       else this.move(to, resolve, this.#handOverTimeoutMs());
     });
-    // A removed member cannot tell: the new leader does not write to it.
+    // A removed member cannot observe success, because the new leader sends it nothing.
     if (fault === undefined || (fault.code === "server/timed-out-transfer" && this.#isRemoved())) return;
     this.#logger.warn("leadership transfer failed", { ...fields, error: fault.code });
   }
 
   /**
-   * Raft abandons a transfer after an election timeout, so waiting longer only delays the stop. A
-   * removed member has no vote to give: it stays only until its request has left.
+   * Raft abandons a transfer after an election timeout, so waiting longer only delays the stop. A removed member cannot
+   * vote for its successor, so it waits only until its message has been sent.
    */
   #handOverTimeoutMs(): number {
     const { raft } = this.#options;
@@ -182,7 +177,7 @@ export class Leadership {
     }
   }
 
-  /** Monitors count this line of etcd's, which names the term that ends. */
+  /** Monitoring tools count this log line of etcd. It contains the term that ends. */
   #logElection(): void {
     const { member, raft } = this.#parts;
     this.#logAsRaft(`${hex(member)} is starting a new election`, raft.term - 1);

@@ -12,21 +12,18 @@ import { readContextBytes } from "../wire/read-question.js";
 const retryMs = 500;
 const lifeBytes = 8;
 
-/**
- * A read that has to see everything that was committed when it came. One of the two is called,
- * once.
- */
+/** A read that must see everything that was committed when it arrived. Either `serve` or `refuse` is called, once. */
 export interface WaitingRead {
-  /** Of the client's request, by which `find` knows it. */
+  /** The serial of the client's request, by which `find` looks it up. */
   readonly serial?: number;
   /** No request depends on it, so its failure is not counted. */
   readonly isBackground?: boolean;
-  /** All that was committed when the read came is applied. */
+  /** Everything that was committed when the read arrived has been applied. */
   serve(): void;
   refuse(fault: Fault): void;
 }
 
-/** The reads of one turn, which share one question to the leader. */
+/** The reads of one event loop iteration, which share one ReadIndex request. `index` is set by its response. */
 type Batch = { readonly number: number; readonly reads: WaitingRead[]; index: LogIndex | undefined; isListed: boolean };
 type Place = Readonly<{ read: WaitingRead; batch: Batch }>;
 
@@ -35,8 +32,10 @@ function isDelayingClient({ index, reads }: Batch): boolean {
 }
 
 /**
- * Lets linearizable reads through. All reads that come in one turn share one question to the
- * leader; each is served once the entries that were committed when it was asked have been applied.
+ * Makes reads linearizable without writing them to the log. This member's state may be stale, so it asks the leader
+ * for its commit index, which the leader returns once a quorum has confirmed its leadership. A read is served when
+ * that index has been applied here. All reads of one event loop iteration share one ReadIndex request, which is always
+ * sent after they have arrived.
  * @see Ongaro, Consensus: Bridging Theory and Practice, section 6.4.
  */
 export class ReadGate {
@@ -50,19 +49,19 @@ export class ReadGate {
   readonly #logger: Logger | undefined;
   readonly #observe: Pick<CoreObserver, "readIndexSlow" | "readIndexFailed">;
   /**
-   * Tells answers for this run of the process from those for an earlier one, which say nothing
-   * about its reads.
+   * A random ID of this process, sent in each context. A delayed response to an earlier process is not valid for the
+   * reads of this one.
    */
   readonly #life: Uint8Array;
   #gathering: WaitingRead[] = [];
   /** Oldest first. */
   #waiting: Batch[] = [];
-  /** The reads of the listed batches, by serial if they have one. Few reads are ever looked up, so batches are listed on demand. */
+  /** A lookup table of waiting reads, by serial if they have one. Lookups are rare, so batches are added on demand. */
   readonly #places = new Map<number | WaitingRead, Place>();
   #size = 0;
   #number = 0;
   #hasCaughtUp = false;
-  /** It is left running when all reads are served: to set one for each read would cost more. */
+  /** The timer keeps running when all reads are served, because setting one for each read would cost more. */
   #retry: Timer | undefined;
   #retryAtMs = 0;
 
@@ -72,7 +71,7 @@ export class ReadGate {
       inbox: Pick<Inbox, "stepNow">;
       progress: Pick<Progress, "applied">;
       spans?: ReadSpans;
-      /** Serves a batch as one task of the scheduler, which its gets can join. */
+      /** Runs a batch as one scheduler task, so that its single-key reads can run within it. */
       asTask?: (run: () => void) => void;
     },
     ports: {
@@ -95,17 +94,20 @@ export class ReadGate {
     this.#life = ports.random.bytes(lifeBytes);
   }
 
-  /** Reads that wait. */
+  /** The number of waiting reads. */
   get size(): number {
     return this.#size;
   }
 
-  /** Whether this member has applied all that its cluster had committed when it started. The first read that passes proves it. */
+  /** Whether this member has applied everything that was committed when it started. The first served read proves it. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp;
   }
 
-  /** Serves a read as soon as it may be: at once where there is no other member to be asked. */
+  /**
+   * Serves a read once it is linearizable: immediately if this member is a quorum by itself and has applied its
+   * commits.
+   */
   wait(read: WaitingRead): void {
     const index = this.#raft.loneReadIndex;
     if (index !== undefined && index <= this.#progress.applied.index) {
@@ -117,7 +119,7 @@ export class ReadGate {
     if (this.#gathering.push(read) === 1) this.#turn(() => this.#askForGathered());
   }
 
-  /** True when all that is committed now has been applied. False when this member cannot get there, or after the timeout. */
+  /** Resolves to true once everything committed now has been applied, and to false on a rejection or timeout. */
   caughtUp(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const end = (isCaughtUp: boolean): void => {
@@ -133,12 +135,12 @@ export class ReadGate {
     });
   }
 
-  /** The read of a client's request, if it waits here. */
+  /** Returns the read of a client's request, if it waits here. */
   find(serial: number): WaitingRead | undefined {
     return this.#placeOf(serial)?.read ?? this.#gathering.find((read) => read.serial === serial);
   }
 
-  /** Takes a read back. @returns false when it does not wait here. */
+  /** Removes a read without calling it. @returns false if it does not wait here. */
   forget(read: WaitingRead): boolean {
     const key = read.serial ?? read;
     const reads = this.#placeOf(key)?.batch.reads ?? this.#gathering;
@@ -150,10 +152,7 @@ export class ReadGate {
     return true;
   }
 
-  /**
-   * The leader has answered a question: its reads, and earlier ones, may be served once `index` is
-   * applied.
-   */
+  /** Handles a ReadIndex response. Its batch, and all earlier ones, may be served once `index` is applied. */
   allowed({ context, index }: ReadState): void {
     if (this.#note(context, index)) this.applied();
     else this.#observe.readIndexSlow();
@@ -183,7 +182,10 @@ export class ReadGate {
     }
   }
 
-  /** Another member leads. It is asked what the old leader has not answered, or else those reads are refused, as in etcd. */
+  /**
+   * The leader has changed. Either repeats the request to the new leader or, as etcd does, rejects the reads that have
+   * no index yet.
+   */
   leaderChanged({ asksAgain = false } = {}): void {
     if (asksAgain) {
       const newest = this.#waiting.at(-1);
@@ -195,13 +197,13 @@ export class ReadGate {
     for (const read of unanswered) read.refuse({ code: "server/leader-changed" });
   }
 
-  /** This member cannot apply: reads that only wait for that are refused, so that clients retry at another member. */
+  /** This member cannot apply. Rejects the reads that only wait for apply, so that clients retry at another member. */
   stalled(): void {
     const behind = this.#take(({ index }) => index !== undefined);
     for (const read of behind) read.refuse({ code: "server/timed-out" });
   }
 
-  /** Refuses all reads that wait. */
+  /** Rejects all waiting reads. */
   stop(): void {
     const reads = this.#take(() => true).concat(this.#gathering);
     this.#size = 0;
@@ -246,8 +248,8 @@ export class ReadGate {
   }
 
   /**
-   * A question or its answer may be lost, and so may entries that an answer counted as good as committed. The newest question stands for all
-   * before it.
+   * Repeats the newest request, which covers all earlier ones. A request or its response may be lost, and so may the
+   * entries up to an index that was returned before they were committed.
    */
   #askAgain(): void {
     this.#retry = undefined;
@@ -270,14 +272,14 @@ export class ReadGate {
     return context;
   }
 
-  /** @returns false when nobody waited for this answer. */
+  /** Assigns a response's index to its batch and to earlier ones. @returns false if no batch waited for it. */
   #note(context: Uint8Array, index: LogIndex): boolean {
     if (context.length !== readContextBytes) return false;
     for (let i = 0; i < lifeBytes; i++) if (context[i] !== this.#life[i]) return false;
     const number = readFixed(context, lifeBytes, readContextBytes);
     const count = this.#countUpTo(number);
-    // A later question confirms earlier ones too: they were asked before it, and this index is at
-    // least theirs. So the indexes never fall from one batch to the next.
+    // The response is also valid for earlier batches, whose reads arrived before its request was sent. So the indexes
+    // never decrease from one batch to the next.
     for (let at = count - 1; at >= 0; at--) {
       const batch = this.#waiting[at] as Batch;
       if (batch.index !== undefined && batch.index <= index) break;

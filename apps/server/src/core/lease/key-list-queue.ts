@@ -7,22 +7,22 @@ import { FairQueue, type Ticket } from "../schedule/fair-queue.js";
 import type { Flow } from "../schedule/flows.js";
 import type { Account } from "../schedule/scheduler.js";
 
-/** After a large list, the next one waits so long at most for clients to take what was sent. */
+/** After a large list, the next one waits at most this long for clients to read what was sent. */
 const fullMsMax = 5000;
 const retryMs = 5;
 const smallListBytes = 65_536;
 
-/** Asks for a list, and calls `done` with its size once it has been passed on. */
+/** Builds a list, and calls `done` with its size. */
 type Task = (done: (bytes: number) => void) => void;
 type Waiter = Readonly<{ serial: number; task: Task }>;
 
 /**
  * Lets only a few requests for the keys of a lease, or for all leases, run at a time, and admits them fairly by client.
- * Each list is whole in memory, and its size is not known in advance.
+ * Each list is held in memory completely, and its size is not known in advance.
  */
 export class KeyListQueue {
   readonly #responses: ResponseParts;
-  /** Large lists that their clients have not taken yet, the oldest first. */
+  /** Large lists that their clients have not read yet, oldest first. */
   readonly #unsent = new Set<SentBytes>();
   #unsentBytes = 0;
   readonly #memory: ResponseMemory;
@@ -53,7 +53,7 @@ export class KeyListQueue {
     this.#waiting.delete(serial);
   }
 
-  /** Sends a response. A large one ends the oldest of those that have kept it waiting in vain. */
+  /** Sends a response. If unread lists still exceed their limit, a large one first aborts the oldest of them. */
   send(serial: number, account: Account, parts: Uint8Array[]): void {
     const bytes = lengthOf(parts);
     if (bytes <= smallListBytes) return this.#responses.requests.reply(serial, parts);

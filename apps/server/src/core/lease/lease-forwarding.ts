@@ -27,32 +27,32 @@ import {
   secondsToBytes,
 } from "./lease-question.js";
 
-/** Delay before a question is asked again, in milliseconds. */
+/** The delay before a request is retried. */
 const retryMs = 50;
-/** Open questions for renewals, and for times to live. A link to a peer takes 1,024 of all kinds. */
+/** The most renewals and TTL lookups in flight. A link to a peer allows 1,024 requests of all kinds. */
 const askedMax = { renewals: 640, lookups: 320 };
 
-/** What a question about a lease gave, or why it could not be answered. */
+/** The result of a lease request, or its error. */
 export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
 
-/** Undefined when this member cannot answer now. */
+/** Undefined if this member cannot serve the request now, so that it must be retried. */
 type LeaderAnswer = LeaseAnswer<Uint8Array> | undefined;
 
 type TimeToLiveQuestion = Readonly<{ lease: LeaseId; wantsKeys: boolean; account: Account }>;
 
-/** A question on its way to the leader. */
+/** A lease request that the leader has to serve. */
 type Errand = {
   readonly serial: number;
   readonly question: Uint8Array;
   readonly account: Account;
-  /** It needs one of these before it goes to another member. */
+  /** The request needs one of these slots before it is sent to another member. */
   readonly places: CostlyPlaces<Errand>;
   readonly span: LeaseRequestSpan | undefined;
   readonly untilMs: number;
-  /** Answers here, at the leader. */
+  /** Serves the request at this member, if it leads. */
   here(tell: (answer: LeaderAnswer) => void): void;
   tell(answer: LeaseAnswer<Uint8Array>): void;
-  /** The leader that has been asked and has not answered yet. */
+  /** The leader whose response is outstanding. */
   askedOf: MemberId | undefined;
 };
 
@@ -70,9 +70,9 @@ type ForwardingParts = Readonly<{
 }>;
 
 /**
- * Has questions about a lease answered by the leader, the only member that counts how long leases
- * last. A question waits while there is no leader, as in etcd, and is asked again when it or its
- * answer got lost, when the leader cannot answer, and when the leader changes.
+ * Forwards lease renewals and TTL lookups to the leader, the only member that tracks expiry times. As in etcd, a
+ * request waits while there is no leader. It is retried when it or its response is lost, when the leader cannot serve
+ * it, and when the leader changes.
  */
 export class LeaseForwarding {
   readonly #parts: ForwardingParts;
@@ -110,15 +110,12 @@ export class LeaseForwarding {
     return { code: this.#parts.leadership.leader === undefined ? "server/no-leader" : "server/timed-out" };
   }
 
-  /** Questions on their way. */
+  /** The number of pending requests. */
   get size(): number {
     return this.#errands.size;
   }
 
-  /**
-   * Gives a lease its whole time again.
-   * @param tell gets the TTL granted in seconds, 0 for a lease that is unknown or over.
-   */
+  /** Renews a lease. @param tell gets the granted TTL in seconds, or 0 for an unknown or expired lease. */
   renew(
     { serial, lease, caller }: Readonly<{ serial: number; lease: LeaseId; caller: Caller }>,
     trace: SpanContext | undefined,
@@ -147,8 +144,8 @@ export class LeaseForwarding {
   }
 
   /**
-   * How long a lease has left.
-   * @param asked `sinceMs` is when its deadline began to run, if not now.
+   * Looks up a lease's remaining TTL.
+   * @param asked its `sinceMs` is when the request's timeout began, if not now.
    * @param tell gets the encoded `LeaseTimeToLiveResponse` without its header.
    */
   timeToLive(
@@ -205,7 +202,7 @@ export class LeaseForwarding {
       errand.here((answer) => (answer === undefined ? again() : this.#end(errand, answer)));
     } else if (network !== undefined) {
       if (!errand.places.take(errand)) {
-        // Only the timer ends errands that have waited: each would admit the next, recursively.
+        // Only the timer ends requests that have waited for a slot. Otherwise each would admit the next, recursively.
         const mayAsk = (): boolean => leadership.leader === leader && errand.untilMs > this.#clock.monotonicMs();
         return errand.places.wait(errand, () => (mayAsk() ? this.#try(errand) : again()));
       }
@@ -219,7 +216,7 @@ export class LeaseForwarding {
         );
       asked.then(
         (result) => this.#end(errand, { result }),
-        // Whatever else went wrong, there is time to try again.
+        // Any other error is retried until the deadline.
         (error) => (isTooManyKeys(error) ? this.#end(errand, { fault: tooManyKeys }) : again()),
       );
     }
@@ -270,10 +267,7 @@ export class LeaseForwarding {
     return message.number(3, found.remainingSeconds).number(4, found.grantedSeconds).take();
   }
 
-  /**
-   * Answers another member. When there is no answer the question is refused, and the member asks
-   * again.
-   */
+  /** Serves the request of another member. If this member cannot serve it now, it rejects, and the sender retries. */
   #answer(
     operation: "renew" | "time-to-live",
     body: Uint8Array,

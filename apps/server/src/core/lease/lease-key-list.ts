@@ -30,12 +30,12 @@ export class LeaseKeyList {
     this.lease = lease;
   }
 
-  /** The fields of the response. */
+  /** The encoded `keys` fields of the response. */
   get encoded(): Uint8Array[] {
     return this.#pages.map(({ encoded }) => encoded);
   }
 
-  /** Reads on, or begins again after a revision that it has not seen. @returns true when it is complete. */
+  /** Reads the next keys, or restarts if it has missed a revision. @returns true once the list is complete. */
   step(stepBytes: number): boolean {
     if (this.#revision !== this.#mvcc.revision) {
       this.#revision = this.#mvcc.revision;
@@ -105,7 +105,7 @@ export class LeaseKeyList {
     return low;
   }
 
-  /** At least one page. Each has memory of its own, since a part of a pool would keep the whole pool alive. */
+  /** Encodes at least one page. Each has its own buffer, since a slice of a pool would keep the whole pool alive. */
   #encode(first: Uint8Array, keys: readonly Uint8Array[]): Page[] {
     const pages: Page[] = [];
     const message = new MessageBuilder();

@@ -12,7 +12,10 @@ import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { singleLeaseEntries } from "./single-lease-entries.js";
 import { UnappliedRevocations } from "./unapplied-revocations.js";
 
-/** The shortest time that a lease ages between checkpoints. A crash of the leader gives it back. */
+/**
+ * The shortest interval between a lease's checkpoints. After a crash of the leader, a lease regains the time since its
+ * last one.
+ */
 export const checkpointIntervalMinSeconds = 5;
 
 type Parts = Readonly<{
@@ -40,7 +43,7 @@ export function openLeaseExpiry(
   );
 }
 
-/** Tells `expiry` which of its proposals are among these committed entries. */
+/** Notifies `expiry` of its proposals among these committed entries. */
 export function reportCommitted(expiry: LeaseExpiry, entries: readonly Entry[], term: number): void {
   for (const entry of entries) {
     if (!expiry.hasUncommitted) return;

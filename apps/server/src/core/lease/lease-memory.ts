@@ -5,17 +5,18 @@ import { type MemberState, viewEntry } from "@quorate/state-machine";
 import type { CorePorts, Limits } from "../contract/core-options.js";
 import { type Holder, Reserve } from "../contract/fair-share.js";
 
-/** What a lease takes in the heap, with its row of the side table. */
+/** The heap size of a lease, including its row in the lease bucket. */
 const leaseBytes = 1000;
-/** Each grant checks this many leases of the reserve for their end. */
+/** Each grant checks this many leases of the reserve, to release those that have ended. */
 const checksPerGrant = 32;
 
 type Ports = Pick<CorePorts, "clock" | "logger" | "memoryGauge">;
 type Reserved = Readonly<{ id: LeaseId; holder: Holder; deadlineMs: number }>;
 
 /**
- * Decides whether this member proposes another lease. All leases of the cluster count toward the share, which is halved
- * under memory pressure, and may be exceeded without it. Only leases from the reserve are attributed to clients.
+ * Limits the memory of leases, by deciding whether this member proposes another grant. All leases of the cluster count
+ * toward a share of the memory budget, which is halved under memory pressure, and may be exceeded without it. Beyond
+ * the share, leases come from a small `Reserve`, and only those are attributed to clients.
  */
 export class LeaseMemory {
   readonly #lessor: MemberState["lessor"];

@@ -4,7 +4,7 @@ const leaseBytes = 8;
 /** The lease and whether its keys are wanted. The trace context of a sampled request follows. */
 export const leaseQuestionBytes = leaseBytes + 1;
 
-/** The body of a renewal or TTL question between members. */
+/** Encodes the payload of a renewal or TTL request between members. */
 export function encodeLeaseQuestion(lease: bigint, wantsKeys = false): Uint8Array {
   const body = new Uint8Array(leaseQuestionBytes);
   new DataView(body.buffer).setBigInt64(0, lease);
@@ -12,13 +12,13 @@ export function encodeLeaseQuestion(lease: bigint, wantsKeys = false): Uint8Arra
   return body;
 }
 
-/** @throws RangeError when the question was cut off, which refuses it. */
+/** @throws RangeError if the payload is truncated, which rejects the request. */
 export function decodeLeaseQuestion(body: Uint8Array): { lease: LeaseId; wantsKeys: boolean } {
   const lease = new DataView(body.buffer, body.byteOffset, body.length).getBigInt64(0) as LeaseId;
   return { lease, wantsKeys: body[leaseBytes] === 1 };
 }
 
-/** The answer to a renewal. */
+/** Encodes the response to a renewal. */
 export function secondsToBytes(seconds: number): Uint8Array {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setFloat64(0, seconds);

@@ -26,8 +26,8 @@ const stepBytes = 16_384;
 const applyWaitMs = 1000;
 
 /**
- * Answers what clients ask about leases outside of the log. Each question has a deadline of its
- * own.
+ * Serves the lease requests that do not go through the log: renewals, TTL lookups and the list of leases. Each enforces
+ * its own timeout.
  */
 export class LeaseRequests {
   readonly #state: MemberState;
@@ -83,7 +83,7 @@ export class LeaseRequests {
     }
   }
 
-  /** The list is this member's own, as in etcd, but never older than what it knows to be committed. */
+  /** As in etcd, the list comes from the local state, but only after everything known to be committed is applied. */
   #listLeases(request: LeaseRequest): void {
     this.#progress.whenCaughtUp(applyWaitMs, (isApplied) => {
       if (!isApplied) return this.#requests.fail(request.serial, { code: "server/timed-out-apply" });
@@ -190,7 +190,7 @@ function* keysIn(response: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-/** The encoded `LeaseKeepAliveResponse`. @param header its field 1. */
+/** Encodes a `LeaseKeepAliveResponse`. @param header the encoded response header. */
 function encodeKeepAlive(header: Uint8Array, id: LeaseId, ttlSeconds: number): Uint8Array {
   return new MessageBuilder().raw(header).wide(2, id).number(3, ttlSeconds).take();
 }

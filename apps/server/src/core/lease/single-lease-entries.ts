@@ -5,10 +5,15 @@ import { LeaseCheckpointRequest, LeaseRevokeRequest } from "@quorate/proto";
 import { encodeEntry, EntryField, signEntry, timelessRevision } from "@quorate/state-machine";
 import type { RequestIds } from "../wire/request-ids.js";
 
-/** Signed even while authentication is off: it may be enabled before the entry is applied. */
+/**
+ * Entries carry the root identity even while authentication is off, because it may be enabled before they are applied.
+ */
 const root = { user: rootName, revision: timelessRevision };
 
-/** A leader's lease work in entries that etcd knows: one revocation for each lease. */
+/**
+ * Encodes a leader's expirations and cleared checkpoints as entries that etcd can apply, with one revocation for each
+ * lease.
+ */
 export function singleLeaseEntries(
   { expired, cleared }: Readonly<{ expired: readonly LeaseId[]; cleared: readonly LeaseCheckpoint[] }>,
   ids: Pick<RequestIds, "nextId">,

@@ -34,14 +34,14 @@ export class UnappliedRevocations {
     this.#forget(applied);
     for (; this.#examined < last; this.#examined++) {
       const entry = log.at((this.#examined + 1) as LogIndex);
-      if (entry === undefined) return true; // it has not been handed to the log yet
+      if (entry === undefined) return true; // The entry is not in the in-memory log yet.
       if (entry.kind === "normal") this.#examine(entry.data, entry.index);
     }
     return this.#found.has(lease);
   }
 
   #forget(applied: LogIndex): void {
-    // What an earlier term foretold to be committed may have been replaced.
+    // Entries that an early commit of a previous term covered may have been replaced.
     if (this.#term !== this.#parts.raft.term) {
       this.#term = this.#parts.raft.term;
       this.#examined = 0;

@@ -28,8 +28,8 @@ type ChangeRequest = Exclude<MemberRequest, { kind: "promote" }>;
 type Ports = Readonly<{ clock: Clock; logger: Logger; network?: PeerNetwork | undefined }>;
 
 /**
- * Changes of the members that are asked for at this member: checks that the cluster can bear the
- * change, has it put into the log, and answers when it is applied.
+ * Handles the membership changes that are requested at this member. It checks that a change does not endanger the
+ * quorum, proposes it, and responds when it is applied.
  */
 export class ChangeMembers implements RequestOwner {
   readonly #state: MemberState;
@@ -39,7 +39,7 @@ export class ChangeMembers implements RequestOwner {
   readonly #voters: () => Voters;
   readonly #options: ReconfigOptions;
   readonly #ports: Ports;
-  /** Callbacks that are told the outcome of a change, by the serial of its request. */
+  /** The callbacks for the outcomes of changes, by the serial of their request. */
   readonly #waiting = new Map<number, (outcome: Outcome) => void>();
 
   constructor(
@@ -56,7 +56,7 @@ export class ChangeMembers implements RequestOwner {
     this.#ports = ports;
   }
 
-  /** A client asks. It waits as long as it likes: there may be no quorum for the change. */
+  /** Handles a client's request. Only the client's deadline limits its wait, although the change may lack a quorum. */
   request(serial: number, request: ChangeRequest, trace?: SpanContext): void {
     const members = this.#others.ids.filter((id) => reachableSinceMs(this.#ports.network, id) !== undefined);
     const isChecked = this.#options.strictReconfigCheck && request.kind !== "update";
@@ -89,10 +89,7 @@ export class ChangeMembers implements RequestOwner {
     this.propose(serial, change, (outcome) => this.answer(serial, outcome), trace);
   }
 
-  /**
-   * Has a change put into the log that was checked.
-   * @param tell gets the outcome when the change is applied.
-   */
+  /** Proposes a change that has been checked. @param tell gets the outcome when the change is applied. */
   propose(serial: number, change: MemberChange, tell: (outcome: Outcome) => void, trace?: SpanContext): void {
     const { membership } = this.#state;
     if (membership.witness !== undefined && addsThirdVoter(membership, change))
@@ -106,14 +103,14 @@ export class ChangeMembers implements RequestOwner {
     else this.#requests.fail(serial, outcome.fault);
   }
 
-  /** Nobody waits for the outcome any more. */
+  /** The caller no longer waits for the outcome. */
   cancel(serial: number): void {
     this.#waiting.delete(serial);
     this.#proposals.cancel(serial);
   }
 
   /**
-   * A change was applied, or refused by all members.
+   * A change was applied, or rejected at apply, which all members do alike.
    * @param serial of the request, when it was made at this member.
    */
   applied(change: ConfChange, outcome: Outcome, serial: number | undefined): void {

@@ -8,7 +8,7 @@ import type { Proposals } from "../propose/proposals.js";
 /** How often the leader asks all members for their versions. */
 const lookEveryMs = 4000;
 const askMs = 1000;
-/** The version that the members agree on while one of them cannot be asked. */
+/** The initial cluster version if a member's version is unknown. */
 const lowest = "3.0.0";
 const nothing = new Uint8Array(0);
 
@@ -20,9 +20,8 @@ type VersionParts = Readonly<{
 }>;
 
 /**
- * Keeps the version of the cluster as a whole: the lowest `major.minor` of its members. The leader
- * asks them for theirs, and puts the lowest into the log. It only rises, unless a downgrade is in
- * progress.
+ * Maintains the cluster version: the lowest `major.minor` of all members. The leader polls their versions, and proposes
+ * the lowest. It only rises, unless a downgrade is in progress.
  * @see etcd 3.7.1, version.Monitor.
  */
 export class ClusterVersion {
@@ -55,7 +54,7 @@ export class ClusterVersion {
     });
   }
 
-  /** Asks the members, now and every few seconds, as long as this member leads. */
+  /** Polls the members' versions now and every few seconds, while this member leads. */
   look(): void {
     this.#timer?.cancel();
     if (this.#isStopped) return;
@@ -69,7 +68,7 @@ export class ClusterVersion {
     });
   }
 
-  /** The versions of all members, this one's first; undefined for one that cannot be asked. */
+  /** The versions of all members, this one's first; undefined for one that is unreachable. */
   async askAll(): Promise<readonly (string | undefined)[]> {
     return [this.#own, ...(await Promise.all(this.#others().map((member) => this.#ask(member))))];
   }
@@ -111,7 +110,7 @@ export class ClusterVersion {
     return membership.list().flatMap(({ id }) => (id === member ? [] : [id]));
   }
 
-  /** @returns undefined when the member cannot be asked. */
+  /** @returns undefined if the member is unreachable. */
   async #ask(member: MemberId): Promise<string | undefined> {
     try {
       const question = encodeQuestion(PeerQuestion.serverVersion, nothing);

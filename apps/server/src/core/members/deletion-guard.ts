@@ -7,10 +7,13 @@ import type { Capabilities } from "../peers/capabilities.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { deletionSizeOf, hasManyKeys } from "./deletion-size.js";
 
-/** Disk space that the deletion of a key takes in SQLite's log: its length so many times, and a fixed part. */
+/** Deleting a key takes `keyCopies` times its length plus `diskBytesPerKey` in SQLite's log. */
 const keyCopies = 3;
 const diskBytesPerKey = 150;
-/** No key takes less of the database than this, and no deletion more than so many times the database. */
+/**
+ * Bounds for a quick check: a key takes at least this much of the database, and a deletion at most this many times the
+ * database's size.
+ */
 const storedBytesPerKeyMin = 32;
 const databaseCopiesMax = 6;
 /** Release ee92b513 refuses to delete more than one key for so many bytes of its memory limit. */
@@ -22,8 +25,8 @@ type Parts = Readonly<{ state: MemberState; requests: Requests; others: OtherMem
 type Ports = Readonly<{ freeDiskBytes?: (() => number | undefined) | undefined }>;
 
 /**
- * Refuses, before it is proposed, a deletion that would stop members although this one can apply any
- * number of keys in its memory. That happens in two cases:
+ * Rejects a deletion that would stop members, before it is proposed. This member can delete any number of keys within
+ * its memory, but two cases remain:
  *
  * - It does not fit into the free disk space. The compaction that would free some has to wait for it.
  * - A member runs release ee92b513 or older, which holds all its keys in memory.
@@ -39,7 +42,9 @@ export class DeletionGuard {
     this.#formerKeysMax = (options.memory?.limitBytes ?? Number.POSITIVE_INFINITY) / formerLimitBytesPerKey;
   }
 
-  /** @returns true for a request that may be proposed, "ask" for one that has to go to `ask`. Otherwise it has been failed. */
+  /**
+   * @returns true if the request may be proposed, "ask" if it must go through `ask`, and false if it has been rejected.
+   */
   admits(serial: number, entry: Uint8Array): boolean | "ask" {
     const field = fieldOf(entry);
     if (field === EntryField.leaseRevoke) {
@@ -63,7 +68,7 @@ export class DeletionGuard {
     let freeBytes = this.#freeBytes;
     if (this.#storedBytes < freeBytes / databaseCopiesMax) return leases;
     const large = new Set(leases.filter((lease) => hasManyKeys(mvcc, lease)));
-    // All keys are estimated without reading them; those of a lease are not.
+    // The size of all keys can be estimated without reading them, unlike that of one lease's keys.
     if (large.size === 0 || diskBytesOf(mvcc.keyVolume(allKeys)) <= freeBytes) return leases;
     return leases.filter((lease) => {
       const neededBytes = large.has(lease) ? diskBytesOf(mvcc.keyVolume(lease)) : 0;
@@ -73,7 +78,7 @@ export class DeletionGuard {
     });
   }
 
-  /** Calls `propose` unless another member says that it runs an older release. One that is down cannot object. */
+  /** Calls `propose` unless another member runs an older release. A member that is down is ignored. */
   ask(serial: number, propose: () => void): void {
     const { others, capabilities, requests } = this.#parts;
     if (others.ids.length === 0) return propose();
@@ -81,12 +86,12 @@ export class DeletionGuard {
     const cancel = (): void => {
       isWanted = false;
     };
-    // It waits for a second at most.
+    // The probe takes a second at most, so the request timeout is ignored.
     requests.enter(serial, { cancel, giveUp: () => {} });
     void capabilities.anyLacksLargeDeletions().then((hasOlder) => {
       if (!isWanted) return;
       if (hasOlder) return requests.fail(serial, { code: "server/deletion-exceeds-memory" });
-      requests.cancel(serial); // Proposals are not entered.
+      requests.cancel(serial); // `Requests` does not track proposals.
       propose();
     });
   }

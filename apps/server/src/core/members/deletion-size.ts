@@ -21,7 +21,7 @@ export function deletionSizeOf(store: Store, entry: Uint8Array): KeyVolume {
     : sizeOfRange(store, DeleteRangeRequest.decode(entry, start, end));
 }
 
-/** False for a lease whose end is a small deletion. */
+/** False for a lease whose revocation is a small deletion. */
 export function hasManyKeys(store: Store, lease: LeaseId): boolean {
   let count = 0;
   for (const _ of store.leasedKeys(lease)) if (++count > smallKeysMax) return true;

@@ -39,7 +39,7 @@ export class Downgrade implements RequestOwner {
   readonly #checkMs: number;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** Requests that wait until everything is applied that was committed when they came. */
+  /** Requests that wait for a ReadIndex. */
   readonly #waiting = new Map<number, WaitingRead>();
   #timer: Timer | undefined;
 
@@ -160,13 +160,13 @@ export class Downgrade implements RequestOwner {
   }
 }
 
-/** `3.6`, `3.6.1` and `3.6.0-rc.1` are `3.6.0`; undefined for what is no version. */
+/** Normalizes `3.6`, `3.6.1` and `3.6.0-rc.1` to `3.6.0`. Undefined if the text is not a version. */
 function parseTarget(text: string): string | undefined {
   const found = /^(\d+)\.(\d+)(\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?)?$/.exec(text);
   return found === null ? undefined : `${Number(found[1])}.${Number(found[2])}.0`;
 }
 
-/** One minor version less. */
+/** The previous minor version. */
 function versionBefore(version: string): string {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   return `${major}.${minor - 1}.0`;

@@ -2,10 +2,7 @@ import type { Clock, Timer } from "@quorate/common";
 import type { MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../lead/leadership.js";
 
-/**
- * How long a removed member goes on, so that the others learn that the removal is committed. In
- * milliseconds.
- */
+/** How long a removed member keeps running, so that the others learn that the removal is committed. */
 const farewellMs = 1000;
 /**
  * A removed leader hands over after this many ticks. The next leader has to have applied the
@@ -13,9 +10,7 @@ const farewellMs = 1000;
  */
 const handOverAfterTicks = 2;
 
-/**
- * Learns when this member is removed from the cluster, and lets it go without harm to the others.
- */
+/** Detects that this member has been removed, and transfers its leadership before it stops. */
 export class LeaveCluster {
   /** Resolves when this member has been removed, and the others have had time to learn it. */
   readonly removed: Promise<void>;
@@ -50,7 +45,7 @@ export class LeaveCluster {
     this.#handOver = this.#clock.after(handOverAfterTicks * this.#heartbeatMs, () => void this.#leadership.handOver());
   }
 
-  /** Another member says that this one was removed. */
+  /** Another member reports that this one was removed. */
   wasRemoved(): void {
     if (this.#farewell === undefined) this.#resolve();
   }

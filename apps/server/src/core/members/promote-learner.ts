@@ -24,12 +24,9 @@ import { mayPromote } from "./reconfig-guard.js";
 import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
 import { ifSampled } from "../tracing/sampled.js";
 
-/** A learner may be promoted when it has this part of the leader's log. */
+/** A learner may be promoted when it has this fraction of the leader's log. */
 const readyShare = 0.9;
-/**
- * How long the leader waits to have applied what is committed before it judges a learner, in
- * milliseconds.
- */
+/** How long the leader waits to apply its committed entries before it checks a learner. */
 const caughtUpMs = 1000;
 
 type PromoteParts = Readonly<{
@@ -53,14 +50,14 @@ type Ports = Readonly<{
 }>;
 
 /**
- * Makes a learner a voter. Only the leader knows how far a learner is, so other members ask it to
- * judge.
+ * Promotes a learner to a voter. Only the leader knows a learner's progress, so other members forward the request to
+ * it.
  */
 export class PromoteLearner implements RequestOwner {
   readonly #parts: PromoteParts;
   readonly #options: Options;
   readonly #ports: Ports;
-  /** Requests that wait to ask the leader once more. */
+  /** The retry or deadline timer of each request that has not been sent to the leader yet. */
   readonly #retries = new Map<number, Timer>();
   #isStopped = false;
 
@@ -73,7 +70,7 @@ export class PromoteLearner implements RequestOwner {
     );
   }
 
-  /** A client asks. An etcd leader checks its token again. */
+  /** Handles a client's request. The token is forwarded because an etcd leader checks it again. */
   request(serial: number, learner: MemberId, token?: string, trace?: SpanContext): void {
     this.#parts.requests.enter(serial, this);
     this.#try(
@@ -136,7 +133,7 @@ export class PromoteLearner implements RequestOwner {
           const isAwaited = forwarded.delete(serial);
           const fault = refusalOf(error);
           if (!isAwaited) return;
-          // A leader of version 0.2 refuses a question with a trace context.
+          // A leader of version 0.2 rejects a request with a trace context.
           if (fault === undefined) retry(undefined);
           else requests.fail(serial, fault);
         },
@@ -155,7 +152,7 @@ export class PromoteLearner implements RequestOwner {
     });
   }
 
-  /** Judges the learner and has its promotion put into the log. */
+  /** Checks the learner's progress, and proposes its promotion. */
   #promote(serial: number, learner: MemberId, trace: SpanContext | undefined, tell: (outcome: Outcome) => void): void {
     const { progress, changeMembers } = this.#parts;
     const end = (outcome: Outcome): void => {
@@ -190,8 +187,8 @@ export class PromoteLearner implements RequestOwner {
   }
 
   /**
-   * Another member asks this one because it leads.
-   * @returns the encoded list of members; rejects with the refusal.
+   * Serves a promotion that another member has forwarded. @returns the encoded member list, or rejects with the error
+   * code.
    */
   #answerPeer(learner: MemberId, trace: SpanContext | undefined): Promise<Uint8Array> {
     const { leadership, ids, changeMembers } = this.#parts;
@@ -199,8 +196,7 @@ export class PromoteLearner implements RequestOwner {
       const refuse = (fault: Fault): void => reject(new Error(`${promotionRefused}${fault.code}`));
       if (!leadership.isLeader) return refuse({ code: "server/not-leader" });
       const serial = ids.next();
-      // The other member has given up by then. Leadership may have been lost, and the change with
-      // it.
+      // The other member has timed out by then. The change may have been lost with the leadership.
       const timer = this.#ports.clock.after(this.#options.limits.requestTimeoutMs, () => {
         changeMembers.cancel(serial);
         refuse({ code: "server/not-leader" });
@@ -215,13 +211,10 @@ export class PromoteLearner implements RequestOwner {
   }
 }
 
-/** Stands before the code of a fault in the text that travels back to the member that asked. */
+/** Precedes the error code in the message that is returned to the forwarding member. */
 export const promotionRefused = "refused: ";
 
-/**
- * The faults of a promotion that are final. None of them has more than its code, so the code is all
- * that travels.
- */
+/** The errors that are not retried. They have no fields besides their code, so only the code is sent. */
 const finalFaults = [
   "server/third-voter",
   "server/member-not-found",

@@ -9,10 +9,7 @@ const retryMs = 1000;
 
 type Options = Readonly<{ name: string; clientURLs: readonly string[]; limits: Limits }>;
 
-/**
- * Tells the cluster the name and client URLs of this member, which begins to serve clients when
- * they are known.
- */
+/** Publishes this member's name and client URLs through the log. The member serves clients only after that. */
 export class PublishMember {
   /** Resolves when the members know this one's name and URLs and have agreed on a version. */
   readonly published: Promise<void>;
@@ -53,7 +50,7 @@ export class PublishMember {
     this.#publish();
   }
 
-  /** Entries have been applied: perhaps the members know this one now. */
+  /** Called after entries have been applied, to check whether the member has been published. */
   applied(): void {
     if (this.#resolve === undefined || !this.#hasJoined || !this.#isPublished()) return;
     const { membership, compatibility } = this.#state;
@@ -99,7 +96,7 @@ export class PublishMember {
     this.applied();
   }
 
-  /** Without a quorum this member is not ready. The log says so from time to time. */
+  /** Warns periodically while the member is not published, which usually means that there is no quorum. */
   #complainLater(): void {
     const { requestTimeoutMs } = this.#options.limits;
     this.#complaint = this.#clock.after(requestTimeoutMs, () => {

@@ -3,7 +3,7 @@ import type { MemberRecord } from "@quorate/datadir";
 import type { Fault, MemberChange } from "@quorate/state-machine";
 import { quorumSize } from "../contract/quorum.js";
 
-/** What the guard has to know of the cluster. */
+/** This member's view of the cluster, against which a membership change is checked. */
 export type ClusterHealth = Readonly<{
   members: readonly MemberRecord[];
   /** True for this member itself, and for those that it is connected to. */
@@ -14,12 +14,11 @@ export type ClusterHealth = Readonly<{
   alone?: MemberId | undefined;
 }>;
 
-/** Why a change is refused, and the line for the log. */
+/** The error for a rejected change, and its log line. */
 export type Obstacle = Readonly<{ fault: Fault; message: string; fields: Readonly<Record<string, unknown>> }>;
 
 /**
- * Refuses a change after which the cluster could lose its quorum, as `--strict-reconfig-check`
- * asks.
+ * Implements `--strict-reconfig-check`: rejects a change after which the cluster could lose its quorum.
  * @returns undefined when the change is safe.
  * @see etcd 3.7.1, mayAddMember and mayRemoveMember.
  */

@@ -17,7 +17,7 @@ type Parts = Readonly<{
   others: OtherMembers;
 }>;
 
-/** `token` is sent only if the follower cannot tell its user. */
+/** Sent as JSON. `token` is included only if the follower cannot resolve it to a user. */
 type Question = Readonly<{ applied: number; user?: string | undefined; token?: string | undefined }>;
 type Answer = Readonly<{ fault?: Fault | undefined }>;
 
@@ -37,7 +37,9 @@ export class AdminCheck {
     parts.questions.register(PeerQuestion.adminCheck, async (body) => encode({ fault: this.#judge(decode(body)) }));
   }
 
-  /** @returns false if there is nobody to ask. Otherwise `serve` runs later, unless the request is refused or has ended. */
+  /**
+   * @returns false if no other member leads. Otherwise `serve` runs later, unless the request is rejected or has ended.
+   */
   defers({ serial, caller, trace }: ClientQuestion, serve: () => void): boolean {
     const { state, leadership, others, requests } = this.#parts;
     const { leader } = leadership;

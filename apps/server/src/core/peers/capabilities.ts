@@ -6,7 +6,7 @@ import { PeerQuestion, type PeerQuestions, unknownQuestion } from "./peer-questi
 
 export type Support = "yes" | "no" | "unknown";
 
-/** How a member has reacted to the question that belongs to a capability. */
+/** A member's response to the peer request that probes a capability, or the error of that request. */
 export type Reply = Readonly<{ answer: Uint8Array }> | Readonly<{ error: unknown }>;
 
 /** The support of the whole cluster. It is "no" if any member lacks the capability, and "yes" if both lists are empty. */
@@ -17,7 +17,7 @@ type Options = Readonly<{ store: Pick<StoreOptions, "dataFormatMax"> }>;
 type Row = Readonly<{
   /** Absent: every member of this release declares it. */
   isDeclared?: (options: Options) => boolean;
-  /** What a reply shows about a member that declares nothing. Absent: no such member has the capability. */
+  /** Infers the support of a member that declares nothing from a probe. Absent: no such member has the capability. */
   infer?: (reply: Reply) => Support;
 }>;
 
@@ -27,14 +27,16 @@ const table = {
   "leader-lease": { infer: unlessRefused },
   /** It reports its load for `top`. */
   "load-reports": { infer: unlessRefused },
-  /** It applies a deletion of any size within its memory. etcd does too, and refuses the question in other words. */
+  /**
+   * It applies a deletion of any size within its memory. etcd does too, and rejects the probe with a different message.
+   */
   "large-deletions": { infer: (reply) => unlessRefused(reply, unknownQuestion) },
-  /** It accepts a database in format 2. An answer begins with the newest format that it accepts. */
+  /** It accepts a database in format 2. The probe's response begins with the newest format that it accepts. */
   "data-format-2": {
     isDeclared: ({ store }) => (store.dataFormatMax ?? 2) >= 2,
     infer: (reply) => ("answer" in reply && (reply.answer[0] ?? 1) < 2 ? "no" : unlessRefused(reply, unknownQuestion)),
   },
-  /** It applies the addition and removal of a witness, and claims there. */
+  /** It applies the addition and removal of a witness, and can make claims at one. */
   witness: {},
   /** It reads an object at the witness when its peer asks for that. */
   "witness-read-back": {},
@@ -53,7 +55,8 @@ type Parts = Readonly<{
 type Network = Pick<PeerNetwork, "status">;
 
 /**
- * Says what other members support. A member declares that at the handshake, except for etcd, releases up to 0.5.0
+ * Reports which features other members support. A member declares that at the handshake, except for etcd, releases up
+ * to 0.5.0
  * and a member under repair. Nothing is remembered here, because a peer may return with another release.
  * @see docs/decisions/0079-declared-capabilities.md
  */
@@ -90,7 +93,7 @@ export class Capabilities {
     return { support: unknown.length > 0 ? "unknown" : "yes", lacking, unknown };
   }
 
-  /** Asks the members that declare nothing, for a second at most. One that is down does not count. */
+  /** Probes the members that declare nothing, for a second at most. One that is down does not count. */
   async anyLacksLargeDeletions(): Promise<boolean> {
     const { lacking, unknown: members } = this.ofAll("large-deletions");
     let isLacking = lacking.length > 0;
@@ -110,13 +113,13 @@ export class Capabilities {
 
 /**
  * Whether the process with this incarnation number reads proposals that are bound to a term, checked or returned.
- * This is not declared, because a frame is addressed to one incarnation, and may outlive its connection.
+ * This is not declared, because a message batch is addressed to one incarnation, and may outlive its connection.
  */
 export function readsBoundProposals(life: number): boolean {
   return life >= currentLifeMin;
 }
 
-/** @param words that a refusal must contain to count. */
+/** @param words text that a rejection must contain to count as "no". */
 function unlessRefused(reply: Reply, words = ""): Support {
   if ("answer" in reply) return "yes";
   const fault = reply.error instanceof PeerError ? reply.error.fault : undefined;

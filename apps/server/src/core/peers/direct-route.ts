@@ -7,7 +7,10 @@ export type DirectReceiver = Readonly<{
   deliver(from: MemberId, message: RaftMessage): void;
 }>;
 
-/** Carries Raft messages one by one for peers that do not read Quorate's frames. Snapshots take the network's way. */
+/**
+ * Carries Raft messages one by one to etcd members, which cannot read Quorate's message batches. Snapshots still go
+ * through the `PeerNetwork`.
+ */
 export interface DirectRoute {
   carries(to: MemberId): boolean;
   /** @returns false when the message has certainly not been sent, so that a proposal may be tried again. */

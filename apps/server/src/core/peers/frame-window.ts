@@ -1,30 +1,31 @@
-/** Numbers that a window looks back: what is older than that counts as seen. */
+/** The size of the sliding window of batch numbers. An older number counts as seen. */
 const windowSize = 65_536;
-/** Lives of one member whose frames are told apart. Of those before them nothing is taken. */
+/** The most incarnations of one member that have a window. */
 const livesMax = 4;
-/** Lives before those that are remembered. */
+/** The most older incarnations that are remembered, so that their batches are dropped. */
 const retiredMax = 16;
 
 /**
- * What has come from one member: its life, and which of its frames. A network may repeat a frame,
- * and of all messages a forwarded proposal must not be taken twice: it would be carried out twice,
- * the second time after writes that its client knows nothing of.
+ * Detects duplicate message batches from one peer, by its incarnation (one run of its process) and the batch number.
+ * Raft tolerates duplicates except of a forwarded proposal, which would be applied twice, the second time after
+ * writes that its client knows nothing of.
  *
- * Which of two lives is the later one cannot be told from the order in which frames come:
- * 1. B sends a frame, which is held up. B dies and comes up again.
- * 2. We come up, too, and hear from B's new life.
- * 3. The frame of its old life arrives, the first of that one here. So a life is not over because
- *    another has been heard from, or B would never be heard again.
+ * Incarnation IDs are random, and the order of arrival does not show which of two is the later one:
+ * 1. B sends a batch, which is delayed. B restarts.
+ * 2. This member starts too, and receives a batch from B's new incarnation.
+ * 3. The delayed batch arrives, the first here of the old incarnation.
+ *
+ * If that retired the new incarnation, B's batches would be dropped forever. So several incarnations stay valid.
  */
 export class FrameWindow {
-  /** The life of the member that was heard from last; 0 before that. */
+  /** The incarnation of the last batch received; 0 before the first. */
   life = 0;
   #numbers = new SeenNumbers();
-  /** By life, the one heard from last at the end. */
+  /** The window of each incarnation, with the most recently active one last. */
   readonly #lives = new Map<number, SeenNumbers>();
   readonly #retired: number[] = [];
 
-  /** Notes a frame. @returns false for one that came before, or is of a life that is long over. */
+  /** Records a batch. @returns false if it is a duplicate, or comes from a retired incarnation. */
   take(life: number, number: number): boolean {
     if (life !== this.life && !this.#changeTo(life)) return false;
     return this.#numbers.take(number);
@@ -47,7 +48,7 @@ export class FrameWindow {
   }
 }
 
-/** Which numbers have come, in whatever order. */
+/** A sliding window of the numbers that have arrived, in any order. */
 class SeenNumbers {
   #highest = 0;
   readonly #seen = new Uint8Array(windowSize);

@@ -19,8 +19,8 @@ type Parts = Readonly<{
 }>;
 
 /**
- * Connects requests with the election that they have waited for. An election is a trace of its own
- * at the member that has won it, so the others ask that member for its context, and only if they need it.
+ * Links the traces of requests to the election that they have waited for. An election is a separate trace at its
+ * winner, so the other members request its span context from there, and only if they need it.
  */
 export class LeaderWaits {
   readonly #parts: Parts;
@@ -58,7 +58,7 @@ export class LeaderWaits {
       for (const { parent, sinceMs } of waiting)
         tracer.startSpan("core.wait-leader", { attributes, links, startTime: sinceMs }, parent).end(endMs);
       if (context === undefined || reason === undefined) return;
-      // Only the old leader knows why it has given up.
+      // Only the old leader knows why it transferred the leadership.
       const options = { attributes: { ...attributes, reason }, startTime: endMs };
       tracer.startSpan("core.hand-over", options, trace.setSpanContext(ROOT_CONTEXT, context)).end(endMs);
     });

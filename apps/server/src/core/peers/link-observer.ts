@@ -3,14 +3,16 @@ import type { MemberId } from "@quorate/common";
 /** Queues a report behind the entries for that peer, or sends it at once on the other connection. */
 export type SendReport = (to: MemberId, report: Uint8Array, way: "behind-entries" | "separately") => void;
 
-/** Measures the links to the peers from the frames that `PeerMail` carries. */
+/** Measures the links to the peers, from the message batches and link reports that `PeerMail` carries. */
 export interface LinkObserver {
   attach(send: SendReport): void;
   /** Whether urgent messages are to avoid the connection that carries entries to that peer. */
   needsBypass(peer: MemberId): boolean;
-  /** A frame has come from another process of the peer than the one before. */
+  /** A batch has arrived from a different incarnation of the peer than the previous one. */
   restarted(peer: MemberId): void;
-  /** @param isForThisProcess false if the peer has not heard from this process yet. */
+  /**
+   * A link report has arrived. @param isForThisProcess false if the peer has received nothing from this process yet.
+   */
   reported(peer: MemberId, report: Uint8Array, isForThisProcess: boolean): void;
   entriesSent(peer: MemberId, bytes: number): void;
   entriesReceived(peer: MemberId, bytes: number): void;

@@ -4,23 +4,23 @@ import type { MemberState } from "@quorate/state-machine";
 import { encodeQuestion } from "./peer-questions.js";
 import { startChildSpan } from "../tracing/child-span.js";
 
-/** How long another member has to answer. One that is away must not hold up the others' answers. */
+/** The default timeout of a peer request. A member that is down must not delay the others' responses for long. */
 const answerMs = 1000;
 
-/** An answer, and what the question's way has taken. */
+/** A member's response, with the round-trip time of the request. */
 export type MemberAnswer<T> = Readonly<{ member: MemberId; answer: T; roundTripMs: number }>;
 
 export type AskOptions = Readonly<{
   /** All others when absent. */
   members?: readonly MemberId[];
   timeoutMs?: number;
-  /** The span of the request that needs the answers. */
+  /** The span of the client request that needs the responses. */
   trace?: SpanContext | undefined;
-  /** Hears of each member that has no answer, or one that cannot be read. */
+  /** Called for each member whose response is missing or malformed. */
   failed?: (member: MemberId, error: unknown) => void;
 }>;
 
-/** Asks the other members of the cluster, all at the same time. */
+/** Sends a request to the other members of the cluster in parallel, and collects their responses. */
 export class OtherMembers {
   readonly #state: Pick<MemberState, "member" | "membership">;
   readonly #clock: Clock;
@@ -38,7 +38,7 @@ export class OtherMembers {
     this.#tracer = ports.tracer;
   }
 
-  /** Questions that `run` asks before it returns belong to this trace. Later ones must name it themselves. */
+  /** Requests that `run` sends synchronously belong to this trace. Later ones must pass it themselves. */
   traced(trace: SpanContext | undefined, run: () => void): void {
     this.#trace = trace;
     try {
@@ -56,16 +56,16 @@ export class OtherMembers {
       .filter((id) => id !== member);
   }
 
-  /** What people call a member. One that has not started has no name yet. */
+  /** A member's name, or its ID if it has never started and so has no name. */
   readonly nameOf = (member: MemberId): string => {
     const name = this.#state.membership.get(member)?.name ?? "";
     return name === "" ? member.toString(16) : name;
   };
 
   /**
-   * @param kind a number of `PeerQuestion`.
-   * @param codec of the answers.
-   * @returns the answers that came in time; whoever has none is silent, or does not know the question.
+   * @param kind a value of `PeerQuestion`.
+   * @param codec decodes the responses.
+   * @returns the responses that arrived in time. A member without one is unreachable, or does not know the request.
    */
   async ask<T>(
     kind: number,
@@ -84,7 +84,7 @@ export class OtherMembers {
       } catch (error) {
         span?.setAttribute("error.type", "peer/no-answer");
         failed?.(member, error);
-        return undefined; // it is told by its absence
+        return undefined; // The caller sees only that the response is missing.
       } finally {
         span?.end();
       }

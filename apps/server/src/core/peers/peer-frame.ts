@@ -7,15 +7,18 @@ import { readFixed, writeFixed } from "../wire/fixed-number.js";
 import { withoutAskedIn } from "../wire/read-question.js";
 
 /**
- * All messages of one turn from one member to another, as bytes: a head, then sections. A "life" is
- * one run of a member's process. The head has the format, the life of the sender, the life of the
- * receiver as far as the sender knows it, and the number of the frame. A section has its kind, its
- * length and its bytes; a message that is passed on also names the member that it comes from.
+ * The wire format of a batch of Raft messages from one member to another: a header, then sections. The header has the
+ * format version, the incarnation (a random ID of one run of a process) of the sender, that of the receiver as far as
+ * the sender knows it, and the batch number. A section has its kind, its length and its bytes. A forwarded message
+ * also names the member that it comes from.
  */
 const formatVersion = 1;
 const section = { own: 0, passedOn: 1, traces: 2, inTerm: 3, checked: 4, returned: 5 } as const;
 const lifeBytes = 6;
-/** Releases up to 0.4 choose a life below this. They send no link reports, and cannot read the sections from `inTerm` on. */
+/**
+ * Releases up to 0.4 choose an incarnation ID below this. They send no link reports, and cannot read the sections from
+ * `inTerm` on.
+ */
 export const currentLifeMin = 3 * 2 ** 46;
 const lifeAt = 1;
 const toAt = lifeAt + lifeBytes;
@@ -23,18 +26,18 @@ const numberAt = toAt + lifeBytes;
 const idBytes = 8;
 const traceBytes = 16;
 const spanBytes = 8;
-/** Position, trace, span, flags. */
+/** The size of a trace record: entry position, trace ID, span ID and flags. */
 const tracedBytes = 4 + traceBytes + spanBytes + 1;
 
 /**
- * `life` tells one run of a member's process from another; `to` is 0 while it is not known. Frames
- * are numbered per receiver and life.
+ * `life` is the sender's incarnation, and `to` the receiver's, or 0 while that is unknown. Batches are numbered per
+ * receiver and incarnation.
  */
 export type FrameHead = Readonly<{ life: number; to: number; number: number }>;
 
 /**
- * A message of a frame. `traces` are the spans that its entries belong to, by their position in the
- * message; for a ReadIndex request, the spans of the reads that share it.
+ * A message of a batch. `traces` are the spans that its entries belong to, by their position in the message; for a
+ * ReadIndex request, the spans of the reads that share it.
  */
 export type Delivered = Readonly<{
   from: MemberId;
@@ -42,7 +45,7 @@ export type Delivered = Readonly<{
   traces: ReadonlyMap<number, SpanContext> | undefined;
 }>;
 
-/** Why bytes are no frame. */
+/** The bytes are not a valid message batch. */
 export class FrameError extends Error {}
 
 export function encodeFrameHead(head: FrameHead): Uint8Array {
@@ -55,8 +58,7 @@ export function encodeFrameHead(head: FrameHead): Uint8Array {
 }
 
 /**
- * Goes before the bytes of a message.
- * @param from the member that the message comes from, if not the sender.
+ * Encodes the header that precedes a message. @param from the member that the message comes from, if it is forwarded.
  */
 export function encodeMessageHead(byteLength: number, from: MemberId | undefined): Uint8Array {
   const at = from === undefined ? 1 : 1 + idBytes;
@@ -67,7 +69,7 @@ export function encodeMessageHead(byteLength: number, from: MemberId | undefined
   return out;
 }
 
-/** Goes before a proposal that only the leader of one term may append. */
+/** Encodes the header of a proposal that only the leader of one term may append. */
 export function encodeBoundHead(byteLength: number, { onlyInTerm, checkedAt, isReturned }: Binding): Uint8Array {
   const numbers = checkedAt === undefined ? [onlyInTerm, byteLength] : [onlyInTerm, checkedAt, byteLength];
   const out = new Uint8Array(numbers.reduce((length, number) => length + varintLength(number), 1));
@@ -78,7 +80,10 @@ export function encodeBoundHead(byteLength: number, { onlyInTerm, checkedAt, isR
   return out;
 }
 
-/** A link report travels as a response of term 0. Earlier releases ignore that, where a new section would fail the frame. */
+/**
+ * A link report travels as a ReadIndex response of term 0. Earlier releases ignore that, whereas a new section kind
+ * would make them drop the batch.
+ */
 export function wrapReport(context: Uint8Array): RaftMessage {
   return { kind: "read-index-response", term: 0 as Term, index: 0 as LogIndex, context };
 }
@@ -104,7 +109,7 @@ export function encodeTraces(traces: ReadonlyMap<number, SpanContext>): Uint8Arr
   return out;
 }
 
-/** One trace context as bytes, to follow the body of a question. Members that do not know of it ignore it there. */
+/** Encodes one trace context, to follow the payload of a peer request. Members that do not expect it ignore it. */
 export function encodeTrace(context: SpanContext): Uint8Array {
   return encodeTraces(new Map([[0, context]])).subarray(-tracedBytes);
 }
@@ -114,7 +119,7 @@ export function decodeTrace(bytes: Uint8Array): SpanContext | undefined {
   return bytes.length === tracedBytes ? decodeTraces(bytes).get(0) : undefined;
 }
 
-/** The head of a frame, and where the sections begin. @throws FrameError. */
+/** Decodes a batch's header, and returns the offset of its first section. @throws FrameError. */
 export function decodeFrameHead(bytes: Uint8Array): { head: FrameHead; start: number } {
   if (bytes.length <= numberAt || bytes[0] !== formatVersion) throw new FrameError("not a frame");
   const reader = new SectionReader(bytes, numberAt);
@@ -123,8 +128,8 @@ export function decodeFrameHead(bytes: Uint8Array): { head: FrameHead; start: nu
 }
 
 /**
- * The messages of a frame that `sender` sent. Entries in them are views.
- * @throws FrameError, RaftError "raft/malformed": whatever the bytes are, nothing else.
+ * Decodes the messages of a batch from `sender`. Their entries are views of `bytes`.
+ * @throws FrameError or RaftError "raft/malformed", and nothing else for any input.
  */
 export function decodeFrameBody(bytes: Uint8Array, start: number, sender: MemberId): Delivered[] {
   const reader = new SectionReader(bytes, start);
@@ -150,7 +155,7 @@ export function decodeFrameBody(bytes: Uint8Array, start: number, sender: Member
     }
     const mayBePassedOn = message.kind === "propose" || message.kind === "read-index";
     if (kind === section.passedOn && !mayBePassedOn) throw new FrameError("a message in another member's name");
-    // Its state travels on a stream of its own, and the message with it.
+    // A snapshot message travels with its data, on a separate stream.
     if (message.kind === "snapshot") throw new FrameError("a snapshot in a frame");
     const isRead = message.kind === "read-index" || message.kind === "read-index-response";
     delivered.push({ from, message: isRead ? withoutAskedIn(message) : message, traces: undefined });
@@ -158,7 +163,7 @@ export function decodeFrameBody(bytes: Uint8Array, start: number, sender: Member
   return delivered;
 }
 
-/** True for what decoding throws because of the bytes, not because of a mistake of ours. */
+/** True for a decoding error that is caused by malformed input rather than by a bug. */
 export function isFrameFault(error: unknown): error is Error {
   return error instanceof FrameError || (error instanceof RaftError && error.fault.code === "raft/malformed");
 }

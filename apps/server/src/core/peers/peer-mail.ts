@@ -29,21 +29,26 @@ import type { PeerQuestions } from "./peer-questions.js";
 import { Postponed } from "./postponed.js";
 import { withAskedIn } from "../wire/read-question.js";
 
-/** What would have to leave this soon leaves now, in milliseconds: it is not worth another timer. */
+/** A delayed message that is due this soon is sent now, which saves a timer. */
 const soonMs = 0.5;
 
-/** Shortest time between two log lines about unreadable frames, in milliseconds. */
+/** The shortest time between two warnings about unreadable batches. */
 const complainEveryMs = 10_000;
 
-/** Shortest time between two repetitions of the frames that a link may have lost. */
+/** The shortest time between two resends of the batches that a link may have lost. */
 const repeatEveryMs = 1000;
 
-/** So many returned proposals are repeated for each member. An older one whose frame was lost times out. */
+/**
+ * The most returned proposals that are kept for a resend, for each member. An older one whose batch was lost times out.
+ */
 const returnsKeptMax = 1024;
-/** Bounds the memory of those. Only unknown fields or a very long user name make such a request larger. */
+/**
+ * The largest request that is forwarded with its permission check, which bounds the memory of returned proposals. Only
+ * unknown fields or a very long user name make such a request larger.
+ */
 const checkedBytesMax = 1024;
 
-/** What a mailbox needs of the rest of a core. */
+/** The components that `PeerMail` depends on. */
 export type MailParts = Readonly<{
   member: MemberId;
   network: RoutedNetwork;
@@ -57,7 +62,7 @@ export type MailParts = Readonly<{
   capabilities?: Pick<Capabilities, "own">;
   spans: Pick<ProposalSpans, "raft" | "isQuiet" | "leaving" | "arrived" | "returned">;
   snapshotSender: {
-    /** The consensus core wants a member to have a snapshot. It is told how that went. */
+    /** Sends a snapshot that Raft has requested, and reports the outcome to Raft. */
     send(envelope: Envelope): void;
   };
   snapshotReceiver: {
@@ -66,16 +71,16 @@ export type MailParts = Readonly<{
   };
 }>;
 
-/** What one member is sent with the next frames. */
+/** The outgoing messages and the protocol state for one peer. */
 type Box = {
   readonly to: MemberId;
   readonly parts: Record<MessageUrgency, Uint8Array[]>;
-  /** The proposals in the next frame. */
+  /** The proposals in the next batch, which are held for a retry if it cannot be sent. */
   proposals: HeldInput[];
   /** The proposals that were last returned to this member, with the term of each return. */
   readonly returns: { message: ProposeMessage; onlyInTerm: Term }[];
   number: number;
-  /** Frames may have been lost since they were last repeated. */
+  /** Batches may have been lost since the last resend. */
   hasLost: boolean;
   repeatedAtMs: number;
   readonly window: FrameWindow;
@@ -83,9 +88,8 @@ type Box = {
 };
 
 /**
- * Urgent messages do not wait behind megabytes of entries, and may overtake them: those that keep a
- * leader in office, elect one, or let reads go on. A heartbeat names no entry that its receiver has
- * not acknowledged, so it may overtake appends.
+ * Urgent messages do not wait behind megabytes of entries, and may overtake them: heartbeats, votes and ReadIndex
+ * messages. A heartbeat refers to no entry that its receiver has not acknowledged, so it may overtake appends.
  */
 const urgencyOf: Readonly<Record<RaftMessage["kind"], MessageUrgency>> = {
   append: "ordered",
@@ -105,9 +109,9 @@ const urgencyOf: Readonly<Record<RaftMessage["kind"], MessageUrgency>> = {
 };
 
 /**
- * Carries the messages of the consensus core between members. All messages of one turn for one peer
- * leave as one frame, with entries encoded once for all peers. The messages of a frame that arrives
- * are stepped together. A frame that cannot be sent or read is lost, as the network may lose any.
+ * Carries Raft messages between members. The messages queued for one peer are sent as one batch, with entries encoded
+ * once for all peers. The messages of a received batch are stepped together. A batch that cannot be sent or decoded is
+ * dropped, since Raft tolerates message loss.
  */
 export class PeerMail implements PeerReceiver {
   readonly #parts: MailParts;
@@ -117,16 +121,16 @@ export class PeerMail implements PeerReceiver {
   readonly #life: number;
   readonly #direct: DirectRoute | undefined;
   readonly #encoder = new MessageEncoder();
-  /** Its chunks are small, because an entry keeps the frames around it in memory. */
+  /** Its chunks are small, because an entry keeps the batches around it in memory. */
   readonly #slab = new ByteSlab(4096);
   readonly #boxes = new Map<MemberId, Box>();
-  /** Boxes that have something to send. */
+  /** The outboxes that have something to send. */
   #nonEmpty: Box[] = [];
   #complainedAtMs = Number.NEGATIVE_INFINITY;
   #unreadable = 0;
   #isStopped = false;
   #isPostponing = false;
-  /** The only member that has passed on writes in this turn. */
+  /** The only member that has forwarded writes in this event loop iteration. Its batches are sent first. */
   #servedFirst: MemberId | undefined;
 
   constructor(parts: MailParts, ports: { clock: Clock; random: Random; logger: Logger; turn: Turn }) {
@@ -148,12 +152,12 @@ export class PeerMail implements PeerReceiver {
     return this.#parts.capabilities?.own;
   }
 
-  /** Frames that could not be read. */
+  /** The number of batches that could not be decoded. */
   get unreadable(): number {
     return this.#unreadable;
   }
 
-  /** Puts messages into the boxes of their receivers. */
+  /** Queues messages in the outboxes of their receivers. */
   put(envelopes: readonly Envelope[]): void {
     for (let i = 0; i < envelopes.length; i++) this.#put(envelopes[i] as Envelope);
   }
@@ -168,14 +172,14 @@ export class PeerMail implements PeerReceiver {
     const message = { kind: "propose", entries: [{ kind: "normal", data: proposal.data }] } as const;
     spans.raft?.sending({ from: member, to, message });
     this.#encode(box, message, undefined, { onlyInTerm: term, checkedAt: index });
-    // If the frame is not sent, the request is held with its `checkedAt`, so that it is checked again.
+    // If the batch is not sent, the request is held with its `checkedAt`, so that it is checked again.
     box.proposals.push(proposal);
     return true;
   }
 
   returnProposal(to: MemberId, { entries }: ProposeMessage): void {
     const [box, onlyInTerm] = [this.#box(to), this.#parts.raft.term];
-    // A copy, because an entry would keep its whole frame in memory.
+    // The entries are copied, because a view would keep its whole batch in memory.
     const copies = entries.map(({ kind, data }) => ({ kind, data: new Uint8Array(data) }));
     const message = { kind: "propose", entries: copies } as const;
     if (box.returns.push({ message, onlyInTerm }) > returnsKeptMax) box.returns.shift();
@@ -184,8 +188,8 @@ export class PeerMail implements PeerReceiver {
   }
 
   /**
-   * Sends what is in the boxes, as one frame for each box, or two: urgent messages have a frame of
-   * their own. What nobody waits for may stay until the end of the turn.
+   * Sends each outbox as one batch, plus one for its urgent messages. While one peer has priority, the ordered messages
+   * for the others may wait until the end of the event loop iteration.
    */
   flush(): void {
     if (this.#nonEmpty.length === 0) return;
@@ -239,13 +243,16 @@ export class PeerMail implements PeerReceiver {
     this.#parts.inbox.pushAll(inputs, "read");
   }
 
-  /** Takes a message that has come by the direct route. */
+  /** Receives a message from the direct route. */
   deliver(from: MemberId, message: RaftMessage): void {
     if (this.#isStopped) return;
     this.#parts.inbox.pushAll([{ kind: "message", from, message }], "read");
   }
 
-  /** Drops what is kept for members whose frames the network refuses for good. Otherwise a frame could be taken twice. */
+  /**
+   * Drops the state of members that the network refuses permanently. For any other, that would let a duplicate batch
+   * through.
+   */
   forget(isGone: (member: MemberId) => boolean): void {
     for (const member of this.#boxes.keys()) if (isGone(member)) this.#boxes.delete(member);
   }
@@ -269,9 +276,9 @@ export class PeerMail implements PeerReceiver {
   }
 
   /**
-   * A member has passed on a write. It has to store that before it answers, so where two are a quorum
-   * no third one is waited for. The others get their frames at the end of the turn: a quick disk has
-   * synced by then, and they have not been in its way.
+   * Gives priority to a member that has forwarded a write. It has to store the entry before it responds, so where two
+   * members are a quorum, the write needs no third. The others get their batches at the end of the iteration, so that
+   * they do not delay the sync of a fast disk.
    */
   #proposedBy(member: MemberId): void {
     this.#box(member).postponed.proposed(this.#clock.monotonicMs());
@@ -326,7 +333,10 @@ export class PeerMail implements PeerReceiver {
       this.#write(box, { kind: "propose", entries: bound }, undefined, { onlyInTerm: raft.term });
   }
 
-  /** An ordinary report waits behind entries, since it measures their way. A bypass report leaves at once, in its own frame. */
+  /**
+   * An ordinary link report waits behind entries, since it measures their path. A bypass report is sent at once, in its
+   * own batch.
+   */
   #putReport(to: MemberId, report: Uint8Array, way: Parameters<SendReport>[2]): void {
     if (this.#isStopped || this.#direct?.carries(to) === true) return;
     if (way === "behind-entries") return this.#write(this.#box(to), wrapReport(report));
@@ -335,7 +345,7 @@ export class PeerMail implements PeerReceiver {
     this.#parts.network.sendSeparately?.(to, frame);
   }
 
-  /** A link works again. The frames keep their numbers, so the leader drops those that it has had. */
+  /** Resends proposals once a link works again. The batches keep their numbers, so the leader drops duplicates. */
   #repeatProposals(box: Box): void {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - box.repeatedAtMs < repeatEveryMs) return;
@@ -343,7 +353,7 @@ export class PeerMail implements PeerReceiver {
     box.hasLost = false;
     for (const parts of this.#parts.forwarded?.framesTo(box.to) ?? [])
       if (parts !== box.parts.ordered && !this.#parts.network.send(box.to, parts, "ordered")) box.hasLost = true;
-    // A follower ignores a return that it has had.
+    // A follower ignores a returned proposal that it has already received.
     for (const { message, onlyInTerm } of box.returns)
       if (onlyInTerm === this.#parts.raft.term) this.#encode(box, message, undefined, { onlyInTerm, isReturned: true });
   }
@@ -355,7 +365,7 @@ export class PeerMail implements PeerReceiver {
     if (message.kind === "propose") this.#parts.proposals.hold([{ kind: "message", from, message }]);
   }
 
-  /** Sees to it that what waits for company leaves without, in the end. */
+  /** Sets the timer that sends delayed messages if no later message has replaced them. */
   #releaseAfter(delayMs: number): void {
     if (this.#isPostponing) return;
     this.#isPostponing = true;
@@ -378,7 +388,7 @@ export class PeerMail implements PeerReceiver {
     if (nextMs !== Number.POSITIVE_INFINITY) this.#releaseAfter(nextMs);
   }
 
-  /** @param from who has given it to this member to pass on. */
+  /** @param from the member that the message comes from, if it is forwarded. */
   #write(box: Box, message: RaftMessage, from?: MemberId, binding?: Binding): void {
     this.#encode(box, message, from, binding);
     if (message.kind === "propose") box.proposals.push({ kind: "message", from: from ?? this.#parts.member, message });
@@ -388,7 +398,7 @@ export class PeerMail implements PeerReceiver {
     const { spans } = this.#parts;
     if (box.parts.ordered.length + box.parts.urgent.length === 0) this.#nonEmpty.push(box);
     const parts = box.parts[unwrapReport(message) === undefined ? urgencyOf[message.kind] : "ordered"];
-    if (parts.length === 0) parts.push(new Uint8Array(0)); // the head takes this place
+    if (parts.length === 0) parts.push(new Uint8Array(0)); // A placeholder for the batch header.
     const bytes = this.#encoder.encodeParts(message.kind === "read-index" ? withAskedIn(message) : message);
     let length = 0;
     for (const part of bytes) length += part.length;
@@ -406,9 +416,9 @@ export class PeerMail implements PeerReceiver {
     const { life } = box.window;
     if (!box.window.take(head.life, head.number)) return [];
     if (head.life !== life) this.#parts.links?.restarted(from);
-    // A member that was rolled back to release 0.4 would drop the whole frame that repeats a return.
+    // A member that was rolled back to release 0.4 would drop a whole batch that contains a returned proposal.
     if (!readsBoundProposals(head.life)) box.returns.length = 0;
-    // Returns are repeated only in their own term.
+    // Returned proposals are resent only in their own term.
     while (box.returns[0] !== undefined && box.returns[0].onlyInTerm < this.#parts.raft.term) box.returns.shift();
     if (box.hasLost) this.#repeatProposals(box);
     const delivered = all.filter(({ message }) => {
@@ -417,8 +427,8 @@ export class PeerMail implements PeerReceiver {
       return report === undefined;
     });
     if (head.to === this.#life) return delivered;
-    // The frame was sent to an earlier run of this member, which may have taken it. Only proposals
-    // must not come twice.
+    // The batch was sent to an earlier incarnation of this member, which may have processed it. Only proposals are
+    // unsafe to process twice.
     return delivered.filter(({ message }) => message.kind !== "propose");
   }
 

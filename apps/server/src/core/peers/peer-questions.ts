@@ -1,6 +1,8 @@
 import type { MemberId } from "@quorate/common";
 
-/** What a member may ask another: the first byte of a question. Add at the end, never move. */
+/**
+ * The kinds of request between members, outside Raft. The number is the first byte on the wire, so never change one.
+ */
 export const PeerQuestion = {
   leaseRenew: 1,
   leaseTimeToLive: 2,
@@ -33,25 +35,24 @@ export const PeerQuestion = {
   outvoted: 29,
 } as const;
 
-/** How a member refuses a question of a later release. Other members rely on this text. */
+/** The error message for a request kind of a later release. Other members rely on this text. */
 export const unknownQuestion = "a question that this version does not know";
 
 type Answerer = (body: Uint8Array, from: MemberId) => Promise<Uint8Array>;
 
-/** The questions that other members may ask, and what answers them here. */
+/** Routes the requests of other members to their handlers. */
 export class PeerQuestions {
   readonly #answerers = new Map<number, Answerer>();
 
   /**
-   * @param kind a number of `PeerQuestion`.
-   * @param answer gets the question without its first byte. A rejection reaches the member that
-   *   asked as a PeerError.
+   * @param kind a value of `PeerQuestion`.
+   * @param answer gets the request without its first byte. If it rejects, the sender gets a `PeerError`.
    */
   register(kind: number, answer: Answerer): void {
     this.#answerers.set(kind, answer);
   }
 
-  /** Rejects when the question is unknown or malformed, or its answerer refuses it. */
+  /** Rejects if the request is unknown or malformed, or if its handler rejects. */
   async answer(from: MemberId, question: Uint8Array): Promise<Uint8Array> {
     const answerer = this.#answerers.get(question[0] ?? 0);
     if (answerer === undefined) throw new Error(unknownQuestion);
@@ -59,7 +60,7 @@ export class PeerQuestions {
   }
 }
 
-/** A question as it travels. */
+/** Encodes a peer request: its kind, followed by its payload. */
 export function encodeQuestion(kind: number, body: Uint8Array): Uint8Array {
   const out = new Uint8Array(1 + body.length);
   out[0] = kind;

@@ -14,8 +14,8 @@ type PeersParts = Omit<MailParts, "member" | "network"> &
   Readonly<{ raft: DirectReceiver["raft"]; state: MemberState; heartbeats: HeartbeatWatch }>;
 
 /**
- * The other members: who they are, and what this one sends them. A member without a network has
- * none.
+ * Keeps the peer network's address list in step with the membership, and sends Raft messages through it. A member
+ * without a network has no peers.
  */
 export class Peers {
   readonly #state: MemberState;
@@ -37,7 +37,7 @@ export class Peers {
     this.#network?.direct?.attach({ raft: parts.raft, deliver: (from, message) => this.#mail?.deliver(from, message) });
   }
 
-  /** Puts messages into the frames that `flush` sends. */
+  /** Queues messages for `flush`. */
   put(envelopes: readonly Envelope[]): void {
     if (envelopes.length === 0) return;
     assert(this.#mail !== undefined, "a member without peers sends no messages");
@@ -45,7 +45,10 @@ export class Peers {
     this.#mail.put(envelopes);
   }
 
-  /** Forwards a request with the entry at which it was checked. @returns false if the leader cannot take it that way. */
+  /**
+   * Forwards a request with the entry at which its permissions were checked. @returns false if the leader cannot
+   * receive it that way.
+   */
   forwardChecked(leader: MemberId, proposal: ClientProposal, checkedAt: EntryId): boolean {
     return this.#mail?.forwardChecked(leader, proposal, checkedAt) === true;
   }
@@ -54,7 +57,7 @@ export class Peers {
     this.#mail?.returnProposal(sender, message);
   }
 
-  /** Sends what was put since the last time. */
+  /** Sends the queued messages. */
   flush(): void {
     this.#mail?.flush();
   }

@@ -1,23 +1,24 @@
 import type { LogIndex, Term } from "@quorate/common";
 import type { RaftMessage } from "@quorate/raft";
 
-/** How long a message waits for company, in milliseconds: as long as the last write took to be committed, within these limits. */
+/** A commit index is delayed for as long as the last write took to commit, within these limits. */
 const patienceMsMin = 1;
 const patienceMsMax = 5;
 
-/** A member that has passed a write on was waiting for its end this long ago, at most. */
+/** For this long after a member has forwarded a write, it gets commit indexes without delay. */
 const awaitedMs = 100;
 
 type Append = Extract<RaftMessage, { kind: "append" }>;
 type Response = Extract<RaftMessage, { kind: "append-response" }>;
 
 /**
- * What one member need not be told at once, since the next message of the same kind will say it too: how far the log is committed, and an
- * acknowledgement that it has had before. While one write follows the other, each then costs a member one message instead of two.
+ * Delays two kinds of message to one peer, because the next message of the same kind would supersede them: an empty
+ * append that only carries the commit index, and an acknowledgement that repeats the previous one. During consecutive
+ * writes, each write then costs the peer one message instead of two.
  *
- * An acknowledgement waits longest: who has had it misses nothing. The commit index only waits while experience says that another entry
- * will leave within that time: else watchers there would hear late. Where writes take long, so may their next ones, and who has waited for one
- * hardly notices that.
+ * A repeated acknowledgement gets the longest delay, since it tells the leader nothing new. A commit index is delayed
+ * only while recent appends suggest that another will follow in time, because the peer's watchers would otherwise get
+ * their events late. That delay grows with the commit latency, next to which it is hardly noticeable.
  */
 export class Postponed {
   #append: Append | undefined;
@@ -25,12 +26,12 @@ export class Postponed {
   #sent: Readonly<{ term: Term; index: LogIndex }> | undefined;
   #acknowledged: Readonly<{ term: Term; index: LogIndex }> | undefined;
   #patienceMs = patienceMsMin;
-  /** An entry whose commit shows how long writes take, and when it left. */
+  /** The entry whose commit latency is being measured, and when it was sent. */
   #timedIndex = 0;
   #timedMs = 0;
-  /** When what waits has to leave. */
+  /** When the delayed messages must be sent. */
   #dueMs = 0;
-  /** When the commit index last left by itself. */
+  /** When an append without entries was last sent undelayed. */
   #toldMs = Number.NEGATIVE_INFINITY;
   #proposedMs = Number.NEGATIVE_INFINITY;
   #isCompanyLikely = false;
@@ -39,26 +40,25 @@ export class Postponed {
     return this.#append === undefined && this.#response === undefined;
   }
 
-  /** How long what waits may still do so. */
+  /** The time until the delayed messages are due. */
   remainingMs(nowMs: number): number {
     return this.#dueMs - nowMs;
   }
 
-  /** The member has passed on a write: a client of its own waits until it hears that this is committed. */
+  /** The peer has forwarded a write, so one of its clients waits for the commit index. */
   proposed(nowMs: number): void {
     this.#proposedMs = nowMs;
   }
 
   /**
-   * Looks at a message on its way out. What waits here and is said by it, too, is dropped.
-   * @returns true when it waits here now.
+   * Examines an outgoing message, and drops a delayed one that it supersedes. @returns true if the message is delayed.
    */
   takes(message: RaftMessage, nowMs: number): boolean {
     if (message.kind === "append") return this.#takesAppend(message, nowMs);
     return message.kind === "append-response" && this.#takesResponse(message, nowMs);
   }
 
-  /** What has waited, and leaves now. */
+  /** Removes and returns the delayed messages. */
   release(): readonly RaftMessage[] {
     const messages = [this.#append, this.#response].filter((message) => message !== undefined);
     this.#append = undefined;
@@ -66,7 +66,7 @@ export class Postponed {
     return messages;
   }
 
-  /** Nothing has come that would have said it, too. */
+  /** Like `release`, when the delay has ended without a superseding message. */
   expired(): readonly RaftMessage[] {
     if (this.#append !== undefined) this.#isCompanyLikely = false;
     return this.release();
@@ -86,7 +86,7 @@ export class Postponed {
       if (nowMs - this.#toldMs <= this.#patienceMs) this.#isCompanyLikely = true;
       return false;
     }
-    // Anything else without entries finds out what the member has.
+    // Any other append without entries is a probe of the peer's log.
     const isOnlyCommit = this.#sent?.term === term && this.#sent.index === previous.index;
     if (isOnlyCommit && commit === this.#timedIndex) {
       this.#patienceMs = Math.min(Math.max(nowMs - this.#timedMs, patienceMsMin), patienceMsMax);

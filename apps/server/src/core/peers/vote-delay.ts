@@ -32,7 +32,10 @@ export class VoteDelay {
   readonly #parts: Parts;
   readonly #clock: Clock;
   readonly #network: PeerNetwork | undefined;
-  /** Assumed of a leader that has not stated its lease. Earlier releases use this and cannot state it. */
+  /**
+   * The lease that is assumed for a leader that has not reported its own. Earlier releases use this length, and cannot
+   * report it.
+   */
   readonly #longestLeaseMs: number;
   readonly #restartUntilMs: number;
   #confirmation: Confirmation | undefined;
@@ -55,7 +58,7 @@ export class VoteDelay {
     return Math.max(0, Math.max(this.#restartUntilMs, this.#leaseUntilMs) - this.#clock.monotonicMs());
   }
 
-  /** @returns true when the input is not to be stepped now. It comes back through the inbox. */
+  /** @returns true if the input must not be stepped now. It returns to the input queue later. */
   delays(input: RaftInput): boolean {
     if (input.kind !== "message") return false;
     const { message } = input;

@@ -2,11 +2,11 @@ import type { Mvcc } from "@quorate/mvcc";
 
 type Store = Pick<Mvcc, "headBytes" | "onHeadDrained">;
 
-/** Queued writes may fill this part of the write buffer. The rest is for light writers, and for other members. */
+/** Queued writes may fill this fraction of the write buffer. The rest is for occasional writers and other members. */
 const queuedShare = 7 / 8;
-/** The store flushes, and reports the buffer as drained, at this part. */
+/** At this fraction the store starts a flush, and below it the store reports the buffer as drained. */
 const drainedShare = 1 / 2;
-/** A buffer that takes longer to drain may have a full disk behind it. Writes then have to get their usual errors. */
+/** A buffer that takes longer to drain may indicate a full disk. Writes then proceed, so that they get their errors. */
 const heldMsMax = 2000;
 
 /** Holds queued writes back before they fill the store's write buffer, which would stop apply for all clients. */
@@ -22,7 +22,7 @@ export class BufferHold {
     this.#drained = drained;
   }
 
-  /** Ask again after the next apply, after `drained`, and at each tick. */
+  /** Whether writes must wait. Call it again after the next apply, after `drained`, and at each tick. */
   holds(inFlightBytes: number, nowMs: number): boolean {
     const bytes = this.#store.headBytes();
     if (bytes + inFlightBytes < queuedShare * this.#bufferBytes || bytes <= drainedShare * this.#bufferBytes)

@@ -3,7 +3,7 @@ import type { RaftInput } from "@quorate/raft";
 
 const bytesMaxDefault = 16 * 1024 * 1024;
 const messageOverheadBytes = 256;
-/** By then its client has stopped waiting, or is about to. */
+/** An older proposal is dropped, because its client has timed out or is about to. */
 const ageMsMax = 5000;
 
 type Deferred = Readonly<{ input: RaftInput; bytes: number; term: Term; sinceMs: number }>;
@@ -17,7 +17,7 @@ export class DeferredProposals {
   readonly #bytesMax: number;
   #bytes = 0;
 
-  /** @param bytesMax beyond this they are dropped, as the network may do. */
+  /** @param bytesMax beyond this, proposals are dropped, as the network may drop them. */
   constructor(bytesMax = bytesMaxDefault) {
     this.#bytesMax = bytesMax;
   }
@@ -33,7 +33,7 @@ export class DeferredProposals {
     this.#queue.push({ input, bytes, term, sinceMs });
   }
 
-  /** Removes all of them. @returns those that came in this term and are still awaited. */
+  /** Empties the queue. @returns the proposals that arrived in this term and have not expired. */
   take(term: Term, nowMs: number): Deferred[] {
     this.#bytes = 0;
     return this.#queue.splice(0).filter((one) => one.term === term && nowMs - one.sinceMs < ageMsMax);

@@ -15,13 +15,16 @@ import { readConfChange } from "../wire/conf-change-id.js";
 const trackedMax = 262_144;
 
 export type ClientProposal = Readonly<{ kind: "propose"; data: Uint8Array; proposalId: number }> & {
-  /** Set while its permission check has had no read index: the last entry that was applied at that check. */
+  /**
+   * The last applied entry at the time of the permission check. It is set only while no ReadIndex has confirmed that
+   * check.
+   */
   checkedAt?: EntryId | undefined;
 };
 
 /** The conditions under which a forwarded proposal may enter the log. */
 export type Binding = Readonly<{
-  /** Only the leader of this term may append the entries, and nobody passes them on. */
+  /** Only the leader of this term may append the entries, and no member forwards them again. */
   onlyInTerm: Term;
   /** The leader returns the entries to their sender if permissions have changed after this index. */
   checkedAt?: LogIndex;
@@ -31,7 +34,7 @@ export type Binding = Readonly<{
 
 export type ProposeMessage = Extract<RaftMessage, { kind: "propose" }> & Partial<Binding>;
 
-/** A frame as it was sent. Its receiver takes it at most once. */
+/** A batch of Raft messages as it was sent to a peer. The receiver deduplicates batches, so it is safe to resend. */
 type SentFrame = Readonly<{ to: MemberId; parts: readonly Uint8Array[] }>;
 
 type Tracked = {
@@ -42,24 +45,28 @@ type Tracked = {
   /** It can enter the log only in that term, and this member would see it there. */
   isBound: boolean;
   frame: SentFrame | undefined;
+  /** The previous sweep has already seen it, so the next one abandons it. */
   isOld: boolean;
 };
 
 type Parts = Readonly<{
   raft: Pick<RaftNode, "id" | "term" | "isLeader">;
   policy: Pick<Compatibility, "isMigrating">;
-  /** The outcome is unknown. */
+  /** The request may or may not be committed. */
   lost(serial: number): void;
-  /** It is certainly not in the log, and never will be. */
+  /** The proposal is certainly not in the log, and never will be. */
   proposeAgain(proposal: ClientProposal): void;
-  /** The same, because its permission check may be outdated. */
+  /** Like `proposeAgain`, for a proposal that the leader returned because its permission check may be outdated. */
   checkAgain(proposal: ClientProposal): void;
 }>;
 
 /**
- * The requests that this member has given to a leader. Once an entry of a later term is applied, so is everything
- * that the earlier terms will ever commit. A remaining request that was bound to its term is then proposed again.
- * Any other fails, because a delayed message or the old leader can still deliver it to the new one.
+ * Tracks the proposals that this member has given to a leader, so that those lost in a leader change can be retried
+ * without being applied twice.
+ *
+ * A proposal is *bound* to a term if only that term's leader may append it. Once an entry of a later term is applied,
+ * so is everything that earlier terms will ever commit. A bound proposal that is still missing then is proposed again.
+ * An unbound one fails, because a delayed message or the old leader can still deliver it to the new leader.
  * @see docs/decisions/0067-fault-masking.md
  */
 export class ForwardedProposals {
@@ -97,7 +104,9 @@ export class ForwardedProposals {
     }
   }
 
-  /** Whether an input has missed the only leader that may append it. Its sender will find out. */
+  /**
+   * Whether a forwarded proposal is bound to a term that this member does not lead. Its sender will detect the loss.
+   */
   isOutdated(input: RaftInput): boolean {
     if (input.kind !== "message" || input.message.kind !== "propose") return false;
     const { onlyInTerm } = input.message as ProposeMessage;
@@ -134,7 +143,7 @@ export class ForwardedProposals {
     }
   }
 
-  /** The frames to a member whose requests are still awaited. */
+  /** The batches sent to a member that contain requests which are still pending. */
   framesTo(member: MemberId): Set<SentFrame["parts"]> {
     const frames = new Set<SentFrame["parts"]>();
     for (const { frame } of this.#tracked.values()) if (frame?.to === member) frames.add(frame.parts);
@@ -163,7 +172,7 @@ export class ForwardedProposals {
     return this.#tracked.size > 0 && this.#tracked.delete(serial);
   }
 
-  /** Its client has left, and would not expect the write to take effect much later. */
+  /** The client has gone and would not expect the write to take effect much later, so it is not proposed again. */
   abandon(serial: number): void {
     const tracked = this.#tracked.get(serial);
     if (tracked === undefined) return;
@@ -183,12 +192,12 @@ export class ForwardedProposals {
     }
   }
 
-  /** A snapshot may contain any request that has been sent. */
+  /** A snapshot may contain any request that has been sent, so none of them is safe to propose again. */
   snapshotInstalled(): void {
     for (const tracked of this.#tracked.values()) tracked.isBound = false;
   }
 
-  /** Entries up to one of this term are applied. */
+  /** Called with the term of the last applied entry. Retries or fails the proposals of earlier terms. */
   applied(term: Term): void {
     if (term <= this.#appliedTerm) return;
     this.#appliedTerm = term;
@@ -217,7 +226,7 @@ export class ForwardedProposals {
     return tracked;
   }
 
-  /** In the order of their arrival. */
+  /** The proposals that were sent in earlier terms, in the order of their arrival. */
   #sentBefore(term: Term): (readonly [number, Tracked])[] {
     return [...this.#tracked.entries()].filter(([, sent]) => (sent.term ?? term) < term);
   }

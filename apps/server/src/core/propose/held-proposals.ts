@@ -1,15 +1,15 @@
 import type { Clock } from "@quorate/common";
 import type { ProposalDropReason, ProposedEntry, RaftInput } from "@quorate/raft";
 
-/** Bytes that may wait for a leader; more are refused. */
+/** Bytes that may wait for a leader; more are rejected. */
 const heldBytesMax = 67_108_864;
 const overheadBytes = 128;
-/** A front gives up its own proposals, a little after their time is over. */
+/** Added to the request timeout, because the API layer times out its own proposals slightly late. */
 const graceMs = 1000;
 /** New proposals cause a search for expired ones at most this often. */
 const sweepMs = 100;
 
-/** A proposal of this member, or one that another has passed on. */
+/** A proposal of this member, or one that another member has forwarded. */
 export type HeldInput = Extract<RaftInput, { kind: "propose" | "propose-conf-change" | "message" }>;
 type Held = Readonly<{ input: HeldInput; bytes: number; untilMs: number }>;
 
@@ -26,7 +26,7 @@ export class HeldProposals {
   readonly #held = new Map<number | symbol, Held>();
   #sweepAtMs = Number.NEGATIVE_INFINITY;
   #bytes = 0;
-  /** When a proposal is forgotten, by the bytes of its entry. */
+  /** The expiry time of each proposal, keyed by the buffer of its entry. */
   readonly #until = new WeakMap<Uint8Array, number>();
 
   /** @param options how long a caller waits, in milliseconds. */
@@ -40,7 +40,7 @@ export class HeldProposals {
     return this.#held.size;
   }
 
-  /** @returns false when too much waits already. */
+  /** @returns false if the byte limit is reached. */
   hold(input: HeldInput): boolean {
     const bytes = bytesOf(input) + overheadBytes;
     if (this.#clock.monotonicMs() >= this.#sweepAtMs) this.#forgetOld();
@@ -64,7 +64,7 @@ export class HeldProposals {
     return inputs;
   }
 
-  /** Forgets a proposal whose caller waits no longer. @returns false when it is not held. */
+  /** Removes a proposal whose caller no longer waits. @returns false if it is not held. */
   giveUp(serial: number): boolean {
     return this.#delete(serial);
   }
@@ -87,10 +87,7 @@ export class HeldProposals {
     return untilMs;
   }
 
-  /**
-   * Proposals that another member passed on, or that this member made for itself, are given up by
-   * no front.
-   */
+  /** Needed for forwarded and internal proposals, which the API layer does not time out. */
   #forgetOld(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#sweepAtMs = nowMs + sweepMs;

@@ -5,8 +5,8 @@ import { EntryField, isAuthField, viewEntry } from "@quorate/state-machine";
 type Parts = Readonly<{ raft: Pick<RaftNode, "term">; log: Pick<MemoryLog, "at" | "lastIndex"> }>;
 
 /**
- * Tells a leader whether a permission check that was made without a read index still holds. Its log has every committed
- * change of permissions, unless it has been replaced, and then the new entry can never be committed.
+ * Lets a leader decide whether a permission check that was made without a ReadIndex is still valid. The leader's log
+ * has every committed change of permissions, unless it has been deposed, and then the new entry can never commit.
  * Entries are examined on demand, so other writes pay nothing for it.
  * @see docs/decisions/0024-rights-are-asked-for-in-one-place.md
  */

@@ -14,15 +14,15 @@ import type { RequestIds } from "../wire/request-ids.js";
 import type { Proposals } from "./proposals.js";
 import type { WriteQueue } from "./write-queue.js";
 
-/** What an entry of a login gave: its answer, or why there is none. */
+/** The result of applying a login's entry: the encoded response, or an error. */
 type LoginOutcome = { reply: Uint8Array } | { fault: Fault };
 
 type LoginRequest = Extract<ToCore, { kind: "login" }>;
-/** A login on its way. `comparedWith` is the hash that its password was found to match. */
+/** A login in progress. `comparedWith` is the hash that its password was found to match. */
 type Login = LoginRequest & {
   comparedWith: string | undefined;
   readonly wait: WaitingRead;
-  /** Rings when it has waited too long for the cluster; absent while a password is compared. */
+  /** Fires when the login has waited too long for the cluster. It is absent while the password is compared. */
   limit: Timer | undefined;
 };
 
@@ -36,20 +36,20 @@ type LoginParts = Readonly<{
   flows: Flows;
   scheduler: Pick<Scheduler, "onWork">;
   readSpans?: ReadSpans;
-  /** Takes an entry as if the caller had asked for it. */
+  /** Receives a write request on behalf of the caller. */
   core: CoreLink;
 }>;
 
-/** Logins under way; more are refused. */
+/** The most logins in progress; more are rejected. */
 const loginsMax = 10_000;
 
 /**
- * Everything that is done with passwords. They are hashed and compared beside this thread, and
- * never leave this member: the log gets a hash, or the fact that a password was right. Only during
- * a migration from etcd 3.4, which reads no hash, does the log get new passwords too.
+ * Handles logins and password changes. Passwords are hashed and compared off the main thread, and never leave this
+ * member: the log gets a hash, or the fact that a password was correct. Only during a migration from etcd 3.4, which
+ * reads no hash, does the log get new passwords too.
  *
- * A crowd that logs in at once waits in line, each for as long as its client wants to. The request
- * timeout counts only while a request waits for the cluster.
+ * Concurrent logins queue for their comparison until their clients' deadlines. The request timeout counts only while
+ * a request waits for the cluster.
  */
 export class Logins implements RequestOwner {
   readonly #parts: LoginParts;
@@ -74,16 +74,16 @@ export class Logins implements RequestOwner {
   }
 
   /**
-   * Compares a password, and lets every member know of the login. First it waits until everything
-   * is applied that was committed when the client asked: the password may have been changed.
+   * Verifies a password and replicates the login. It first waits for a ReadIndex, because the password may have been
+   * changed.
    */
   request(request: LoginRequest): void {
     const { requests, gate } = this.#parts;
     if (this.#underWay.size >= loginsMax) return requests.fail(request.serial, { code: "auth/too-many-logins" });
     const wait: WaitingRead = {
       serve: () => this.#compare(login),
-      // Clients give up watches when they cannot log in during an election. Asking the next leader
-      // is all that a client could do itself.
+      // Clients give up watches when they cannot log in during an election. So the login retries with the next leader,
+      // which is all that the client could do itself.
       refuse: (fault) => {
         if (fault.code === "server/leader-changed" && this.#underWay.get(login.serial) === login) gate.wait(wait);
         else this.#refuse(login, fault);
@@ -98,8 +98,7 @@ export class Logins implements RequestOwner {
   }
 
   /**
-   * The entry of a login is applied. When users have changed since the password was compared, it is
-   * looked at again.
+   * A login's entry is applied. If the auth revision has changed since the comparison, the password is checked again.
    */
   applied(serial: number, outcome: LoginOutcome): void {
     const login = this.#underWay.get(serial);
@@ -110,7 +109,7 @@ export class Logins implements RequestOwner {
     else this.#parts.requests.reply(serial, [outcome.reply]);
   }
 
-  /** Nobody waits for this login any more. */
+  /** The client no longer waits for this login. */
   cancel(serial: number): void {
     this.#forget(serial);
     this.#parts.proposals.cancel(serial);
@@ -123,10 +122,7 @@ export class Logins implements RequestOwner {
     else this.#parts.proposals.giveUp(serial, waitedMs);
   }
 
-  /**
-   * Hashes a new password and hands the change to the log. The caller may make it, as far as this
-   * member knows.
-   */
+  /** Hashes a new password and proposes the change. The caller has already passed this member's permission check. */
   setPassword(serial: number, caller: Caller, change: PasswordChange, trace?: SpanContext): void {
     const { password } = change;
     if (password === undefined) return this.#proposeFor(caller, serial, this.#encodeChange(serial, change, ""), trace);
@@ -176,7 +172,8 @@ export class Logins implements RequestOwner {
     const client = `${flow.connection.address} ${login.user}`;
     this.#traced(login.trace, "compare", () => this.#passwords.matches(login.password, hash, client)).then(
       (isRight) => {
-        // Time that it has waited for other comparisons, or has shared with them, is counted once.
+        // The client is charged only for the time since the previous comparison ended, so that no time is counted
+        // twice.
         const nowMs = this.#clock.monotonicMs();
         scheduler.onWork?.({ flow, request: login }, nowMs - Math.max(askedMs, this.#comparedMs));
         this.#comparedMs = nowMs;
@@ -189,7 +186,7 @@ export class Logins implements RequestOwner {
     );
   }
 
-  /** Signed with no name, but with the revision at which the password was right. */
+  /** The entry's header carries no user name, but the auth revision at which the password was correct. */
   #propose(login: Login, revision: AuthRevision): void {
     const { serial, user, caller = anybody, trace } = login;
     const { flows, writes, proposals } = this.#parts;
@@ -198,7 +195,8 @@ export class Logins implements RequestOwner {
     const body = InternalAuthenticateRequest.encode({ name: user, simpleToken });
     const entry = encodeEntry(EntryField.authenticate, body, { proposer: this.#parts.ids.proposer, serial });
     const signed = signEntry(entry, { user: "", revision });
-    // Issuing a JWT takes long, and one comparison can let in thousands of logins.
+    // The entry goes through the write queue, because issuing a JWT is slow and one comparison can admit thousands of
+    // logins.
     writes.add(flows.of(caller), { kind: "propose", serial, caller, entry: signed, trace }, () => {
       proposals.propose(serial, signed, trace);
       return true;
@@ -209,7 +207,7 @@ export class Logins implements RequestOwner {
     if (this.#forget(serial) !== undefined) this.#parts.requests.fail(serial, fault);
   }
 
-  /** Gives a request up when it has waited for the cluster as long as any request may. */
+  /** Starts the request timeout for a wait on the cluster. */
   #limit(serial: number): Timer {
     return this.#clock.after(this.#timeoutMs, () => this.#parts.requests.giveUp(serial, this.#timeoutMs));
   }
@@ -239,7 +237,7 @@ export class Logins implements RequestOwner {
   }
 }
 
-/** What an `AuthError` says. Anything else is a broken invariant, and is not caught here. */
+/** Returns the detail of an `AuthError`. Any other error is a bug, and is rethrown. */
 function faultOf(error: unknown): Fault {
   if (error instanceof AuthError) return error.fault;
   throw error;

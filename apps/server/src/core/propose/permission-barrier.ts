@@ -21,7 +21,7 @@ export class PermissionBarrier {
     this.#parts = parts;
   }
 
-  /** Runs `send` unless the request is refused or cancelled; at once if it needs no check. */
+  /** Runs `send` unless the request is rejected or cancelled first. It runs immediately if no check is needed. */
   pass(serial: number, send: () => void): void {
     const { gate, requests, fail } = this.#parts;
     if (!requests.hasPermissionCheck(serial)) return send();

@@ -15,10 +15,7 @@ import { type ClientProposal, type ForwardedProposals, serialOf } from "./forwar
 import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
 import { PermissionBarrier } from "./permission-barrier.js";
 
-/**
- * Delay before a change of the members is proposed again while another one is in progress, in
- * milliseconds.
- */
+/** The delay before a membership change is proposed again while another one is in progress. */
 const confChangeRetryMs = 100;
 
 type ProposalParts = Readonly<{
@@ -33,16 +30,14 @@ type ProposalParts = Readonly<{
   progress: Pick<Progress, "applied">;
 }>;
 
-/**
- * A change of the members that is not applied yet. `retry` runs while it waits for another change
- * to end.
- */
+/** A membership change that is not applied yet. `retry` is set while it waits for another change to finish. */
 type PendingChange = { readonly change: ConfChange; retry: Timer | undefined };
 
 /**
- * Everything that this member asks to have in the log: requests of its clients, changes of the
- * members, and what it has to say itself. A proposal that finds no leader waits for one. Clients
- * are answered when their entry is applied.
+ * Submits this member's proposals to Raft's input queue: client requests, membership changes and internal entries.
+ * A proposal is retried only when it is known not to be in any log: it was dropped for lack of a leader
+ * (`HeldProposals`), or lost in a leader change (`ForwardedProposals`). This class sends only errors to clients. The
+ * applier sends the response of a successful request, which it finds by the request ID in the entry.
  */
 export class Proposals {
   readonly barrier: PermissionBarrier;
@@ -64,7 +59,7 @@ export class Proposals {
     this.#observe = ports.observe;
   }
 
-  /** Proposes a client's request. @param entry encoded with the same serial. */
+  /** Proposes a client's request. @param entry the encoded request, whose request ID has the same serial. */
   propose(serial: number, entry: Uint8Array, caller: SpanContext | undefined): void {
     this.#parts.spans.proposed(serial, caller);
     const input = { kind: "propose", data: entry, proposalId: serial } as const;
@@ -80,7 +75,7 @@ export class Proposals {
     this.#submit(proposal);
   }
 
-  /** No leader has accepted the permission check that this request had without a read index. */
+  /** No leader has confirmed this request's permission check, so it is repeated after a ReadIndex. */
   checkAgain(proposal: ClientProposal): void {
     this.#submit(proposal);
   }
@@ -90,15 +85,15 @@ export class Proposals {
     return this.#held.size > 0;
   }
 
-  /** Has everything stepped now that was proposed so far. */
+  /** Steps all queued proposals now. */
   flush(): void {
     this.#parts.inbox.stepNow();
   }
 
   /**
-   * Proposes something of the member itself: expired leases, checkpoints, alarms, its name. Nobody
-   * waits for the answer.
-   * @param field which request it is, a number of `EntryField`; `body` is the encoded request.
+   * Proposes an internal request for which no client waits: expired leases, checkpoints, alarms, the member's name.
+   * @param field the request type, a value of `EntryField`.
+   * @param body the encoded request.
    * @param root a span that ends when the entry is applied.
    */
   proposeOwn(field: number, body: Uint8Array, root?: Span): RequestId {
@@ -125,10 +120,7 @@ export class Proposals {
     this.#parts.inbox.pushAll([], "read");
   }
 
-  /**
-   * Proposes a change of the members, again and again while another one is in progress, until
-   * `cancel` is called.
-   */
+  /** Proposes a membership change. While another one is in progress, it retries until `cancel` is called. */
   proposeConfChange(serial: number, change: ConfChange, caller?: SpanContext): void {
     this.#parts.spans.proposed(serial, caller);
     const stamped = stampConfChange(change, { proposer: this.#parts.ids.proposer, serial });
@@ -136,10 +128,7 @@ export class Proposals {
     this.#submit({ kind: "propose-conf-change", change: stamped, proposalId: serial });
   }
 
-  /**
-   * Nobody waits for this any more: it is not proposed again. What is in the log already will be
-   * applied.
-   */
+  /** Stops retrying a proposal for which no caller waits. If it is already in the log, it will still be applied. */
   cancel(serial: number): void {
     this.#parts.forwarded.delete(serial);
     this.#held.giveUp(serial);
@@ -148,7 +137,9 @@ export class Proposals {
     if (this.#changes.delete(serial)) this.#parts.spans.cancelled(serial);
   }
 
-  /** The client has gone. A write that still waits here is dropped; the front has counted its failure. */
+  /**
+   * The client has gone. A proposal that has not been sent is dropped. The API layer has already counted its failure.
+   */
   abandon(serial: number): void {
     this.#parts.forwarded.abandon(serial);
     if (!this.barrier.cancel(serial) && !this.#held.giveUp(serial)) return;
@@ -157,7 +148,7 @@ export class Proposals {
     this.#parts.requests.fail(serial, { code: "server/deadline" });
   }
 
-  /** The caller of a proposal has waited as long as it may. */
+  /** Fails a proposal that has timed out. */
   giveUp(serial: number, waitedMs: number): void {
     this.#parts.forwarded.delete(serial);
     if (this.barrier.cancel(serial)) return this.timedOutUnproposed(serial, waitedMs);
@@ -194,10 +185,7 @@ export class Proposals {
     for (const input of this.#held.release()) this.#submit(input);
   }
 
-  /**
-   * The consensus core has refused something. What `hold` has taken is listed here too, and is not
-   * failed.
-   */
+  /** Fails a proposal that Raft has rejected. Raft also reports those that `hold` has kept, which are ignored here. */
   refused(fault: RaftFault): void {
     if (!("proposalId" in fault) || fault.proposalId === undefined) return;
     const serial = fault.proposalId;
@@ -212,7 +200,7 @@ export class Proposals {
     for (const serial of [...this.#changes.keys()]) this.cancel(serial);
   }
 
-  /** Only the first attempt can do without the barrier. The leader decides whether it may. */
+  /** Only the first attempt may skip the permission barrier, and only if the leader confirms the check. */
   #proposeChecked(proposal: ClientProposal): void {
     const { inbox, progress, requests } = this.#parts;
     if (requests.recheckPermission(proposal.proposalId) !== undefined) return this.#submit(proposal);

@@ -4,8 +4,8 @@ import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Proposals } from "./proposals.js";
 
 /**
- * Raises the alarm when this member's database is full: writes stop in the whole cluster until
- * somebody disarms it.
+ * Raises the NOSPACE alarm when this member's database exceeds its quota. It stops writes in the whole cluster until it
+ * is disarmed.
  */
 export class SpaceAlarm {
   readonly #state: MemberState;

@@ -7,7 +7,7 @@ import { EntryField, viewEntry } from "@quorate/state-machine";
 export type KeyCounter = Pick<Mvcc, "count" | "leasedKeys">;
 type Range = Readonly<{ key: Uint8Array; rangeEnd: Uint8Array }>;
 
-/** Of a transaction's ranges, so many are counted. They stand for the others. */
+/** Only this many ranges of a transaction are counted. The rest are extrapolated. */
 const countedRangesMax = 16;
 /** A lease's keys can only be counted one by one. One with more than `counted` is assumed to have `assumed`. */
 const leaseKeys = { counted: 256, assumed: 16_384 };
@@ -24,12 +24,12 @@ export function visitedKeysOf(store: KeyCounter, entry: Uint8Array): number {
       if (++count > leaseKeys.counted) return leaseKeys.assumed;
     return count;
   } catch (error) {
-    if (error instanceof MvccError) return 0; // Apply meets the same fault, and reports it.
+    if (error instanceof MvccError) return 0; // Apply will meet the same error, and report it.
     throw error;
   }
 }
 
-/** Reads are left out: their responses are built after apply, in their client's share. */
+/** Reads are left out, because their responses are built after apply, as scheduled client work. */
 function* rangesOf({ compare, success, failure }: TxnRequest): Generator<Range> {
   yield* compare.filter(({ rangeEnd }) => rangeEnd.length > 0);
   for (const { request } of [...success, ...failure]) {

@@ -3,12 +3,13 @@ import type { Flow } from "../schedule/flows.js";
 const periodMs = 250;
 /** A writer with less than this part of the heaviest one's load is light. */
 const lightShare = 1 / 16;
-/** A light writer is expected back for this long. Kubernetes renews its leader election every two seconds. */
+/** A light writer is expected to return within this time. Kubernetes renews its leader election every two seconds. */
 const expectedMs = 3000;
 
 /**
- * Finds out whether all writers are about equally heavy. A short pipeline costs throughput, and helps only a writer
- * that sends far less than another: equal ones would wait as long in the queue instead.
+ * Detects whether all writers are about equally heavy, in which case `WriteQueue` allows more writes in flight. A small
+ * window costs throughput, and helps only a writer that sends far less than another: equal writers would wait just as
+ * long in the queue instead.
  */
 export class WriteBalance {
   /** True while the member is busy, and has no light client or connection. */

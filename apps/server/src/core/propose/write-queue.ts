@@ -1,3 +1,7 @@
+// The Raft log is first in, first out, so a client that floods it delays all others. Writes therefore wait here, in
+// a fair queue with one flow for each user and connection, and only a window of them is in flight (proposed but not
+// yet applied). Costs and the window are measured in milliseconds of estimated CPU time. The "minimum window" is the
+// option `writeWindowMs`, and is the unit of several constants below.
 import { type Clock, IdMap } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
 import type { ToCore } from "../contract/core-link.js";
@@ -44,28 +48,40 @@ type Parts = Readonly<{
   propose(request: WriteRequest): boolean;
 }>;
 
-/** What replicating and storing a write is assumed to cost, beside its apply. */
+/** The assumed cost of replicating and storing a write, excluding its apply. */
 const entryMs = 0.01;
 const bytesPerMs = 400_000;
-/** What the apply of a range is assumed to take for each of its keys. */
+/** The assumed apply time for each key in a range. */
 const visitedKeyMs = 0.003;
 /** The multiples of the minimum window that a write over a range is assumed to take: at first, and at least. */
 const rangeShare = { first: 2, min: 1 / 4 };
-/** How much one write weighs in its flow's average apply time. */
+/** The weight of one write in the moving average of its flow's apply time. */
 const weight = { key: 1 / 16, range: 1 / 2 };
 /** The part of the minimum window that a client or a connection gets before the next one is served. */
 const quantumShare = 1 / 2;
 /** One write counts at most this many times the average or the write before it, since the thread may have been preempted. */
 const outlierFactor = 8;
-/** Below the apply backlog at which writes are refused: the windows of three members, and one member whose writes wait long. */
+/**
+ * Limits on the number of writes in flight. Three members at `window`, or one at `waiting` (when its writes wait long),
+ * stay below the apply backlog at which writes are rejected.
+ */
 const inFlightMax = { window: 1600, waiting: 4800 };
-/** A flow that has not written for so long is sparse. Between two fillings of the window, such flows may add its minimum to it. */
+/**
+ * A flow that has not written for this long is sparse, and may bypass the queue. Between two refills of the window,
+ * bypassing writes may add up to one minimum window.
+ */
 const sparseMs = 50;
-/** A longer pause is good for up to so many writes, since a busy member reads them together. */
+/** A longer pause earns up to this many bypasses, since a busy member reads several writes together. */
 const sparseBurst = 4;
-/** The most that the apply of single keys counts there. Rare writes run cold code, and would look too expensive. */
+/**
+ * In minimum windows: the most that a bypassing single-key write is charged for its apply. Rare writes run cold code,
+ * and would look too expensive.
+ */
 const bypassShare = 1 / 8;
-/** In minimum windows: the least window while no writer is light, and the work in a period that it takes to know that. */
+/**
+ * In minimum windows: the smallest window while all writers are equally heavy, and the work per period that is needed
+ * to detect this.
+ */
 const even = { window: 32, work: 4 };
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
@@ -73,11 +89,15 @@ const bytesMaxDefault = 256 * 1024 * 1024;
 /** While apply is idle, the window grows by its minimum for each such time that the oldest write has waited. */
 const waitStepMs = 32;
 /**
- * Beyond a heartbeat interval the wait is one for a slow link or disk, and this part of it is added, up to so many minimum
- * windows. Rare writes run cold code, so a few dozen a second would otherwise fill the window until they time out.
+ * A wait beyond a heartbeat interval is due to a slow link or disk. This fraction of it is added to the window, up to
+ * `growthMax` minimum windows. Rare writes run cold code, so a few dozen a second would otherwise fill the window until
+ * they time out.
  */
 const longWait = { share: 1 / 8, growthMax: 128 };
-/** In parts of the request timeout: the wait after which a write is overdue, and how long the queue then counts as such. */
+/**
+ * As fractions of the request timeout: the wait after which a write is overdue, and how long the queue then counts as
+ * overdue.
+ */
 const overdue = { after: 1 / 4, lasts: 1 / 16 };
 /** With more in flight, bandwidth is the likely limit, and a larger window would only delay the other clients. */
 const overdueBytesMax = 2 * 1024 * 1024;
@@ -99,7 +119,7 @@ export class WriteQueue implements RequestOwner {
   readonly #hold: BufferHold;
   readonly #windowMsMin: number;
   readonly #bytesMax: number;
-  /** It holds what the leader would otherwise have taken into its log, or deferred. */
+  /** The queue may hold as much as the leader would otherwise have appended or deferred. */
   readonly #queuedBytesMax: number;
   readonly #lostAfterMs: number;
   readonly #heartbeatMs: number;
@@ -141,7 +161,10 @@ export class WriteQueue implements RequestOwner {
     return this.#queue.size;
   }
 
-  /** @param propose replaces the usual checks, for a part that stays the owner of its request and bounds their number itself. */
+  /**
+   * @param propose replaces the usual admission checks. Its caller remains the request's owner, and must limit the
+   * number of its requests.
+   */
   add(flow: Flow, request: WriteRequest, propose?: () => boolean): void {
     const nowMs = this.#parts.scheduler.recentMs;
     const write: Write = {
@@ -176,7 +199,7 @@ export class WriteQueue implements RequestOwner {
 
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
   applied(write: Write, elapsedMs: number, nowMs: number, applyBusyMs: number): void {
-    // A write over a range may be applied in many steps, of which the last is all that could be corrected.
+    // A write over a range may be applied in many steps, and only the last could be corrected for preemption.
     const applyMs = write.request.coversRange ? elapsedMs : this.#parts.scheduler.workTime(elapsedMs, nowMs);
     const { flow, request } = write;
     if (request.coversRange !== true) {
@@ -197,7 +220,10 @@ export class WriteQueue implements RequestOwner {
     if (this.#oldest === write) this.#releaseOldest();
   }
 
-  /** A run of entries has been applied. Each batch costs a sync and messages, so the window is refilled by halves. */
+  /**
+   * A batch of entries has been applied. Each batch costs a sync and messages, so the window is refilled only when half
+   * empty.
+   */
   advance(): void {
     if (this.#inFlightMs > this.#window.sizeMs / 2) return;
     this.#bypassedMs = 0;
@@ -216,7 +242,7 @@ export class WriteQueue implements RequestOwner {
     for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
       if (!this.#isOpen(nowMs)) return;
       const write = ticket.item;
-      // Refused writes do not fill the window, so a long run of them is divided over iterations.
+      // Rejected writes do not fill the window, so a long series of them is spread over event loop iterations.
       if (refusedMs >= this.#windowMsMin) return this.#fillLater();
       this.cancel(write.request.serial);
       if (write.propose === undefined) requests.leave(write.request.serial);
@@ -229,7 +255,7 @@ export class WriteQueue implements RequestOwner {
     }
   }
 
-  /** A write whose time is over has probably been lost. */
+  /** Releases the window space of writes that have timed out, since they were probably lost. */
   ticked(): void {
     this.#releaseUntil(this.#clock.monotonicMs() - this.#lostAfterMs);
   }
@@ -302,7 +328,10 @@ export class WriteQueue implements RequestOwner {
     return this.#hold.holds(this.#inFlightBytes, nowMs);
   }
 
-  /** The log is idle, or has moved on without the writes in flight. One more write per heartbeat finds out. */
+  /**
+   * Whether the log is idle, or has advanced without the writes in flight. One more write per heartbeat then probes for
+   * their loss.
+   */
   #mayBeLost(nowMs: number): boolean {
     const { progress, log } = this.#parts;
     const { proposedMs, appliedIndex } = this.#newest as Write;
@@ -326,7 +355,7 @@ export class WriteQueue implements RequestOwner {
     return true;
   }
 
-  /** A connection's earlier ranges say nothing about the number of keys in the next one, so those are counted. */
+  /** Estimates a write's cost. The keys of a range are counted, because a flow's earlier ranges do not predict them. */
   #costOf({ flow, request }: Write): number {
     if (request.coversRange !== true) return transferMs(request) + flow.keyWriteMs;
     const countedMs = visitedKeyMs * visitedKeysOf(this.#parts.mvcc, request.entry);

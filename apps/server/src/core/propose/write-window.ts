@@ -1,11 +1,11 @@
 /** In multiples of the minimum window: the largest window, and the latency that queueing in the pipeline may add. */
 const growthMax = 128;
 const slack = 20;
-/** In multiples of the least size: how long a committed write should wait for apply. */
+/** In multiples of the smallest size: how long a committed write may wait for apply. */
 const applySlack = 20;
 /** While queued writes are overdue, the window grows until apply takes this part of a write's latency. */
 const overdue = { applyShare: 1 / 2, growthMax: 8 * growthMax };
-/** The base latency is valid for this many times itself, and at least for the second time. */
+/** A measured base latency stays valid for `baseRounds` times the latency, and at least for `baseAgeMsMin`. */
 const baseRounds = 32;
 const baseAgeMsMin = 1000;
 /** Under load, a busy CPU lengthens even the shortest pipeline. So one measurement raises a recent base by this factor at most. */
@@ -14,7 +14,8 @@ const baseRiseMax = 1.25;
 const baseEntries = 256;
 
 /**
- * How much work a member's writes may have between proposal and apply, in milliseconds of estimated CPU time.
+ * A congestion window: the work that a member's writes may have between proposal and apply, in milliseconds of
+ * estimated CPU time.
  * It grows while their latency stays near the base latency, which is that of the disks and the network, and
  * shrinks when writes queue behind each other. The base latency is measured with the minimum window.
  */
@@ -27,7 +28,7 @@ export class WriteWindow {
   #isMeasuringBase = false;
   #adjustedMs = Number.NEGATIVE_INFINITY;
 
-  /** @param units the least size, in minimum windows. */
+  /** @param units the smallest size, in minimum windows. */
   constructor(unitMs: number, units = 1) {
     this.#unitMs = unitMs;
     this.#minMs = units * unitMs;

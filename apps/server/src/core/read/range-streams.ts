@@ -16,11 +16,14 @@ export type StreamedRange = Readonly<{
   account: Account;
   query: RangeQuery;
   snapshot: Snapshot;
-  /** Field 1 of the last chunk. */
+  /** The encoded response header, which only the last chunk carries. */
   header: Uint8Array;
-  /** Below half of this a chunk is small. None is larger than twice this, unless it has only one key. */
+  /**
+   * The target size of a chunk. Below half of it, the next chunk gets twice the keys. No chunk exceeds twice this size,
+   * unless it has only one key.
+   */
   chunkBytes: number;
-  /** Asked before each chunk: the caller may have lost the permission to read the range since the last. */
+  /** Called before each chunk, because the caller may have lost the permission to read the range since the last one. */
   findRefusal: () => Fault | undefined;
   trace: SpanContext | undefined;
 }>;
@@ -29,7 +32,7 @@ const noHeader = new Uint8Array(0);
 const noTotals: RangeTotals = { count: 0, more: false };
 
 /**
- * Answers `RangeStream`: a range in chunks, all at one revision. As in etcd, the number of keys in a
+ * Serves `RangeStream`: a range in chunks, all at one revision. As in etcd, the number of keys in a
  * chunk doubles while chunks are small, and only the last one has the header and the counts.
  */
 export class RangeStream implements PacedJob, RequestOwner {
@@ -43,7 +46,7 @@ export class RangeStream implements PacedJob, RequestOwner {
   /** Records that have been read and not sent. */
   readonly #ahead: Uint8Array[] = [];
   #aheadBytes = 0;
-  /** Set by a step that has ended because a reader thread is at work. */
+  /** Set by a step that ended because it waits for a reader thread. */
   #wait: Wait | undefined;
   #chunkKeys = firstChunkKeys;
 
@@ -118,7 +121,7 @@ export class RangeStream implements PacedJob, RequestOwner {
     return memory.isTight ? memory.pieceBytes : Math.min(2 * this.#call.chunkBytes, memory.bounds.rangeBytes);
   }
 
-  /** A chunk leaves when it is known whether it is the last one. */
+  /** A chunk is complete only once it is known whether it is the last one. */
   #hasChunk(): boolean {
     const { length } = this.#ahead;
     if (this.#totals !== undefined) return true;
@@ -143,7 +146,7 @@ export class RangeStream implements PacedJob, RequestOwner {
     if (count === this.#chunkKeys && length < chunkBytes / 2) this.#chunkKeys *= 2;
     if (totals === undefined) pacer.awaitClient(this);
     else this.cancel();
-    // One `RangeStreamResponse` around a `RangeResponse`. The front may ask for the next before this returns.
+    // Wraps the `RangeResponse` in a `RangeStreamResponse`. The API layer may pull the next chunk before this returns.
     const prefix = new MessageBuilder().prefix(1, length).take();
     requests.replyPiece(serial, [prefix, ...parts], { isLast: totals !== undefined });
   }

@@ -13,15 +13,15 @@ import {
 } from "@quorate/state-machine";
 
 /**
- * The response to a transaction that only reads. It is a class because V8 gives every generator
- * function that is made anew a prototype of its own, which slows down whatever calls it.
+ * The response to a read-only transaction. It is a class rather than a closure because V8 gives each newly created
+ * generator function its own prototype, which slows down its callers.
  */
 export class ReadTxnBody extends HeldTxn implements ResponseBody {
   /** The parent of the spans of its ranges, while they are to be traced. */
   trace: SpanContext | undefined;
   readonly #state: MemberState;
   readonly #header: Uint8Array;
-  /** A large response is written twice. */
+  /** A large response is encoded twice, but its operations must be counted in the metrics only once. */
   #isCounted = false;
 
   constructor(state: MemberState, request: TxnRequest, snapshot: Snapshot, header: Uint8Array) {

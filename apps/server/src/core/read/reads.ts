@@ -29,7 +29,7 @@ import { ifSampled } from "../tracing/sampled.js";
 import type { Stages } from "../tracing/stages.js";
 import { RangeStream } from "./range-streams.js";
 
-/** What a client reads: keys, or the members. News are what it takes to read keys elsewhere. */
+/** A read of keys or of the member list. "store-news" requests an update for an API thread's read replica. */
 type ReadRequest = Extract<ToCore, { kind: "range" | "range-stream" | "read-txn" | "member-list" | "store-news" }>;
 
 type ReadParts = Readonly<{
@@ -46,17 +46,17 @@ type ReadParts = Readonly<{
   flows: Flows;
 }>;
 
-/** Reads that may wait for the leader's answer, or for their share, at once; more are refused. */
+/** The most reads that may wait for a ReadIndex, or in the scheduler; more are rejected. */
 const waitingMax = 100_000;
 
-/** How long a serializable read waits at most for a revision that is not here yet. */
+/** The longest that a serializable read waits for a revision that this member has not applied yet. */
 const catchUpMsMax = 1000;
 
 /**
- * Answers reads. A serializable one is answered at once from what this member has. A linearizable
- * one first waits at the gate until this member has applied everything that was committed when the
- * read came. So does a serializable one that names a revision which is not here yet: clients that
- * talk to all members in turn name what another one has just told them.
+ * Serves reads. A serializable read is served from this member's current state. A linearizable read first waits for
+ * a ReadIndex, until this member has applied everything that was committed when the read arrived. So does a
+ * serializable read of a revision that is not applied here yet, because a client that rotates among members asks for
+ * revisions that it has just seen on another one.
  */
 export class Reads {
   readonly #parts: ReadParts;
@@ -88,12 +88,14 @@ export class Reads {
     gate.wait(read);
   }
 
-  /** A read may be answered from now on, and waits only for its client's share. Probes do not. */
+  /**
+   * Passes a read that needs no further ReadIndex wait to the scheduler. Health probes and replica updates run at once.
+   */
   serve(request: ReadRequest): void {
     const { flows, scheduler, requests } = this.#parts;
     if (request.kind === "store-news" || request.caller.isMember) return this.#answer(request, flows.internal);
     const flow = flows.of(request.caller);
-    // Only API threads get this far: the main thread stops reading from such a connection long before.
+    // Only API threads reach this limit. The main thread stops reading from such a connection long before.
     if (scheduler.size >= waitingMax && scheduler.isFlooding(flow))
       return requests.fail(request.serial, { code: "server/too-many-requests" });
     const isOneKey = request.kind === "range" && request.query.range.kind === "key";
@@ -105,8 +107,8 @@ export class Reads {
   }
 
   /**
-   * Answers from what this member has now. Rights are checked only here, after the wait, as in
-   * etcd: a caller without the right to read learns first that there is no leader.
+   * Executes a read on the current state. As in etcd, permissions are checked only here, after the wait, so a caller
+   * without them first gets the error of a missing leader.
    */
   readonly #answer = (request: ReadRequest, flow: Flow): void => {
     const refusal = this.#findRefusal(request);
@@ -125,7 +127,7 @@ export class Reads {
     }
   };
 
-  /** The wait of a read at the gate is over. */
+  /** A read has stopped waiting for its ReadIndex. */
   waited({ serial }: ReadRequest): void {
     this.#parts.spans.waited(serial);
   }
@@ -135,10 +137,7 @@ export class Reads {
     this.#parts.requests.fail(request.serial, fault);
   }
 
-  /**
-   * The caller of a range has waited as long as it may.
-   * @returns false when no such range waits.
-   */
+  /** Times out a range. @returns false if no such read waits for a ReadIndex. */
   giveUp(serial: number): boolean {
     const read = this.#parts.gate.find(serial);
     if (!(read instanceof GatedRead)) return false;
@@ -146,7 +145,7 @@ export class Reads {
     return true;
   }
 
-  /** The caller has gone. @returns false when no such read waits at the gate. */
+  /** The caller has gone. @returns false if no such read waits for a ReadIndex. */
   cancel(serial: number): boolean {
     const read = this.#parts.gate.find(serial);
     if (!(read instanceof GatedRead)) return false;
@@ -154,7 +153,7 @@ export class Reads {
     return true;
   }
 
-  /** Takes a read from the gate, because its caller has gone or has waited as long as it may. */
+  /** Removes a read from the ReadIndex queue, because it was cancelled or has timed out. */
   takeBack(read: GatedRead): void {
     this.#parts.gate.forget(read);
     this.waited(read.request);
@@ -220,7 +219,7 @@ export class Reads {
     observe.ranged((clock.monotonicMs() - startMs) / 1000, fault === undefined);
   }
 
-  /** A large read takes several turns, in which the caller may have lost the permission for it. */
+  /** A large read spans several event loop iterations, during which the caller may lose its permission. */
   #findLateRefusal(authRevision: Access["revision"]): Fault | undefined {
     const { access } = this.#parts;
     return access.isEnabled && access.revision !== authRevision ? { code: "auth/old-revision" } : undefined;
@@ -281,7 +280,7 @@ export class Reads {
   }
 }
 
-/** A read that waits at the gate. */
+/** A read that waits for a ReadIndex. */
 class GatedRead implements WaitingRead, RequestOwner {
   readonly serial: number;
   readonly request: ReadRequest;
@@ -312,9 +311,9 @@ class GatedRead implements WaitingRead, RequestOwner {
 }
 
 /**
- * A serializable read of a revision that is not here yet. It needs no quorum: when that does not
- * answer in time, what this member has decides. When the leader changes it is refused like others,
- * since clients try again then, which they do not with a revision "in the future".
+ * A serializable read of a revision that this member has not applied yet. It needs no quorum, so if the ReadIndex does
+ * not arrive in time, it is served from the current state. At a leader change it is rejected like other reads, because
+ * clients retry that error, but not that of a future revision.
  */
 class AheadRead extends GatedRead {
   readonly #timer: Timer;
@@ -345,7 +344,7 @@ class AheadRead extends GatedRead {
   }
 }
 
-/** The revision that a member needs to have for a serializable read: the newest that it names, or 0. */
+/** The highest revision that a serializable read specifies, or 0. */
 function revisionWantedBy(request: ReadRequest): number {
   if (request.kind === "member-list" || request.kind === "store-news") return 0;
   return (request.kind === "read-txn" ? request.newestRevision : request.query.revision) ?? 0;

@@ -4,8 +4,8 @@ import type { Account } from "../schedule/scheduler.js";
 type Waiter<Job> = Readonly<{ job: Job; admitted: () => void }>;
 
 /**
- * Admits responses that hold memory between their steps however small their pieces are, up to a total
- * weight. The others wait, and are admitted fairly by client.
+ * A weighted semaphore for responses that hold memory between their steps, however small their chunks are, such as
+ * sorts. Jobs beyond the total weight wait, and are admitted fairly by client.
  */
 export class CostlyPlaces<Job extends Readonly<{ account: Account }>> {
   readonly #weightMax: number;
@@ -25,7 +25,7 @@ export class CostlyPlaces<Job extends Readonly<{ account: Account }>> {
     return this.#waiting.size > 0;
   }
 
-  /** A copy of the jobs that have places. */
+  /** A copy of the jobs that hold slots. */
   get holders(): Job[] {
     return [...this.#holders];
   }
@@ -34,12 +34,12 @@ export class CostlyPlaces<Job extends Readonly<{ account: Account }>> {
     return this.#waiting.keys();
   }
 
-  /** @returns true when the job has a place, which it keeps until it leaves. */
+  /** @returns true if the job has a slot, which it keeps until `leave`. */
   take(job: Job): boolean {
     return this.#holders.has(job) || (!this.isContended && this.#admit(job));
   }
 
-  /** `admitted` is called when the job has been given a place. */
+  /** `admitted` is called when the job has been given a slot. */
   wait(job: Job, admitted: () => void): void {
     this.#stopWaiting(job);
     this.#waiting.set(job, this.#queue.push(job.account.flow, 0, { job, admitted }));

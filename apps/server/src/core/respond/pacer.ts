@@ -15,19 +15,22 @@ export interface PacedJob {
   readonly account: Account;
   /** The oldest revision that it keeps from physical compaction, if any. */
   readonly oldestRevision: Revision | undefined;
-  /** True when a refusal now would leave the client with a plain error, and nothing applied. */
+  /** True if it can still be rejected cleanly: nothing has been sent, and its request has changed nothing. */
   readonly isRefusable: boolean;
   /** True when it holds megabytes between its steps: a sort, or a very large transaction. */
   readonly isCostly?: boolean;
-  /** Of a transaction that is held between its steps. */
+  /** For a transaction that stays in memory between its steps: the number of its operations. */
   readonly operations?: number;
-  /** Of a watch response: for how long its client has read nothing. */
+  /** For a watch response: how long its client has read nothing. */
   readonly stalledMs?: () => number;
-  /** It has lost its place, and drops what it can work out again. */
+  /** The job has lost its admission slot, and must drop the state that it can recompute. */
   suspend?(): void;
   /** How often it has been suspended after it had sent something. */
   readonly suspensions?: number;
-  /** Its client delays a compaction. @returns true if it moves its rest to a file, or is still trying to. */
+  /**
+   * The job's slow client delays a compaction. @returns true if the job moves its remaining bytes to a file, or is
+   * still trying to.
+   */
   spill?(open: (request: SpillRequest) => SpillFile): boolean;
   step(): void;
   /** Ends it with an error, and releases what it holds. */
@@ -39,41 +42,52 @@ const costlyMax = 4;
 /** A transaction with more operations is costly. The smaller ones in progress have at most the second number together. */
 export const operationsCostlyFrom = 1000;
 const operationsHeldMax = 16_000;
-/** A step counts at least this much, also under a simulated clock. */
+/** The minimum charge for a step, so that the budget also runs out under a simulated clock. */
 const stepMsMin = 0.1;
-/** While memory for responses is full, it is looked at again this often. */
+/** While the memory for responses is full, it is polled this often. */
 const retryMs = 5;
 /**
- * Memory that stays full for this long is held by clients that have stopped reading. The others then
- * go on, and the listener drops the connection that has stalled longest when it reaches its own bound.
+ * Memory that stays full for this long is held by clients that have stopped reading. The other jobs then continue, and
+ * the listener closes the connection that has stalled longest when it reaches its own limit.
  */
 const fullMsMax = 1000;
-/** The same while the whole process is short of memory. Stalled connections are dropped then, or else reads refused. */
+/**
+ * The same limit while the whole process is short of memory. Stalled connections are then closed, or else reads are
+ * rejected.
+ */
 const criticalMsMax = 5000;
-/** A costly response whose client takes nothing for this long lets another one go on. It has to read again what it has sent, so this doubles each time. */
+/**
+ * A costly response whose client reads nothing for this long gives up its slot. It must then reread what it has sent,
+ * so the time doubles with each suspension.
+ */
 const placeIdleMsMax = 250;
 
 type PacerPorts = Readonly<{ clock: Clock }> & Pick<CorePorts, "fatal" | "damaged">;
 
-/** Hands the next step of a large response to the scheduler when there is memory for it. */
+/**
+ * Paces large responses, so that they neither block the main thread nor exhaust memory. Each is a job that runs in
+ * steps. Its next step goes to the scheduler once the client has read the previous chunk, memory is available and, for
+ * a costly job, an admission slot is free. A job that waits for a slow client delays the compaction of its revision,
+ * so it may be made to spill to a file, or be ended.
+ */
 export class Pacer {
   readonly #memory: ResponseMemory;
   readonly #store: Mvcc;
   readonly #ports: PacerPorts;
   readonly #scheduler: Scheduler;
-  /** Those whose next step is with the scheduler, and those whose next step waits for memory for a piece. */
+  /** Jobs whose next step is queued in the scheduler, and jobs whose next step waits for memory. */
   readonly #scheduled = new Map<PacedJob, Ticket<Queued>>();
   readonly #sending = new Set<PacedJob>();
-  /** Those that wait for a reader thread. */
+  /** Jobs that wait for a reader thread. */
   readonly #fetching = new Set<PacedJob>();
-  /** Those that wait for their clients, and since when. */
+  /** Jobs that wait for their clients, and since when. */
   readonly #stalled = new Map<PacedJob, number>();
   readonly #costly = new CostlyPlaces<PacedJob>(costlyMax, () => 1);
   readonly #transactions = new CostlyPlaces<PacedJob>(operationsHeldMax, ({ operations = 0 }) => operations);
   #placesLook: Timer | undefined;
   #fullSinceMs: number | undefined;
   #retry: Timer | undefined;
-  /** Those that keep a revision from compaction at the pace of clients, and what releases their claims. */
+  /** Jobs that keep a revision from compaction while they wait, and the functions that release those holds. */
   readonly #claims = new Map<PacedJob, () => void>();
 
   constructor(
@@ -101,7 +115,7 @@ export class Pacer {
     }
   }
 
-  /** Runs the next step when its client is due. If it `sends`, it also waits for memory. */
+  /** Queues the job's next step in the scheduler. If that step `sends`, it also waits for memory. */
   schedule(job: PacedJob, { sends }: { sends: boolean }): void {
     this.#stalled.delete(job);
     const mayGoOn = this.mayGoOn(job);
@@ -116,7 +130,7 @@ export class Pacer {
     this.#enqueue(job, sends);
   }
 
-  /** As `schedule`, once a reader thread has delivered. */
+  /** Like `schedule`, after `wait` has called back. */
   scheduleAfter(wait: Wait, job: PacedJob, next: { sends: boolean }): void {
     this.#fetching.add(job);
     wait(() => {
@@ -124,20 +138,23 @@ export class Pacer {
     });
   }
 
-  /** False for a job that has to wait for a place. It should hold nothing meanwhile. */
+  /**
+   * Acquires the admission slot that a job needs, if any. @returns false if the job has to wait, during which it should
+   * hold no memory.
+   */
   mayGoOn(job: PacedJob): boolean {
     if (job.isCostly !== true) return !job.operations || this.#transactions.take(job);
     this.#transactions.leave(job);
     return this.#costly.take(job);
   }
 
-  /** The job holds nothing that needs a place. */
+  /** The job no longer holds memory that needs an admission slot. */
   leavePlace(job: PacedJob): void {
     this.#costly.leave(job);
     this.#transactions.leave(job);
   }
 
-  /** The job goes on when its client has taken what was sent. */
+  /** The job continues when its client has read what was sent. */
   awaitClient(job: PacedJob): void {
     this.#stalled.set(job, this.#ports.clock.monotonicMs());
     this.#claimRevision(job);
@@ -175,7 +192,7 @@ export class Pacer {
     if (this.#scheduled.has(job) || this.#sending.has(job)) return;
     const run = (): void => {
       const mayRun = !sends || this.#maySend();
-      // Looking for memory can drop this job's connection.
+      // `#maySend` may have closed this job's connection to free memory.
       if (!this.#scheduled.delete(job)) return;
       if (mayRun) return this.run(job);
       this.#sending.add(job);
@@ -185,7 +202,10 @@ export class Pacer {
     this.#scheduled.set(job, this.#scheduler.enqueue("step", { flow, request, costMsMin: stepMsMin, run }));
   }
 
-  /** It keeps looking while memory is full, so that a later shortage does not count as a continuation of this one. */
+  /**
+   * Polls until memory is no longer full, even without waiting jobs, so that a later shortage is timed from its own
+   * start.
+   */
   #awaitMemory(): void {
     this.#retry ??= this.#ports.clock.after(retryMs, () => {
       this.#retry = undefined;
@@ -215,7 +235,7 @@ export class Pacer {
   #freeIdlePlaces(): void {
     const { clock } = this.#ports;
     const pools = [this.#costly, this.#transactions];
-    // A sort that is at work has only the memory that the idle ones leave it.
+    // A running sort gets only the memory that the idle ones leave.
     const isSorting = this.#costly.holders.some((job) => !this.#stalled.has(job));
     for (const places of pools) {
       for (const job of places.isContended || (isSorting && places === this.#costly) ? places.holders : []) {
@@ -229,7 +249,10 @@ export class Pacer {
     this.#placesLook = isContended ? clock.after(placeIdleMsMax, () => this.#freeIdlePlaces()) : undefined;
   }
 
-  /** Has a job spill, and those whose place it waits for. @returns false if it still depends on a client's pace. */
+  /**
+   * Makes a job spill to a file, and also the jobs whose slot it waits for. @returns false if it still depends on a
+   * slow client.
+   */
   #freeFromClients(job: PacedJob): boolean {
     const isFree = (one: PacedJob): boolean =>
       one.spill?.((request) => new SpillFile(this.#store, { ...request, client: describeClient(one.account.flow) })) ===
@@ -239,7 +262,10 @@ export class Pacer {
     return (job.isCostly === true ? this.#costly : this.#transactions).holders.filter(isFree).length > 0;
   }
 
-  /** Tells the owner of the database file whose job this is, so that it can bound the delay of a compaction. */
+  /**
+   * Registers the job's revision and client with the owner of the database file, which limits how long a compaction
+   * waits for it.
+   */
   #claimRevision(job: PacedJob): void {
     const revision = job.oldestRevision;
     if (revision === undefined || this.#claims.has(job)) return;

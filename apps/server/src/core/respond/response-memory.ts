@@ -1,23 +1,26 @@
 import type { ReadMemory } from "@quorate/mvcc";
 import { type MemoryGauge, type ResponseBounds, responseBoundsOf } from "../contract/core-options.js";
 
-/** While memory is tight, this much is read at a time, and a response of this size still leaves whole. */
+/** The chunk size while memory is tight. A response of this size is always sent at once. */
 const smallBytesMax = 16_384;
-/** A response of up to this many pieces leaves whole while memory is plentiful. */
+/** While memory is plentiful, a response of up to this many chunks is sent at once. */
 const wholePieces = 4;
-/** A read is refused when its sorted result is this many times the memory for sorts: each pass scans the range again. */
+/**
+ * A read is rejected when its sorted result is this many times the memory for sorts, because each pass rescans the
+ * range.
+ */
 const sortPassesMax = 8;
 
 /**
- * The memory of responses that are being read or wait for their clients. It decides only how a
- * response is produced: in one pass or two, in large pieces or small ones, now or a little later.
+ * Accounts for the memory of responses that are being read or wait for their clients. It decides only how a response is
+ * produced: in one pass or two, in large chunks or small ones, now or a little later.
  */
 export class ResponseMemory {
   /** Bytes that responses hold in the core. */
   heldBytes = 0;
-  /** For reads, which may be refused. */
+  /** The limits for reads, which may be rejected. */
   readonly forReads: ReadMemory;
-  /** For the responses of writes that have been applied, which may not. */
+  /** The limits for the responses of applied writes, which must not be rejected. */
   readonly forWrites: ReadMemory;
   readonly bounds: ResponseBounds;
   readonly #gauge: MemoryGauge | undefined;
@@ -63,7 +66,7 @@ export class ResponseMemory {
     return this.#gauge?.pressure() === "critical";
   }
 
-  /** True when further pieces should wait until clients have read. */
+  /** True when further chunks should wait until clients have read. */
   get isFull(): boolean {
     return this.#unsentBytes > this.bounds.responseBytes / (this.isCritical ? 8 : 1);
   }

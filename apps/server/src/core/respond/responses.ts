@@ -7,29 +7,33 @@ import { operationsCostlyFrom, type PacedJob, type Pacer } from "./pacer.js";
 import type { ResponseMemory } from "./response-memory.js";
 import type { SpillFile, SpillRequest } from "./spill-file.js";
 
-/** A response to a unary call, and what its request needs to know of it. */
+/** A response to a unary call, which `body` encodes from a snapshot of the store. */
 export type Response = Readonly<{
   serial: number;
   account: Account;
   body: ResponseBody;
-  /** The request has changed the store, so no error may suggest that it was refused. */
+  /** The request has changed the store, so no error may suggest that it was rejected. */
   isApplied: boolean;
   /**
-   * Called once, when the response has been read to its end for the first time, or has failed before.
-   * @returns why it must not be sent after all.
+   * Called once, when the first pass over the response has finished or failed.
+   * @returns an error if the response must not be sent after all.
    */
   read?: ((fault: Fault | undefined) => Fault | undefined) | undefined;
 }>;
 
 export type ResponseParts = Readonly<{ requests: Requests; memory: ResponseMemory; pacer: Pacer }>;
 
-/** Reader threads measure a range without its values. One with more pieces arrives sooner if it is sent while it is read. */
+/**
+ * Reader threads can measure a range without its values. A range with more chunks arrives sooner if it is only measured
+ * first, and then sent while it is read.
+ */
 const keptPiecesMax = 64;
 
 /**
- * Sends a response of any size. It is read in steps, and kept while there is memory for it. One that
- * could not be kept has been measured, and is read again from its snapshot as its client takes it.
- * If that delays a compaction, the rest is read into a file at once, and sent from there.
+ * Sends a response of any size. gRPC needs a message's length before its first byte, so a first pass encodes the
+ * response in steps, and buffers it while there is memory. A response that does not fit is only measured, and a second
+ * pass encodes it again from the same snapshot as the client reads. If that delays a compaction, the rest is written
+ * to a spill file, and sent from there.
  */
 export function respond(parts: ResponseParts, response: Response): void {
   parts.pacer.run(new ResponseJob(parts, response));
@@ -39,7 +43,7 @@ class ResponseJob implements PacedJob, RequestOwner {
   readonly account: Account;
   readonly isAbandonable = true;
   isCostly: boolean;
-  /** Set once the first step has not been the last, as it is for most. */
+  /** The transaction's operations. It stays 0 for a response that completes in its first step, as most do. */
   operations = 0;
   suspensions = 0;
   readonly #parts: ResponseParts;
@@ -50,14 +54,14 @@ class ResponseJob implements PacedJob, RequestOwner {
   #steps: Steps<Fault | undefined> | undefined;
   /** Undefined until the response has been measured. */
   #restBytes: number | undefined;
-  /** What is left of a response that was kept, last part first. */
+  /** The unsent parts of a buffered response, in reverse order. */
   #kept: Uint8Array[] = [];
   #heldBytes = 0;
   #isRead = false;
   #sentBytes = 0;
   /** After a suspension: bytes that are written again, and were sent before. */
   #repeatedBytes = 0;
-  /** The client has asked for a piece that has not been sent. */
+  /** The API layer has requested a chunk that has not been sent yet. */
   #isPulled = false;
   #spill: { readonly file: SpillFile; phase: "opening" | "refused" | "writing" | "reading" } | undefined;
 
@@ -112,7 +116,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#rewind(new ResponseWriter(this.#writer));
   }
 
-  /** It gets on with every step, and only its caller knows how long it is worth waiting for. */
+  /** The request timeout is ignored, because each step makes progress. Only the caller's deadline applies. */
   giveUp(): void {}
 
   cancel(): void {
@@ -160,7 +164,7 @@ class ResponseJob implements PacedJob, RequestOwner {
       this.suspend();
       pacer.leavePlace(this);
     }
-    this.#send([]); // The front asks for the first piece when the connection can take it.
+    this.#send([]); // This announces the length. The API layer pulls the first chunk when the connection can take it.
   }
 
   #mayKeep(isComplete: boolean): boolean {
@@ -172,7 +176,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     return memory.mayKeep(expectedLength, this.#heldBytes);
   }
 
-  /** Gives up what it has done, to begin again when it has a place. */
+  /** Discards the work so far, to start again when the job gets an admission slot. */
   #startLater(): void {
     this.#rewind(new ResponseWriter());
     this.#hold(0);
@@ -228,7 +232,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     });
   }
 
-  /** The next step follows `done`. */
+  /** Calls `done` with the result of a file operation, and then schedules the next step. */
   #awaitFile<Result>(work: Promise<Result>, done: (result: Result) => void): void {
     const wait = (resume: () => void): void =>
       void work.then(
@@ -261,7 +265,8 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#isPulled = false;
     if (restBytes === 0) this.#release();
     else pacer.awaitClient(this);
-    requests.replyInPieces(this.#response.serial, piece, restBytes); // last: the front may ask for more before this returns
+    // This comes last, because the API layer may pull the next chunk before it returns.
+    requests.replyInPieces(this.#response.serial, piece, restBytes);
   }
 
   #next(): IteratorResult<undefined, Fault | undefined> {

@@ -4,7 +4,9 @@ import type { Account } from "../schedule/scheduler.js";
 import type { PacedJob } from "./pacer.js";
 import type { ResponseParts } from "./responses.js";
 
-/** Sends a large response that is in memory already, as its client takes it. It counts as held until then. */
+/**
+ * Sends a large response that is already in memory, in chunks as its client reads. Its memory is counted until the end.
+ */
 export class SentBytes implements PacedJob, RequestOwner {
   readonly oldestRevision = undefined;
   readonly isRefusable = false;
@@ -41,13 +43,13 @@ export class SentBytes implements PacedJob, RequestOwner {
     this.#parts.pacer.schedule(this, { sends: true });
   }
 
-  /** Only its caller knows how long it is worth waiting for. */
+  /** The request timeout is ignored. Only the caller's deadline applies. */
   giveUp(): void {}
 
   step(): void {
     const { memory, requests } = this.#parts;
     const first = this.#rest.shift() as Uint8Array;
-    // A view would keep all of it in memory for as long as a client leaves the last piece unread.
+    // The chunk is copied, because a view would keep the whole response in memory until the client reads it.
     const piece = Uint8Array.prototype.slice.call(first, 0, memory.pieceBytes);
     if (piece.length < first.length) this.#rest.unshift(first.subarray(piece.length));
     this.#restBytes -= piece.length;

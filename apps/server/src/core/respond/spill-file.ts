@@ -8,9 +8,12 @@ const syncEveryBytes = 4 * 1024 * 1024;
 
 export type SpillRequest = Readonly<{ bytes: number; cancel(error: MvccError): void }>;
 
-/** The rest of a response, in a file without a name. It is written to its end and then read once, one call at a time. */
+/**
+ * An unlinked temporary file for the rest of a response whose slow client would delay a compaction. It is written
+ * completely and then read once, one call at a time.
+ */
 export class SpillFile {
-  /** Resolves to false if the owner of the database file refuses the space. */
+  /** Resolves to false if the disk space is not granted, or the file cannot be opened. */
   readonly opened: Promise<boolean>;
   readonly #store: ReturnType<typeof internalsOf>;
   readonly #claim: Claim;

@@ -5,7 +5,9 @@ import type { PacedJob, Pacer } from "./pacer.js";
 
 export type Outcome<Result> = { result: Result } | { fault: Fault };
 
-/** Runs the steps of some work in its client's share. `done` is called once, and not before this returns. */
+/**
+ * Runs a generator's steps in the scheduler, charged to `account`. `done` is called once, and not before this returns.
+ */
 export function runPaced<Result>(
   pacer: Pacer,
   account: Account,

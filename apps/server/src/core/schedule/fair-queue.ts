@@ -2,7 +2,7 @@ import type { Flow } from "./flows.js";
 
 type Key = string | number;
 
-/** An item's place in a `FairQueue`. */
+/** A handle to a queued item, by which it is removed or charged. */
 export type Ticket<Item> = {
   readonly item: Item;
   readonly lane: Share<Item>;
@@ -11,7 +11,10 @@ export type Ticket<Item> = {
   next: Ticket<Item> | undefined;
 };
 
-/** A node of the tree: the root, a client, a connection or a lane. Only lanes have tickets. */
+/**
+ * A node of the tree: the root, a client, a connection, or one of a connection's queues. Only those queues have
+ * tickets.
+ */
 class Share<Item> {
   readonly parent: Share<Item> | undefined;
   readonly key: Key;
@@ -33,20 +36,20 @@ class Share<Item> {
   }
 }
 
-/** No share sits out more rounds than this, however much one item has cost. */
+/** No node is skipped for more rounds than this, however much one item has cost. */
 const debtRoundsMax = 400;
 
 /**
- * Deficit round robin on three levels: clients, their connections, and the lanes of a connection. Shares of one
- * level get equal cost, and a lane is first in, first out. Costs are charged afterwards, so they need not be known
- * in advance. A share exists only while it has items or a debt.
+ * Deficit round robin on three levels: clients, their connections, and the queues of a connection. Sibling nodes get
+ * equal cost, and each queue is first in, first out. Costs are charged afterwards, so they need not be known in
+ * advance. A node exists only while it has items or a debt.
  * @see Shreedhar and Varghese, Efficient Fair Queuing Using Deficit Round Robin.
  */
 export class FairQueue<Item> {
   readonly #quantum: number;
   readonly #root = new Share<Item>(undefined, "", 0);
 
-  /** @param quantum the cost that a share may incur in each round. */
+  /** @param quantum the cost that a node may incur in each round. */
   constructor(quantum: number) {
     this.#quantum = quantum;
   }
@@ -55,7 +58,7 @@ export class FairQueue<Item> {
     return this.#root.size;
   }
 
-  /** The items of a flow, in all its lanes. */
+  /** The number of a flow's items, in all its queues. */
   sizeOf({ client, connection }: Flow): number {
     return this.#root.children?.get(client)?.children?.get(connection.id)?.size ?? 0;
   }
@@ -96,7 +99,7 @@ export class FairQueue<Item> {
     resize(lane, -1);
   }
 
-  /** Charges a ticket's lane, connection and client. */
+  /** Charges a ticket's queue, connection and client. */
   charge(ticket: Ticket<Item>, cost: number): void {
     const creditMin = -debtRoundsMax * this.#quantum;
     for (let share = ticket.lane; share.parent !== undefined; share = share.parent) {
@@ -104,7 +107,7 @@ export class FairQueue<Item> {
     }
   }
 
-  /** A new share joins at the end of the round, so new connections cannot starve old ones. */
+  /** A new node joins at the end of the round, so new connections cannot starve old ones. */
   #child(parent: Share<Item>, key: Key): Share<Item> {
     parent.children ??= new Map();
     let child = parent.children.get(key);

@@ -3,7 +3,7 @@ import type { MemberState } from "@quorate/state-machine";
 import { type ClientConnection, decodeConnection } from "../contract/client-connection.js";
 import type { Caller, FromCore, ToCore } from "../contract/core-link.js";
 
-/** The requests of one user on one connection. */
+/** The unit of fair queueing: the requests of one user on one connection. */
 export type Flow = {
   /** Flows with the same name and address belong to one client, and divide its share among them. */
   readonly client: string;
@@ -15,9 +15,9 @@ export type Flow = {
   /** Recent apply time of one write of single keys, and of one that covers a range or a lease. */
   keyWriteMs: number;
   rangeWriteMs: number | undefined;
-  /** What its last write of single keys has counted toward `keyWriteMs`. */
+  /** The apply time of its last single-key write, as it was counted toward `keyWriteMs`. */
   lastWriteMs: number;
-  /** When its last write arrived, or earlier if that followed a pause. */
+  /** When its last write arrived. It is set back after a pause, which lets a few writes bypass the write queue. */
   wroteAtMs: number;
   /** Belongs to the `WriteBalance`. */
   periodWriteMs: number;
@@ -41,14 +41,14 @@ export interface WatcherObserver {
 /** Beyond this, all flows are forgotten and created again on demand. */
 const flowsMax = 16_384;
 
-/** Finds out to which flow a request belongs. */
+/** Maps each request to its flow. */
 export class Flows {
   /** Work that no local client has asked for: the member's own, and that of other members. */
   readonly internal: Flow = createFlow({ id: 0, address: "internal", certificateName: "", userAgent: "" });
   observer: FlowObserver | undefined = undefined;
   readonly #state: Pick<MemberState, "auth"> | undefined;
   readonly #flows = new Map<string, Flow>();
-  /** Requests come in runs from one connection. */
+  /** Caches the last lookup, because consecutive requests often come from one connection. */
   #lastConnection = "";
   #lastFlow = this.internal;
 

@@ -9,7 +9,7 @@ const waitMsMin = 1;
 /** A large response waits before each of its steps. Only the first waits get spans. */
 const spansMax = 64;
 
-/** Shows in a request's traces how long it has waited for its share of the member. */
+/** Records in a request's traces how long it has waited in the scheduler or the write queue. */
 export class QueueWaits {
   readonly #stages: Stages;
   readonly #ports: { clock: Clock; tracer?: Tracer | undefined };

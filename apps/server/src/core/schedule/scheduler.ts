@@ -6,10 +6,10 @@ import type { SchedulingOptions } from "../contract/core-options.js";
 import { FairQueue, type Ticket } from "./fair-queue.js";
 import type { Flow } from "./flows.js";
 
-/** For whom work is done, and for which request. */
+/** The flow and the request to which the time of some work is charged. */
 export type Account = Readonly<{ flow: Flow; request: ToCore | undefined }>;
 
-/** A short piece of client work. */
+/** A short unit of client work. */
 export interface Task extends Account {
   /** It is charged at least this much. For work that continues after `run` has returned. */
   readonly costMsMin?: number | undefined;
@@ -17,22 +17,26 @@ export interface Task extends Account {
 }
 
 /**
- * The kinds of work of one connection, which share its time equally. So a get passes the lists on its own
- * connection, and lists that have begun finish while more arrive.
+ * The queues of one connection, which share its time equally. So a get overtakes the large ranges on its own
+ * connection, and ranges that have started finish while more arrive. "input" parses requests, "key" is a single-key
+ * read, "step" continues a large response or a watch catch-up, and "request" is any other request except a watch's.
  */
 export type Lane = "input" | "key" | "request" | "step" | "watch";
 
 export type Queued = Readonly<{ task: Task; sinceMs: number }>;
 
-/** The part of the budget that a client, a connection or a lane gets before the next one is served. */
+/** The fraction of the budget that a client, a connection or a queue gets before the next one is served. */
 const quantumShare = 1 / 16;
-/** Nothing is free, also under a simulated clock. */
+/** The minimum charge for a task, so that the budget also runs out under a simulated clock. */
 const taskMsMin = 0.001;
 /** When apply has used up the budget, clients still get this part of its time. */
 const clientShareMin = 0.25;
-/** One read can hold 2,000 requests. With so many tasks queued, connections add theirs a few at a time. */
+/** One socket read can hold 2,000 requests. With this many tasks queued, connections add theirs a few at a time. */
 const longQueueTasks = 4096;
-/** Every write and linearizable read waits for apply. On a busy CPU, one preemption would use up a single budget. */
+/**
+ * Apply may use this many budgets per iteration, because every write and linearizable read waits for it. On a busy CPU,
+ * one preemption would use up a single budget.
+ */
 const applyBudgets = 4;
 
 /**
@@ -43,11 +47,14 @@ const applyBudgets = 4;
  * runs at the end of this or a later iteration, in fair order. docs/decisions/0055-fair-scheduling.md has the reasons.
  */
 export class Scheduler {
-  /** Told of all time that is spent for an account. Called several times for each request. */
+  /** Called with all time that is charged to an account, several times for each request. */
   onWork: ((account: Account, ms: number) => void) | undefined = undefined;
   /** Writes that wait elsewhere count toward the bound of the queue. In an API thread, so do reads. */
   writes: Pick<FairQueue<unknown>, "size" | "sizeOf"> = new FairQueue(1);
-  /** What a client is charged. Budgets count elapsed time instead, since they bound how long Raft waits. */
+  /**
+   * Converts elapsed time to the time that a client is charged. Budgets count elapsed time, since they bound how long
+   * Raft waits.
+   */
   readonly workTime: WorkTime;
   readonly #options: SchedulingOptions;
   readonly #clock: Clock;
@@ -60,7 +67,7 @@ export class Scheduler {
   /** Time spent since the budget was last renewed. */
   #clientMs = 0;
   #applyMs = 0;
-  /** Whose work is running, and since when that has not been counted. */
+  /** The account of the running task, and the time since which it has not been charged. */
   #current: Account | undefined;
   #sinceMs = 0;
   #isDue = false;
@@ -68,7 +75,7 @@ export class Scheduler {
   #hasAccepted = false;
   #acceptUntilMs = 0;
 
-  /** @param ports `waited` is told when a task leaves the queue. */
+  /** @param ports `waited` is called when a task leaves the queue. */
   constructor(
     options: SchedulingOptions,
     ports: {
@@ -111,7 +118,7 @@ export class Scheduler {
     return this.backlog >= queuedMax && this.#queue.sizeOf(flow) + this.writes.sizeOf(flow) > flowQueuedMin;
   }
 
-  /** Runs a task whatever the budget, and counts its time. A task that it runs in turn is counted separately. */
+  /** Runs a task regardless of the budget, and charges its time. A nested task is charged separately. */
   runNow(task: Task): void {
     const outer = this.#current;
     this.#switchTo(task, 0);

@@ -29,12 +29,13 @@ type Parts = Readonly<{
 type Options = Pick<RaftOptions, "catchUpEntries" | "catchUpBytes">;
 type Ports = Readonly<{ clock: Clock; logger: Logger; hasRoom?: (() => boolean) | undefined }>;
 
-/** A member that is served from the WAL, and the one run that is in memory for it. */
+/** The batch of entries that has been loaded from the WAL for one follower. */
 type Reader = { entries: readonly Entry[]; isLoading: boolean };
 
 /**
- * Serves members that need entries which have left the leader's memory. It reads them from the WAL,
- * and keeps the WAL from deleting them while that is cheaper than a snapshot or follows one.
+ * Supplies Raft with the entries that a lagging follower needs but that are no longer in the leader's memory. It reads
+ * them from the WAL, and keeps the WAL from deleting them while they are cheaper than a snapshot, or are needed after
+ * one.
  */
 export class CatchUp implements CompactedEntries {
   readonly #parts: Parts;
@@ -77,7 +78,7 @@ export class CatchUp implements CompactedEntries {
     this.ticked();
   }
 
-  /** Lets go of what the members no longer need. */
+  /** Releases the loaded entries and the WAL segments that no follower needs any more. */
   ticked(): void {
     const { raft, log, compacted, snapshotSender } = this.#parts;
     if (this.#stopping.signal.aborted) return;
@@ -112,7 +113,7 @@ export class CatchUp implements CompactedEntries {
     if (index === 0 || index < state.compatibility.unreplayableIndex) return false;
     const bytes = compacted.bytesAfter(index);
     const databaseBytes = state.mvcc.size().inUseBytes;
-    // The snapshot that is at hand would bring nothing to a member that is as far as it is.
+    // A member that has reached the index of the prepared snapshot would gain nothing from it.
     const isAfterSnapshot = index >= (snapshotSender.pinnedIndex ?? Number.POSITIVE_INFINITY);
     if (isAfterSnapshot || (member !== undefined && this.#readers.has(member))) {
       return bytes <= Math.max(catchingUpBytesMin, 2 * databaseBytes);

@@ -6,26 +6,26 @@ import type { ScanPlace } from "@quorate/wal/internal";
 import { readWal } from "./read-wal.js";
 import { countBefore } from "@quorate/mvcc/internal";
 
-/** A run is read and held in memory as a whole. */
+/** The size of a batch, which is read and held in memory at once. */
 const runBytesMax = 4_194_304;
-/** Beyond this, the older half of the runs is forgotten. */
+/** Beyond this, the older half of the batches is forgotten. */
 const runsMax = 16_384;
 
 /** Consecutive entries of one term, described by the last of them. */
 type Run = {
   index: LogIndex;
   readonly term: Term;
-  /** The weight of all entries up to here, from an arbitrary start. */
+  /** The cumulative size of all entries up to here, from an arbitrary start. */
   bytes: number;
-  /** Where the WAL has that entry, once it was read. */
+  /** The position of that entry in the WAL, once it has been read. */
   place: ScanPlace | undefined;
 };
 
 type Parts = Readonly<{ log: MemoryLog; wal: Pick<Wal, "release">; walDirectory: string; disk: Disk }>;
 
 /**
- * The entries that this process has dropped from memory and that the WAL may still have. It knows
- * their terms and sizes from one record per run, and reads them run by run.
+ * An index of the entries that this process has dropped from memory and that the WAL may still have. It groups them
+ * into batches, keeps only the term and size of each, and reads them from the WAL one batch at a time.
  */
 export class CompactedLog {
   readonly #parts: Parts;
@@ -33,7 +33,7 @@ export class CompactedLog {
   readonly #clock: Clock;
   /** Oldest first. The first one only marks the entry before the second. */
   #known: Run[] = [];
-  /** The run that further entries may join. */
+  /** The batch that further entries may join. */
   #growing: Run | undefined;
   #releasedIndex = 0;
 
@@ -80,7 +80,7 @@ export class CompactedLog {
     return index < (runs[0] as Run).index ? undefined : runs[positionOf(runs, index)]?.term;
   }
 
-  /** The weight of the dropped entries after `index`, too high by one run at most. Infinite when they are not known. */
+  /** The size of the dropped entries after `index`, too high by one batch at most. Infinite if they are not known. */
   bytesAfter(index: number): number {
     const runs = this.#runs();
     const before = runs[positionOf(runs, index + 1) - 1];
@@ -88,7 +88,7 @@ export class CompactedLog {
   }
 
   /**
-   * Reads from `from` to the end of its run. A run that cannot be read is forgotten, with all before it.
+   * Reads from `from` to the end of its batch. A batch that cannot be read is forgotten, with all before it.
    * @returns undefined when the entries are gone.
    * @throws what `readWal` throws.
    */
@@ -122,7 +122,7 @@ export class CompactedLog {
   }
 }
 
-/** The position of the first run that ends at or after `index`; the number of runs when there is none. */
+/** The position of the first batch that ends at or after `index`, or the number of batches if there is none. */
 function positionOf(runs: readonly Run[], index: number): number {
   return countBefore(runs, (run) => run.index < index);
 }

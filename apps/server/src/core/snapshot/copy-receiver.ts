@@ -6,11 +6,11 @@ import { ReceivedFile } from "./received-file.js";
 /** A copy that another member begins or resumes to send. The same header means the same bytes. */
 export type Transfer = Readonly<{ from: MemberId; header: Uint8Array; sizeBytes: number; path: string }>;
 
-/** What the user of a transfer adds to it. */
+/** The steps that differ between a snapshot and a repair. */
 export type TransferHooks = Readonly<{
   /** Runs before the first byte is written. @throws when the copy does not fit. */
   makeRoom(): Promise<void>;
-  /** Verifies the complete file before it gets its name. @throws when it is not the expected one. */
+  /** Verifies the complete file before it is renamed to its final path. @throws if it is not the expected one. */
   check?(part: string): void;
   /** The copy cannot be stored or has failed its checksum, and is discarded. */
   failed?(error: unknown): void;

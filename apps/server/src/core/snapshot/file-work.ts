@@ -6,12 +6,12 @@ export class FileWork {
   readonly #files: FileCalls;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** Without a store thread, files are written in this one, as a simulation needs it. */
+  /** Without a store thread, as in a simulation, file operations block this thread. */
   constructor({ hasStoreThread }: Readonly<{ hasStoreThread: boolean }>) {
     this.#files = hasStoreThread ? backgroundCalls : blockingCalls;
   }
 
-  /** Makes an empty file in the place of whatever has its name. */
+  /** Creates an empty file, replacing any file at that path. */
   create(path: string): SharedFile {
     void this.remove(path);
     const opening = this.#inTurn(() => this.#files.open(path, "wx"));
@@ -35,7 +35,7 @@ export class FileWork {
 
   #inTurn<T>(run: () => Promise<T>): Promise<T> {
     const result = this.#last.then(run);
-    this.#last = result.catch(() => {}); // The caller is told.
+    this.#last = result.catch(() => {}); // The caller gets the error through `result`.
     return result;
   }
 }

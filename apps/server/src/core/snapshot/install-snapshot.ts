@@ -11,7 +11,7 @@ import type { LogCompaction } from "./log-compaction.js";
 import { receivedPath } from "./received-file.js";
 import type { SnapshotReceiver } from "./snapshot-receiver.js";
 
-/** Everything that has to change when another database takes the place of this member's own. */
+/** The components that have to react when a snapshot replaces the database. */
 type InstallParts = Readonly<{
   state: MemberState;
   progress: Progress;
@@ -28,8 +28,8 @@ type InstallParts = Readonly<{
 }>;
 
 /**
- * Puts a received snapshot in the place of the database, in three steps: `begin`, then the log's
- * record, then `install`.
+ * Replaces the database with a received snapshot, in three steps: `begin`, then the driver writes the snapshot record
+ * to the WAL, then `install`.
  */
 export class InstallSnapshot {
   readonly #parts: InstallParts;
@@ -52,9 +52,8 @@ export class InstallSnapshot {
   }
 
   /**
-   * The snapshot is on its way into the log. Entries that are committed and not applied yet are
-   * covered by it. A caller that waits for one of them learns nothing, and is failed when its time
-   * is over, as in etcd.
+   * Called before the snapshot record is written. The snapshot covers the committed entries that are not applied yet,
+   * so they are discarded. As in etcd, a client that waits for one of them times out.
    */
   begin({ index }: Snapshot): void {
     this.#parts.applier.drop();
@@ -63,9 +62,8 @@ export class InstallSnapshot {
   }
 
   /**
-   * The log has the snapshot's record, so that a start after a crash does the same: the received
-   * file replaces the database.
-   * @param done runs when it has.
+   * Replaces the database with the received file, and then calls `done`. The snapshot record is already durable, so a
+   * start after a crash completes the installation.
    */
   install(snapshot: Snapshot, done: () => void): void {
     const { mvcc } = this.#parts.state;
@@ -84,8 +82,7 @@ export class InstallSnapshot {
         done();
         this.#logger.info("applied snapshot", fields);
       })
-      // Without the new database this member has no state to answer from: its log begins after the
-      // snapshot.
+      // Without the new database this member has no usable state, because its log begins after the snapshot.
       .catch((error: unknown) => this.#fatal(error instanceof Error ? error : new Error(String(error))))
       .finally(() => {
         this.#installing = undefined;
@@ -104,7 +101,7 @@ export class InstallSnapshot {
     reloadState(state);
     progress.applied = { index, term };
     if (index > progress.commit) progress.commit = index;
-    watches.rightsChanged(); // before watchers are told anything of what the snapshot has brought
+    watches.rightsChanged(); // This must precede the delivery of the snapshot's changes to watchers.
     hub.restore(state.mvcc);
     peers.membersChanged();
     logCompaction.restored(index);

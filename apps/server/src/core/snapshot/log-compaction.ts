@@ -20,13 +20,13 @@ const trimEveryMax = 256;
  * served from the WAL or gets a snapshot.
  */
 const catchUpBytesDefault = 268_435_456;
-/** A member without others keeps no more than this: who joins it later gets a snapshot. */
+/** The most bytes kept by a member without peers. A member that joins it later gets a snapshot. */
 const aloneBytesMax = 4_194_304;
 /** Entries that wait for apply may exceed `catchUpBytes` by this multiple of it. */
 const backlogFactor = 4;
 /**
- * Between two checkpoints that are made for the log's sake. Each makes all writes wait for the disk for some ten
- * milliseconds, and a busy member has applied enough entries for the next one a moment later.
+ * The shortest time between two database checkpoints for log compaction. Each blocks all writes for about ten
+ * milliseconds, and a busy member would otherwise start the next one immediately.
  */
 const checkpointEveryMs = 5000;
 /** A stop that waits for the log checks this often whether its disk is full. */
@@ -36,7 +36,7 @@ type LogParts = Readonly<{
   state: { readonly mvcc: Pick<Mvcc, "applied" | "durable" | "checkpoint"> };
   wal: Pick<Wal, "saveSnapshot" | "stats">;
   log: MemoryLog;
-  /** The last snapshot that the log has a record of; 0 when there is none. */
+  /** The index of the last snapshot record in the WAL, or 0 if there is none. */
   markedIndex: LogIndex;
   raft: Pick<RaftNode, "confState" | "isLeader" | "status">;
   compacted: Pick<CompactedLog, "compact">;
@@ -45,8 +45,9 @@ type LogParts = Readonly<{
 }>;
 
 /**
- * Keeps the log short. In memory it keeps the entries that members that lag may need, bounded in
- * number and in bytes; on disk those whose effect no synced checkpoint of the database holds yet.
+ * Truncates the log. In memory it keeps the entries that lagging members may need, bounded in number and bytes. On disk
+ * it keeps those that no synced checkpoint of the database covers yet. The database itself is the snapshot, so "saving
+ * a snapshot" only writes a record of the checkpoint's index to the WAL.
  */
 export class LogCompaction {
   readonly #parts: LogParts;
@@ -120,8 +121,7 @@ export class LogCompaction {
   }
 
   /**
-   * Waits until everything that was applied is durable in the database, so that the next start has
-   * nothing to repeat.
+   * Waits until everything that was applied is durable in the database, so that the next start has nothing to replay.
    */
   async drain(): Promise<void> {
     const { wal } = this.#parts;
@@ -207,7 +207,10 @@ export class LogCompaction {
     return index;
   }
 
-  /** The store makes checkpoints by itself, too, when much is written: then there is only one to record. */
+  /**
+   * Checkpoints the database and records it. If the store has already checkpointed on its own, only the record is
+   * written.
+   */
   #save(index: LogIndex): void {
     const isAhead = this.#mayRecord(this.#parts.state.mvcc.durable);
     const nowMs = this.#clock.monotonicMs();
@@ -225,7 +228,7 @@ export class LogCompaction {
       (error: unknown) => {
         this.#isSaving = false;
         if (this.#isStopped || isDamage(error)) return; // The store reports its own failures.
-        if (isPassing(error)) return; // the log keeps what it has, and it is tried again with a later entry
+        if (isPassing(error)) return; // The log keeps its entries, and a later entry triggers another attempt.
         this.#fatal(error instanceof Error ? error : new Error(String(error)));
       },
     );

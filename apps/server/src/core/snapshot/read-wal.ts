@@ -2,9 +2,9 @@ import type { Clock, Disk } from "@quorate/common";
 import { decodeEntry, type Entry } from "@quorate/raft";
 import { scanEntries, type ScanPlace } from "@quorate/wal/internal";
 
-/** The event loop gets a turn after this much of the WAL. */
+/** The read yields to the event loop after this much of the WAL. */
 const sliceBytes = 2_097_152;
-/** Bytes read from a file at once. Entries are views that keep their piece in memory. */
+/** Bytes read from a file at once. Entries are views that keep their chunk in memory. */
 const pieceBytes = 262_144;
 
 export type WalRead = Readonly<{
@@ -15,7 +15,7 @@ export type WalRead = Readonly<{
   end: Readonly<{ index: number; term: number }>;
   /** Where an earlier read found an entry before `from`. Without it the scan starts with the segment. */
   place: ScanPlace | undefined;
-  /** The read fails once the entries weigh more. Each counts as its data and `overheadBytes`. */
+  /** The read fails once the entries exceed `bytesMax`. Each counts as its data plus `overheadBytes`. */
   limit?: Readonly<{ bytesMax: number; overheadBytes: number }>;
   signal: AbortSignal;
 }>;

@@ -3,7 +3,10 @@ import type { WatchHub } from "@quorate/mvcc";
 import type { FileOwner, Grace, HistoryRetention } from "@quorate/mvcc/internal";
 
 const reviewMs = 100;
-/** Another client is named only if it has stalled this much longer, so that two slow ones do not alternate in the log. */
+/**
+ * The delay is attributed to another client only if that one has stalled this much longer, so that two slow ones do not
+ * alternate in the log.
+ */
 const renameAfterMs = 2000;
 
 type Parts<Handle> = Readonly<{
@@ -21,9 +24,9 @@ type Compaction<Handle> = {
 };
 
 /**
- * Lets watchers receive the events that were due before a compaction. etcd queues those in memory, whereas a
- * member postpones large revisions and deliveries to many watchers, and reads them from the history later.
- * The owner of the database file decides for how long.
+ * Delays the physical compaction so that watchers receive the events that were due before it. etcd queues those in
+ * memory, whereas this member postpones large revisions and deliveries to many watchers, and reads them from the
+ * history later. The `FileOwner`, which coordinates all work on the database file, limits the delay.
  */
 export class CompactionGrace<Handle> {
   readonly #parts: Parts<Handle>;
@@ -39,7 +42,7 @@ export class CompactionGrace<Handle> {
   /** A compaction to this revision is about to be applied. */
   begin(revision: Revision): void {
     const { hub, owner } = this.#parts;
-    // The first review is soon enough to decide, and a compaction without lagging watchers needs no claim.
+    // The first review is soon enough to decide, and a compaction without lagging watchers needs no grace period.
     const retention = hub.retain(revision, () => true);
     if (retention === undefined) return;
     this.#compactions.add({ grace: owner.beginGrace(revision), retention, slowest: undefined });

@@ -5,16 +5,16 @@ import type { PacedJob, Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { Account } from "../schedule/scheduler.js";
 
-/** The watch stream that a large revision has to itself until all its events are sent. */
+/** The watch stream, which carries nothing else until all events of the large revision are sent. */
 export interface LargeOutlet {
   readonly account: Account;
-  /** False while the client has not taken enough of what was sent. `LargeDelivery.resume` follows. */
+  /** False while the client has not read enough of what was sent. `LargeDelivery.resume` is called when it has. */
   readonly hasRoom: boolean;
   /** For how long the client has read nothing. */
   stalledMs(): number;
-  /** Sends the next events; those of `restBytes` more follow. */
+  /** Sends the next events, after which `restBytes` remain. */
   send(events: readonly Uint8Array[], restBytes: number): void;
-  /** @param fault why the stream has to end: what has been sent cannot be completed. */
+  /** @param fault is set if the stream has to end, because the partly sent revision cannot be completed. */
   ended(fault: Fault | undefined): void;
 }
 
@@ -65,7 +65,7 @@ export class LargeDelivery implements PacedJob {
     this.resume();
   }
 
-  /** The client may have taken some of what was sent. */
+  /** Called when the client may have read some of what was sent. */
   resume(): void {
     if (!this.#isWaiting || !this.#outlet.hasRoom) return;
     this.#isWaiting = false;

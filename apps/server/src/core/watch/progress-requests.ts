@@ -9,7 +9,7 @@ type Stream<Handle> = Readonly<{
 }>;
 
 /**
- * Answers a stream's progress requests as soon as all its watchers have all events. etcd ignores a request while a
+ * Responds to a stream's progress requests as soon as all its watchers have all events. etcd ignores a request while a
  * watcher lags, but here watchers also lag when the member has postponed their events, so the request waits.
  */
 export class ProgressRequests<Handle, Owner extends Stream<Handle>> {
@@ -39,7 +39,7 @@ export class ProgressRequests<Handle, Owner extends Stream<Handle>> {
     if (state === "synced") for (let i = 0; i < requests; i++) this.#respond(stream);
   }
 
-  /** The hub has learned of the store's revision. */
+  /** The store's current revision has been published to the watchers. */
   published(): void {
     if (this.#awaitingPublish.size === 0) return;
     const streams = [...this.#awaitingPublish];

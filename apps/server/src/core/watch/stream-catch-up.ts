@@ -3,13 +3,13 @@ import type { Change, WatchHub, WatchProgress, WatchSink } from "@quorate/mvcc";
 import type { Account, Scheduler } from "../schedule/scheduler.js";
 import { CatchUpSpans, type TracedStream } from "../tracing/catch-up-spans.js";
 
-/** A stream can also get space because other streams have drained, so full ones are looked at this often. */
+/** A stream can also regain capacity because other streams have drained, so full ones are polled this often. */
 const retryMs = 10;
-/** A step counts at least this much, also under a simulated clock. */
+/** The minimum charge for a step, so that the budget also runs out under a simulated clock. */
 const stepMsMin = 0.01;
 /**
  * A busy thread has few iterations, and may apply more in each than one step reads. So a stream gets one more step for
- * every `stepBytes` that were applied since its last turn. A step reads twice as much, with the previous values.
+ * every `stepBytes` that were applied since it last ran. A step reads twice as much, with the previous values.
  */
 const keepUp = { stepBytes: 262_144, changeBytes: 128, stepsMax: 4 };
 
@@ -21,14 +21,14 @@ type Parts<Handle> = Readonly<{
   stepBytes(): number | undefined;
 }>;
 
-/** Reads the history for the watchers of each stream that are behind, in steps, in its client's share. */
+/** Catches up unsynced watchers from the history, in steps that are scheduled and charged as their client's work. */
 export class StreamCatchUp<Handle> {
   readonly #parts: Parts<Handle>;
   readonly #clock: Clock;
   readonly #spans: CatchUpSpans;
   readonly #scheduled = new Set<Stream<Handle>>();
   readonly #full = new Set<Stream<Handle>>();
-  /** The changes that were applied while a stream was behind, and that total at each stream's last turn. */
+  /** The bytes of changes applied while any stream was behind, and that total when each stream last ran. */
   #appliedBytes = 0;
   readonly #appliedBytesAtTurn = new Map<Stream<Handle>, number>();
   #retry: Timer | undefined;

@@ -5,22 +5,19 @@ import type { AnswerHeaders } from "../contract/answer-headers.js";
 
 const field = { watchId: 2, created: 3, canceled: 4, compactRevision: 5, cancelReason: 6, fragment: 7 } as const;
 
-/**
- * The watch id of answers that belong to no watcher: a refused creation, progress of the whole
- * stream.
- */
+/** The watch ID of responses that belong to no watcher: a rejected creation, or progress of the whole stream. */
 export const noWatcher = -1n;
 
-/** Ids from here on are encoded for each watcher. */
+/** Smaller IDs are encoded once and shared. Larger ones are encoded for each watcher. */
 const sharedIdsMax = 4_096n;
 
-/** Encodes `WatchResponse` messages. The revision in the header differs from answer to answer. */
+/** Encodes `WatchResponse` messages. */
 export class WatchReplies {
   readonly #headers: AnswerHeaders;
   readonly #builder = new MessageBuilder();
-  /** By the ids that streams give away, which are the same on all of them. */
+  /** Encoded `watch_id` fields by ID. All streams assign the same small IDs, so they share these. */
   readonly #idFields: Uint8Array[] = [];
-  /** An ID outlives the responses around it, and would keep their whole chunk in memory. */
+  /** An encoded ID outlives the responses around it, and would keep the builder's whole buffer in memory. */
   readonly #idSlab = new ByteSlab(1024);
 
   constructor(headers: AnswerHeaders) {
@@ -31,7 +28,7 @@ export class WatchReplies {
     return this.#begin(revision, id).flag(field.created, true).take();
   }
 
-  /** A creation that is refused: created and cancelled at once. */
+  /** A rejected creation, which etcd's protocol expresses as both created and cancelled. */
   refused(revision: Revision, reason: string): Uint8Array {
     this.#begin(revision, noWatcher).flag(field.created, true).flag(field.canceled, true);
     return this.#builder.bytes(field.cancelReason, Buffer.from(reason)).take();
@@ -41,13 +38,13 @@ export class WatchReplies {
     return this.#begin(revision, id).flag(field.canceled, true).take();
   }
 
-  /** The member ends a watcher, and says why. */
+  /** The member cancels a watcher, with a reason. */
   ended(id: bigint, revision: Revision, reason: string): Uint8Array {
     this.#begin(revision, id).flag(field.canceled, true);
     return this.#builder.bytes(field.cancelReason, Buffer.from(reason)).take();
   }
 
-  /** The watcher needs what was compacted. The header has no revision then, as etcd's. */
+  /** The watcher needs a compacted revision. As in etcd, the header then has no revision. */
   compacted(id: bigint, compacted: Revision): Uint8Array {
     return this.#begin(0, id).flag(field.canceled, true).number(field.compactRevision, compacted).take();
   }

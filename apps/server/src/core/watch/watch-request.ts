@@ -7,7 +7,7 @@ import { requestedRevision } from "@quorate/state-machine";
 
 const zero = new Uint8Array([0]);
 
-/** A watcher as a client asks for it. */
+/** The validated settings of a new watcher. */
 export type WatchPlan = Readonly<{
   range: KeyRange;
   startRevision: Revision | undefined;
@@ -19,8 +19,8 @@ export type WatchPlan = Readonly<{
 }>;
 
 /**
- * Reads a request for a watcher, and asks in etcd's order whether its client may watch these keys.
- * @returns the plan, or etcd's words for what is wrong with it.
+ * Validates a `WatchCreateRequest` and checks the client's permission, in etcd's order.
+ * @returns the watcher's settings, or etcd's message for the error.
  */
 export function planWatch(
   request: WatchCreateRequest,

@@ -43,7 +43,7 @@ import type { Allotment, FairShare } from "../contract/fair-share.js";
 import { expectsProgress } from "../contract/expects-progress.js";
 import { watcherBytesOf, watcherShare } from "./watcher-memory.js";
 
-/** Bytes that may be on their way to the client of one stream before its watchers have to wait. */
+/** Bytes that one stream may have in flight (sent, but not yet written to its socket) before its watchers wait. */
 const inFlightBytesMax = 4_194_304;
 /** Upper bound of the bytes that a message has besides its events. */
 const headBytes = 64;
@@ -52,19 +52,25 @@ const headBytes = 64;
  * which adds a third for base64, and field names to each event.
  */
 const messageLimit = { bytesMax: 3_144_000, eventBytes: 256 };
-/** What a delivery costs beside its events, and the bytes beyond which those are not copied at once. */
+/**
+ * The charge of a delivery against `deliveryBytes`: a base cost plus its events, up to the size beyond which they are
+ * not copied immediately.
+ */
 const deliveryCost = { baseBytes: 2048, eventBytesMax: 65_536 };
-/** Responses that may wait behind the events of a large revision. Their client is not slowed while it reads those. */
+/**
+ * The most responses that may wait behind a large revision. A limit is needed because the client can keep sending
+ * requests meanwhile.
+ */
 const heldMax = 100_000;
 const progressBatchMsMax = 500;
 
 /** One watcher of a stream, as its client knows it. */
 export type Watch = {
   readonly id: bigint;
-  /** The id as it stands in answers. */
+  /** The ID, encoded as the `watch_id` field of a response. */
   readonly idField: Uint8Array;
   readonly allotment: Allotment;
-  /** The user that it was made for; undefined if authorization was off then. */
+  /** The user who created it; undefined if authentication was disabled then. */
   readonly user: string | undefined;
   readonly progressNotify: boolean;
   readonly fragment: boolean;
@@ -77,7 +83,7 @@ export type Watch = {
   nextRevision: number;
 };
 
-/** One watch stream of a client: its watchers, and how much is on its way to the client. */
+/** A client's watch stream, with its watchers and its flow control state. */
 type Stream = {
   readonly id: number;
   readonly caller: Caller;
@@ -92,9 +98,9 @@ type Stream = {
   trace: SpanContext | undefined;
   nextId: bigint;
   inFlightBytes: number;
-  /** Since when much has been in flight without the client taking any of it. */
+  /** Since when the stream has had a backlog of which the client has read nothing. */
   unreadSinceMs: number | undefined;
-  /** While it is there, other responses wait in `held`. */
+  /** The delivery of a revision that does not fit into memory. While it lasts, other responses wait in `held`. */
   large: LargeDelivery | undefined;
   held: (readonly Uint8Array[])[];
   /** When progress is due next, in monotonic milliseconds. */
@@ -103,7 +109,14 @@ type Stream = {
   hasRequestedProgress: boolean;
 };
 
-/** The watch streams of all fronts, and the watchers on them. */
+/**
+ * Serves etcd's Watch streams. The store's `WatchHub` matches changes to watchers. This class creates and cancels
+ * watchers, encodes their responses, and applies flow control.
+ *
+ * A synced watcher gets its events right after apply. Events are never queued for a slow client: when its stream is
+ * full, the delivery is declined, and the watcher later catches up from the history (`StreamCatchUp`). So each watcher
+ * gets its events in order and without gaps, while the memory of a stream stays bounded.
+ */
 export class WatchStreams {
   readonly #hub: WatchHub<Watch>;
   readonly #mvcc: Pick<Mvcc, "revision" | "compactedRevision">;
@@ -113,7 +126,7 @@ export class WatchStreams {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #progressMs: number;
-  /** A response of this size is split, when its client can take that. */
+  /** A response of this size is split, if its watcher has asked for fragments. */
   readonly #fragmentBytes: number;
   readonly #heap: FairShare;
   readonly #memory: ResponseMemory;
@@ -124,9 +137,9 @@ export class WatchStreams {
   readonly #streams = new Map<number, Stream>();
   #inFlightTotal = 0;
   /**
-   * While all streams together have more than this on the way, each gets only `#inFlightBytesMin`,
-   * and history is read in pieces of that size. Otherwise a few hundred slow readers would exceed
-   * what a listener may queue, and be disconnected.
+   * While all streams together have more than this in flight, each gets only `#inFlightBytesMin`, and history is read
+   * in chunks of that size. Otherwise a few hundred slow readers would exceed what a listener may queue, and be
+   * disconnected.
    */
   get #inFlightTotalMax(): number {
     return this.#memory.bounds.watchBytes;
@@ -195,7 +208,7 @@ export class WatchStreams {
     return this.#streams.size;
   }
 
-  /** Takes a message of a front. */
+  /** Handles a watch message from the API layer. */
   take(message: Extract<ToCore, { kind: `watch-${string}` }>): void {
     switch (message.kind) {
       case "watch-open":
@@ -262,7 +275,7 @@ export class WatchStreams {
     if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
   }
 
-  /** The requests of a stream are in one lane, so they keep their order. */
+  /** The requests of a stream share one scheduler queue, so they keep their order. */
   #schedule(request: Extract<ToCore, { kind: "watch-request" }>): void {
     const flow = this.#streams.get(request.stream)?.flow;
     if (flow === undefined) return;
@@ -271,7 +284,7 @@ export class WatchStreams {
     else this.#scheduler.enqueue("watch", task);
   }
 
-  /** One message of a client. */
+  /** Handles one `WatchRequest` of a client. */
   #request(message: Extract<ToCore, { kind: "watch-request" }>): void {
     const { stream: id, request: bytes, trace } = message;
     const stream = this.#streams.get(id);
@@ -292,7 +305,7 @@ export class WatchStreams {
     }
   }
 
-  /** Bytes have left the front: the stream may have room again. */
+  /** The API layer has written bytes to the socket, so the stream may have capacity again. */
   #drained(id: number, bytes: number): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
@@ -326,7 +339,7 @@ export class WatchStreams {
   }
 
   /**
-   * Tells the watchers what an entry has changed. Watchers on full streams are moved on later.
+   * Delivers an entry's changes to the synced watchers. Watchers on full streams catch up later.
    * @param delivered is filled in, for an entry that is traced.
    */
   publish(committed: Committed | LargeCommit, delivered?: Delivered): void {
@@ -345,8 +358,8 @@ export class WatchStreams {
   }
 
   /**
-   * Users, roles or rights may have changed: ends every watcher whose user may not read all its
-   * keys any more, before it is told of the next change. etcd checks only when a watcher is made.
+   * Users, roles or permissions may have changed. Cancels every watcher whose user may no longer read all its keys,
+   * before the next change is delivered. etcd checks only when a watcher is created.
    */
   rightsChanged(): void {
     if (!this.#access.hasChanged()) return;
@@ -376,7 +389,7 @@ export class WatchStreams {
   /**
    * Ends a stream whose client will log in again and resume its watches. The client closes them all if that login
    * fails, so this is only for a stream without a watcher that could continue.
-   * @returns false if it goes on.
+   * @returns false if the stream stays open.
    */
   #endsForLogin(stream: Stream): boolean {
     if (stream.needsLogin?.() !== true) return false;
@@ -387,7 +400,10 @@ export class WatchStreams {
     return true;
   }
 
-  /** A stream waits until its watches have all events, because only then can they resume from this member's revision. */
+  /**
+   * Ends a stream so that its client moves to another member. It does nothing until the watches have all events,
+   * because only then can they resume from this member's revision.
+   */
   #move({ stream: id, hasAsked }: Extract<ToCore, { kind: "watch-move" }>): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.large !== undefined) return;
@@ -398,7 +414,7 @@ export class WatchStreams {
     this.#fail(stream, { code: "server/try-another-member" });
   }
 
-  /** Tells watches that are about to be ended from which revision they can resume. */
+  /** Sends a progress notification to watches that are about to end, so that they know where to resume. */
   #tellProgress(watches: readonly Watch[]): void {
     const { revision } = this.#mvcc;
     for (const watch of watches) {
@@ -476,8 +492,8 @@ export class WatchStreams {
   }
 
   /**
-   * The id a client names, or the lowest that was not given away on this stream yet. Undefined when
-   * it is in use.
+   * Returns the ID that the client requested, or else the stream's next free one. Undefined if the requested ID is in
+   * use.
    */
   #chooseId(stream: Stream, wanted: bigint): bigint | undefined {
     if (wanted !== 0n) return stream.watches.has(wanted) ? undefined : wanted;
@@ -495,7 +511,10 @@ export class WatchStreams {
     this.#sendAll(watch.stream, [reply]);
   }
 
-  /** @returns false when the stream has no room: the hub offers the same events again later. */
+  /**
+   * @returns false if the stream is full or the entry's delivery budget is spent. The hub offers the events again
+   * later.
+   */
   #deliver(watch: Watch, batch: WatchBatch): boolean {
     const { stream } = watch;
     if (this.#isFull(stream) || this.#deliveryBytesLeft <= 0) return false;
@@ -513,7 +532,9 @@ export class WatchStreams {
     return true;
   }
 
-  /** As `#deliver`. A client that has not asked for fragments gets one message, in pieces. */
+  /**
+   * Like `#deliver`, for a revision that does not fit into memory. Without fragments it is one message, sent in chunks.
+   */
   #deliverLarge(watch: Watch, batch: LargeBatch): boolean {
     const { stream } = watch;
     if (this.#isFull(stream)) return false;
@@ -546,7 +567,10 @@ export class WatchStreams {
     return true;
   }
 
-  /** Another member may have the record intact, so the stream ends. A bug would follow it there, and ends only the watcher. */
+  /**
+   * A watcher could not read a record. The stream ends, because another member may have an intact copy. A probable bug
+   * would recur there, so it ends only the watcher.
+   */
   #failed(watch: Watch, error: Error): void {
     this.#damaged?.(error);
     const fault: Fault =
@@ -638,13 +662,13 @@ export class WatchStreams {
     return this.#clock.monotonicMs() + this.#progressMs + spread;
   }
 
-  /** Sends a response without events, behind the large revision that the stream may be busy with. */
+  /** Sends a response without events, or holds it while the stream is delivering a large revision. */
   #sendAll(stream: Stream, parts: readonly Uint8Array[]): void {
     if (stream.large === undefined) this.#send(stream, parts);
     else if (stream.held.push(parts) > heldMax) stream.large.abort({ code: "server/too-many-requests" });
   }
 
-  /** @param restBytes given when `parts` are a piece of a message. */
+  /** @param restBytes is given when `parts` are only a chunk of a message. */
   #send(stream: Stream, parts: readonly Uint8Array[], restBytes?: number): void {
     const bytes = lengthOf(parts);
     stream.inFlightBytes += bytes;

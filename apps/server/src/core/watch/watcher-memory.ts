@@ -2,9 +2,9 @@ import type { KeyRange } from "@quorate/mvcc";
 import type { CorePorts, Limits } from "../contract/core-options.js";
 import { FairShare } from "../contract/fair-share.js";
 
-/** What a watcher takes in the heap beside its keys. */
+/** The heap size of a watcher, excluding its keys. */
 const watcherBytes = 800;
-/** What a range takes in the interval tree, and what a stream takes here and in the transport. */
+/** The heap size of a range in the interval tree, and that of a stream here and in the transport. */
 const spanBytes = 200;
 const streamBytes = 4000;
 

@@ -2,16 +2,13 @@ import type { ConfChange } from "@quorate/raft";
 import { type RequestId, two32 } from "@quorate/state-machine";
 
 /**
- * The first byte of a context that has a request id in front. A founder's context is JSON, which
- * never begins with it.
+ * The first byte of a context that begins with a request ID. An initial member's context is JSON, which never begins
+ * with it.
  */
 const mark = 1;
 const idBytes = 8;
 
-/**
- * Puts the id of the request that asks for a change into the change, so that who proposed it knows
- * it when it is applied.
- */
+/** Prepends a request ID to a change's context, so that the proposer recognizes the change when it is applied. */
 export function stampConfChange(change: ConfChange, id: RequestId): ConfChange {
   const context = new Uint8Array(1 + idBytes + change.context.length);
   const view = new DataView(context.buffer);
@@ -24,7 +21,7 @@ export function stampConfChange(change: ConfChange, id: RequestId): ConfChange {
 }
 
 /**
- * Takes the id out again; absent in the change of a founder, or one that the consensus core made
+ * Separates the request ID from a change. There is none in the change of an initial member, or in one that Raft made
  * itself.
  */
 export function readConfChange(change: ConfChange): { change: ConfChange; id: RequestId | undefined } {

@@ -1,5 +1,4 @@
-// Counters of a fixed width, highest byte first. To make a `DataView` for one of them takes V8 many
-// times as long as these loops do.
+// Big-endian integers of a fixed width. Creating a `DataView` for one takes V8 many times as long as these loops.
 
 /** Writes a safe integer that is not negative into `bytes[start, end)`. */
 export function writeFixed(bytes: Uint8Array, start: number, end: number, value: number): void {

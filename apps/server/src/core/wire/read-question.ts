@@ -2,15 +2,15 @@ import type { Term } from "@quorate/common";
 import type { RaftMessage } from "@quorate/raft";
 import { readFixed, writeFixed } from "./fixed-number.js";
 
-/** What a member's reads are known by, as `ReadGate` makes it. */
+/** The length of the context that `ReadGate` gives its ReadIndex requests. */
 export const readContextBytes = 16;
 const termBytes = 8;
 
 type Read = Extract<RaftMessage, { kind: "read-index" | "read-index-response" }>;
 
 /**
- * A question for a read index as it travels: the term of the member that asks stands behind its context. A member that knows nothing of that
- * takes all of it for the context, and gives it back as it came.
+ * Encodes a ReadIndex request for the wire, by appending the requester's term to its context. A member that does not
+ * know this extension treats it as part of the context, and returns it unchanged.
  */
 export function withAskedIn(message: Extract<Read, { kind: "read-index" }>): RaftMessage {
   const { context, askedIn } = message;
@@ -21,7 +21,7 @@ export function withAskedIn(message: Extract<Read, { kind: "read-index" }>): Raf
   return { kind: "read-index", context: bytes };
 }
 
-/** A question or its answer as the core knows it, with the term in its place. */
+/** Decodes a ReadIndex request or response from the wire, by removing the term from its context. */
 export function withoutAskedIn(message: Read): RaftMessage {
   const { context } = message;
   if (context.length !== readContextBytes + termBytes) return message;

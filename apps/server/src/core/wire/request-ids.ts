@@ -4,17 +4,17 @@ import type { RequestId } from "@quorate/state-machine";
 const serialBits = 48n;
 const serialSpan = 2 ** 48;
 
-/** One front of several that give ids for the same member. */
+/** Identifies one of several API threads that generate IDs for the same member. */
 export type FrontPlace = Readonly<{ front: number; fronts: number }>;
 
 const onlyFront: FrontPlace = { front: 0, fronts: 1 };
 
 /**
- * Hands out request ids as etcd does: the low 16 bits of the member id, then 40 bits of the start
- * time in milliseconds and a counter from 8 bits upward, so that a member started again does not
- * repeat the ids of its last life.
+ * Generates request IDs as etcd does: the low 16 bits of the member ID (the proposer), then a 48-bit serial. The serial
+ * starts with 40 bits of the start time in milliseconds above an 8-bit counter, so that a restarted member does not
+ * repeat its earlier IDs.
  *
- * Fronts take turns: the rest of a serial number, divided by the number of fronts, says whose it is.
+ * API threads interleave their serials: a serial modulo the number of threads identifies its thread.
  */
 export class RequestIds {
   /** The low 16 bits of this member's id: the same in all its request ids. */
@@ -23,7 +23,7 @@ export class RequestIds {
   readonly #first: number;
   #serial: number;
 
-  /** @param startMs wall time of the start, in milliseconds since the Unix epoch; the same for all fronts. */
+  /** @param startMs wall time of the start, in milliseconds since the Unix epoch; the same for all API threads. */
   constructor(member: MemberId, startMs: number, place = onlyFront) {
     this.proposer = Number(member & 0xffffn);
     this.#place = place;
@@ -40,14 +40,13 @@ export class RequestIds {
     return this.#serial;
   }
 
-  /** Which front has given a serial number. */
+  /** The index of the API thread that generated a serial. */
   frontOf(serial: number): number {
     return serial % this.#place.fronts;
   }
 
   /**
-   * False for an id that another member, or this one before its last start, has given: nobody here
-   * waits for that answer.
+   * False for an ID of another member, or from before this member's last start. No client here waits for its response.
    */
   mayBeAwaited({ proposer, serial }: RequestId): boolean {
     if (proposer !== this.proposer) return false;
@@ -64,9 +63,7 @@ export class RequestIds {
     return { proposer: this.proposer, serial: this.next() };
   }
 
-  /**
-   * A lease id nobody else chooses: the low 63 bits of the next request id, so that it is positive.
-   */
+  /** Returns a unique lease ID: the low 63 bits of the next request ID, so that it is positive. */
   nextLeaseId(): bigint {
     const id = (BigInt(this.proposer) << serialBits) | BigInt(this.next());
     return BigInt.asUintN(63, id);

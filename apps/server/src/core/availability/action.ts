@@ -6,7 +6,7 @@ import type { BypassReport, LinkReport } from "./link-report.js";
 export type LeaderChangeReason = "disk-stalled" | "slow-disk" | "cpu-starved" | "cut-link" | "slow-link" | "no-quorum";
 export type TimerName = "first-election" | "campaign";
 
-/** What the machine asks its member to do, in this order. */
+/** An effect that `AvailabilityMachine` requests. `Availability` performs them in the order of their emission. */
 export type Action = Readonly<
   // Leadership. Without a successor, the leader steps down and the others hold an election.
   | { kind: "hand-over"; to: MemberId | undefined; reason: LeaderChangeReason }
@@ -16,7 +16,7 @@ export type Action = Readonly<
   | { kind: "skip-ticks"; ticks: number }
   /** Replaces the timer of that name. The result goes to `timerFired`. */
   | { kind: "set-timer"; name: TimerName; delayMs: number }
-  // Clients. `diverting` marks the beginning and the end of a time in which they are sent away.
+  // Clients. `diverting` marks the start and the end of a period in which they are sent to other members.
   | { kind: "diverting"; service: Service }
   | { kind: "stall-changed"; cause: StallCause | undefined; previous: StallCause | undefined; waitMs: number }
   | { kind: "fail-waiting-reads" }

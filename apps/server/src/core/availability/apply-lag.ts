@@ -7,7 +7,7 @@ export class ApplyLag {
   readonly #targets: { index: number; readonly sinceMs: number }[] = [];
   #heardAtMs = 0;
 
-  /** @param peerIndex the furthest that a peer has just reported, if one has. */
+  /** Returns the lag. @param peerIndex the highest applied index that a peer has just reported, if any. */
   measure(nowMs: number, ownIndex: number, peerIndex: number | undefined): number {
     const targets = this.#targets;
     while ((targets[0]?.index ?? Number.POSITIVE_INFINITY) <= ownIndex) targets.shift();

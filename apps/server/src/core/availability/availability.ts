@@ -50,7 +50,10 @@ export function settingsOf(self: MemberId, options: CoreOptions, { network }: Co
   };
 }
 
-/** Connects the machine to its member: gives it the facts and events, and carries out its actions. It decides nothing. */
+/**
+ * The I/O shell of `AvailabilityMachine`, which hides a faulty member or link from clients (fault masking). It passes
+ * the member's facts and events to the machine, and performs the machine's actions. It decides nothing.
+ */
 export class Availability implements LinkObserver {
   readonly #parts: Parts;
   readonly #machine: AvailabilityMachine;
@@ -112,12 +115,12 @@ export class Availability implements LinkObserver {
     this.#carryOut();
   }
 
-  /** A change of the members is being applied. A member does not campaign before the whole run of entries is. */
+  /** A membership change is being applied. A member does not campaign before the whole batch of entries is applied. */
   membersChanged(): void {
     this.#hasMembersChanged = true;
   }
 
-  /** A run of entries is applied. */
+  /** A batch of entries is applied. */
   applied(): void {
     if (!this.#hasMembersChanged) return;
     this.#hasMembersChanged = false;
@@ -130,7 +133,7 @@ export class Availability implements LinkObserver {
     return this.#machine.successor(this.#facts());
   }
 
-  /** Whether Raft is not to get this input. */
+  /** Whether this input must be dropped instead of stepped. */
   drops(input: RaftInput): boolean {
     const { election } = this.#machine;
     if (!election.isFiltering) return false;
@@ -320,7 +323,7 @@ export class Availability implements LinkObserver {
 
   async #probe({ peer, timeoutMs }: ActionOf<"probe-small">): Promise<boolean> {
     const { network } = this.#ports;
-    // On real TCP, a large packet soon blocks the connection for questions too.
+    // On real TCP, a large packet soon blocks the connection for peer requests too.
     if (network?.passesSmallPackets !== undefined) return network.passesSmallPackets(peer, timeoutMs);
     const options = { members: [peer], timeoutMs };
     const ignored = { decode: () => true };

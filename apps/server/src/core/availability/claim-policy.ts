@@ -9,14 +9,15 @@ import type { View } from "./view.js";
 const { leader: limits, link: linkLimits, service, time } = thresholds;
 
 /**
- * Decides when one of two voters should claim at its witness, and when it should release. A claim costs the redundancy,
- * so it needs a peer that holds up the writes. Times count ticks. A wrong decision never costs safety.
+ * Decides when one of two voters should claim at its witness (an external store) to become a quorum by itself, and when
+ * it should release that claim. A claim gives up redundancy, so it is made only if the peer blocks writes. Times are
+ * counted in ticks. `claims.ts` guarantees safety, whatever is decided here.
  * @see docs/decisions/0078-witness-claims.md
  */
 export class ClaimPolicy {
   readonly #peerLag = new ApplyLag();
   #nowMs = 0;
-  /** Grows while the peer fails, and fades at the same rate. */
+  /** How long the peer has been failing. It grows while the peer fails, and decays at the same rate. */
   #evidenceMs = 0;
   /** The index that only the peer can advance, and since when entries have waited for that. */
   #awaited = { index: 0, sinceMs: 0 };
@@ -28,7 +29,9 @@ export class ClaimPolicy {
   #rejoinedAtMs = Number.NEGATIVE_INFINITY;
   #releaseDelayMs = 0;
 
-  /** @param namesOnlySelf by the last record read, the peer cannot continue alone anyway. */
+  /**
+   * @param namesOnlySelf the witness's last record names only this member, so the peer cannot continue alone anyway.
+   */
   ticked(view: View, facts: Facts, { namesOnlySelf }: { namesOnlySelf: boolean }): ClaimWish {
     const { self, voters, timing, links } = view;
     const { heartbeatMs, periodMs } = timing;
@@ -56,7 +59,7 @@ export class ClaimPolicy {
       : "may-release";
   }
 
-  /** A peer that fails again soon after a release has to stay well for longer each time. */
+  /** A peer that fails again soon after a release has to stay healthy for longer each time. */
   #noteClaims({ voters, self, timing: { periodMs } }: View): void {
     const isAlone = voters.alone === self;
     if (this.#wasAlone && !isAlone) this.#rejoinedAtMs = this.#nowMs;
@@ -74,7 +77,7 @@ export class ClaimPolicy {
     const matchOf = (id: bigint): number => replication?.progress.find(({ member }) => member === id)?.match ?? 0;
     const [stored, acknowledged] = [matchOf(view.self), matchOf(peer.id)];
     const index = replication === undefined ? apply.index : acknowledged;
-    // A follower's entries wait for a leader that sends them, but cannot store them.
+    // On a follower, entries wait if the leader still sends them but cannot store them itself.
     const isWaiting =
       replication === undefined
         ? peer.status?.canLead === false && apply.backlog === 0 && lastEntry.index > index && canLead(view)
@@ -90,7 +93,9 @@ export class ClaimPolicy {
     };
   }
 
-  /** The leader goes first, because its claim needs no new term. A member that is unwell itself lets its peer go first. */
+  /**
+   * The leader claims first, because its claim needs no new term. A member that is impaired lets its peer claim first.
+   */
   #claimDelayMs(view: View, { apply }: Facts, peer: LinkView, namesOnlySelf: boolean): number {
     const { periodMs } = view.timing;
     if (namesOnlySelf) return limits.election * periodMs;

@@ -22,7 +22,10 @@ export class CpuShortage {
   isPausing = false;
   /** It has just lost so much time that it could have missed a cut link. */
   wasPaused = false;
-  /** It has lost almost none. The gap to starvation keeps members that are equally short from acting. */
+  /**
+   * It has lost almost no time. The gap between this and starvation keeps equally loaded members from trading the
+   * leadership.
+   */
   hasSpare = true;
   readonly #timing: Timing;
   /** The time that was lost before each tick of the window, oldest first. */
@@ -69,7 +72,7 @@ export class CpuShortage {
   }
 }
 
-/** Of the last `count` ticks. `repeatedMs` is the sum of the losses above `pauseMs`, without the longest. */
+/** Summarizes the last `count` ticks. `repeatedMs` is the sum of the losses above `pauseMs`, without the longest. */
 function summarize(lostMs: readonly number[], count: number, pauseMs: number) {
   const from = Math.max(0, lostMs.length - count);
   let totalMs = 0;

@@ -1,3 +1,6 @@
+// The rules by which a leader with a stalled disk, bad links or too little CPU time gives up the leadership. They are
+// pure functions of the member's view. Each demands a clearly better successor, so that the leadership stays in place
+// when all members have the same problem. A member "reaches" the voters to which its links have a given grade.
 import type { MemberId } from "@quorate/common";
 import type { MemberCondition } from "@quorate/proto";
 import { findFasterDisk } from "../condition/disk-speed.js";
@@ -32,7 +35,7 @@ export type LeaderChange = Readonly<{
   afterMs: number;
 }>;
 
-/** What only a leader knows. */
+/** The inputs of these rules that only a leader has. */
 export type LeaderView = Readonly<{
   /** The peers that have the entries on which the leader's disk began to wait, or else the committed ones. */
   current: readonly MemberId[];
@@ -40,18 +43,21 @@ export type LeaderView = Readonly<{
   conditions: readonly MemberCondition[] | undefined;
   /** The targets of transfers that have failed, most recent last. */
   tried: readonly MemberId[];
-  /** It was given the leadership although it was starved or its links were slow already, as by `move-leader`. */
+  /**
+   * This member got the leadership by a transfer, such as `move-leader`, while it was already starved or had slow
+   * links.
+   */
   isAppointed: boolean;
   /** `--move-leader-from-slow-disk` is set, and this member has led long enough. */
   mayLeaveSlowDisk: boolean;
 }>;
 
-/** Who should lead instead of this member. Undefined unless somebody is clearly better. */
+/** Chooses the member that should lead instead of this one. Undefined unless a change is clearly better. */
 export function decideLeader(view: View, own: LeaderView): LeaderChange | undefined {
   return forStall(view, own) ?? forLinks(view, own) ?? forCpu(view, own) ?? forSlowDisk(view, own);
 }
 
-/** Who should lead when this member stops. Any connected voter is better than an election. */
+/** Chooses the member that should lead when this one stops. Any connected voter is better than an election. */
 export function decideSuccessor(view: View, current: readonly MemberId[]): MemberId | undefined {
   return bestOf(
     view.links.filter(({ isRefusing, grade, status }) => !isRefusing && (grade !== "cut" || status !== undefined)),
@@ -65,12 +71,13 @@ export function decideSuccessor(view: View, current: readonly MemberId[]): Membe
 }
 
 /**
- * Whether a follower should elect another leader although it still hears this one. Old messages that trickle in keep
- * Raft's election timeout from ever passing, even after the leader has stepped down. So do heartbeats on a bypass.
+ * Whether a follower should elect another leader although messages from this one still arrive. Old messages that
+ * trickle in keep resetting Raft's election timeout, even after the leader has stepped down. So do heartbeats on the
+ * bypass, the second connection that is used while the one for entries is blocked.
  */
 export function isLeaderUnusable(view: View): boolean {
   const link = leaderLink(view);
-  // A bypass takes away the election timeout, so the backoff must not keep such a leader.
+  // Heartbeats on the bypass keep the election timeout from firing, so the backoff must not protect such a leader.
   if (link === undefined || !(link.isBypassed || (link.isTooSlow && !view.isBackingOff))) return false;
   if (view.stall.isLogOverdue) return false;
   // The first padded probe that is overdue shows that the followers' own links may drop large packets too.
@@ -149,8 +156,8 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
 }
 
 /**
- * The voters that a peer reaches, unless the other end of a link has recently said otherwise, because each end sees only
- * some losses. A voter that cannot store entries is of no use to it.
+ * The voters that a peer reports reaching, except those whose own recent report disagrees, because each end of a link
+ * sees only some losses. A voter that cannot store entries does not count.
  */
 function confirmedReach(view: View, peer: LinkView, passes: (grade: LinkGrade) => boolean): MemberId[] {
   const isDenied = (voter: MemberId): boolean => {
@@ -167,9 +174,10 @@ function mayLead({ grade, status }: LinkView): boolean {
 }
 
 /**
- * The successor must commit without this member, and reach as many of the others. The evidence has lasted already.
- * Only peers that respond right now count. A starved member takes many seconds to call a link cut, and as long to give up
- * a transfer to a member that is down, during which it accepts no write.
+ * The successor must be able to commit without this member, and reach as many of the other voters. No further wait is
+ * needed, because starvation is already measured over time. Only peers that respond right now count: a starved member
+ * takes many seconds to grade a link as cut, and as long to abort a transfer to a member that is down, during which it
+ * accepts no write.
  */
 function forCpu(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
   if (!view.isMasking || view.starvation === "none" || isAppointed) return undefined;
@@ -195,7 +203,7 @@ function forSlowDisk(view: View, { mayLeaveSlowDisk, conditions }: LeaderView): 
   return { to: link.id, reason: "slow-disk", afterMs: disk.slowMs };
 }
 
-/** The first item with the highest scores, of which earlier ones count more. */
+/** The first item with the highest scores, compared lexicographically. */
 function bestOf<Item>(items: readonly Item[], scoresOf: (item: Item) => (number | boolean)[]): Item | undefined {
   return items.toSorted((one, other) => {
     const scores = scoresOf(one);

@@ -17,7 +17,10 @@ import {
 
 const { service, time } = thresholds;
 
-/** Whether this member should take requests. It sends clients away only if another member may serve them better. */
+/**
+ * Decides whether this member should accept requests. It sends clients away only if another member may serve them
+ * better.
+ */
 export function decideService(view: View): Service {
   const { timing, leaderlessMs, links } = view;
   const cause = view.isMasking && links.length > 0 ? findCause(view) : "none";
@@ -30,7 +33,10 @@ export function canLead({ stall, isDiskFull, lagMs, timing }: View): boolean {
   return !isDiskFull && stall.waitMs < time.brief * timing.electionMs && lagMs <= time.brief * timing.periodMs;
 }
 
-/** Stricter than having no cause to refuse, so that members with the same problem do not send clients to each other. */
+/**
+ * Whether clients can be sent here. This is stricter than having no cause to reject them, so that members with the same
+ * problem do not send clients to each other.
+ */
 export function isHealthy(view: View): boolean {
   const isPrompt = (grade: LinkGrade, link: LinkView): boolean => isUsable(grade) && link.isPrompt;
   if (!canLead(view)) return false;
@@ -61,7 +67,7 @@ function findCause(view: View): ServiceCause {
 function hasWorkingLeader(view: View): boolean {
   if (view.leader === view.self) return reachesQuorum(view, isConnected);
   const link = leaderLink(view);
-  // The leader is not among the voters while a membership change is on its way.
+  // The leader may be missing from the voters while a membership change is not applied yet.
   if (link === undefined) return view.leader !== undefined;
   return isConnected(link.grade) && isQuorum(view.voters, reachOf(view, link, isConnected));
 }
@@ -94,7 +100,7 @@ function levelOf(view: View, cause: ServiceCause): ServiceLevel {
     : ServiceLevel.movingWatches;
 }
 
-/** @param periods the age of the oldest report that counts. The one of the last tick always does. */
+/** @param periods the age of the oldest report that counts. A report from the last tick always counts. */
 function hasHealthyPeer({ links, timing }: View, periods: number): boolean {
   const ageMsMax = Math.max(periods * timing.periodMs, timing.heartbeatMs + time.jitter * timing.periodMs);
   return links.some(({ status, ageMs }) => status?.isHealthy === true && ageMs <= ageMsMax);

@@ -7,7 +7,7 @@ import type { Timing } from "./timing.js";
 /** Counts the ticks for which work has been waiting while none of it was completed. */
 class Wait {
   ticks = 0;
-  /** The part of them that is blamed on the disk. */
+  /** The part of those ticks that is attributed to the disk rather than to CPU throttling. */
   diskTicks = 0;
   #completed = -1;
 

@@ -8,13 +8,15 @@ import { isGood, isUsable, leaderLink, reachesQuorum, type View } from "./view.j
 
 const { leader: limits, time } = thresholds;
 /**
- * How often and how long a starting member looks for its peers, and the ticks that it leaves, so that an existing
- * leader can make itself known.
+ * How often and how long a starting member polls for its peers, and the ticks of its first election timeout that it
+ * does not skip, so that an existing leader can reach it.
  * @see etcd 3.7.1, adjustTicks; there it takes two peers.
  */
 const firstElection = { everyMs: 50, forMs: 5000, ticksLeft: 2 };
 
-/** The early campaigns after one leader is gone. */
+/**
+ * The state of the early campaigns after a leader is lost. Voters campaign in time slots, in the order of their IDs.
+ */
 type Attempt = {
   /** This member's position among the remaining voters, by ID, and their number. */
   readonly rank: number;
@@ -32,16 +34,16 @@ type Attempt = {
 
 /**
  * Decides when this member campaigns, where that differs from Raft's random timeout: sooner at a start and when the
- * leader refuses connections, is silent or has been given up; later when the leader is throttled.
- * Each is only a hint. Members that still hear the leader ignore the pre-vote, the leader's
- * next message ends the attempt, and `VoteDelay` protects its lease.
+ * leader refuses connections, is silent or is unusable; later when the leader is throttled.
+ * Each is only a hint. Members that are still in contact with the leader ignore the pre-vote, the leader's next
+ * message ends the attempt, and `VoteDelay` protects its lease.
  * @see docs/decisions/0037-fast-failover.md
  */
 export class ElectionTimer {
   readonly #settings: Settings;
   readonly #emit: Emit;
   #attempt: Attempt | undefined;
-  /** The last leader that this member has heard, and the ticks since then. */
+  /** The last leader from which a message arrived, and the ticks since then. */
   readonly #heard = { leader: undefined as MemberId | undefined, term: 0, ticks: 0, excusedTicks: 0 };
   #abstains = false;
   #lookedMs = 0;
@@ -66,7 +68,7 @@ export class ElectionTimer {
     if (isAlone && leader === undefined) this.#emit({ kind: "campaign", isUrgent: false });
   }
 
-  /** Skips most of the first timeout once enough peers for an election are there. */
+  /** Skips most of the first election timeout once enough peers for an election are connected. */
   lookForPeers({ voters, leader, connected }: Facts): void {
     const { self, timing } = this.#settings;
     this.#lookedMs += firstElection.everyMs;
@@ -93,7 +95,7 @@ export class ElectionTimer {
     const { electionTicks, heartbeatMs, periodMs } = view.timing;
     const heard = this.#heard;
     const link = leaderLink(view);
-    // It lets the others go first. With the longest log, it would win again.
+    // A member that has resigned lets the others campaign first. With the longest log, it would win again.
     this.#abstains = hasResigned && view.leaderlessMs < time.window * periodMs && !reachesQuorum(view, isUsable);
     if (facts.nowMs >= (this.#attempt?.untilMs ?? 0)) this.#attempt = undefined;
     if (!this.#isMasking) return true;
@@ -107,7 +109,7 @@ export class ElectionTimer {
     const isDue = silentTicks >= (isUnresponsive ? limits.unresponsiveSilence : 1) * electionTicks;
     if (!isDue || silentTicks > electionTicks || heard.leader === undefined || heard.term !== facts.term) return true;
     // Raft's own timeout is better if votes would not return before the next early campaign. It also lets the others
-    // go before a stalled member.
+    // campaign before a stalled member.
     const roundTripMsMax = (limits.vote - 1) * heartbeatMs;
     const isDistant = view.links.every(({ id, roundTripMs = 0 }) => id === view.leader || roundTripMs > roundTripMsMax);
     if (!isDistant && view.stall.cause === undefined && view.voters.ids.includes(view.self))
@@ -138,7 +140,7 @@ export class ElectionTimer {
   }
 
   /**
-   * Whether Raft is not to get a message. Two members whose pre-votes cross would both become candidates and split the
+   * Whether a message must be dropped. Two members whose pre-votes cross would both become candidates and split the
    * vote, so the one with the higher ID drops the responses to its own, unless its log is ahead.
    */
   drops(input: RaftInput, { nowMs, term, lastEntry }: Pick<Facts, "nowMs" | "term" | "lastEntry">): boolean {
@@ -187,7 +189,7 @@ export class ElectionTimer {
       dueMs: 0,
       isYielding: false,
     };
-    // The first member waits a moment too, so that the others have noticed.
+    // Even the first member waits a moment, so that the others have noticed the loss of the leader.
     this.#postpone(this.#attempt, nowMs, voteDelayMs + this.#slotsMs(rank + 0.25));
   }
 

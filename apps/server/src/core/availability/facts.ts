@@ -4,7 +4,7 @@ import type { ThreadUsage } from "../../ports/thread-usage.js";
 import type { Voters } from "../contract/quorum.js";
 import type { Timing } from "./timing.js";
 
-/** What does not change while the machine runs. */
+/** The fixed configuration of `AvailabilityMachine`. */
 export type Settings = Readonly<{
   self: MemberId;
   timing: Timing;
@@ -24,7 +24,7 @@ export type Replication = Readonly<{
   progress: readonly Readonly<{ member: MemberId; match: number; state: string }>[];
 }>;
 
-/** What a member observes at one moment. The machine reads nothing else. */
+/** A member's observations at one moment. They are the only state of the member that `AvailabilityMachine` reads. */
 export type Facts = Readonly<
   Pick<RaftNode, "term" | "leader" | "confState"> & {
     /** On the monotonic clock. */
@@ -36,7 +36,7 @@ export type Facts = Readonly<
     /** The other members, and those of them with which a connection is open. */
     peers: readonly MemberId[];
     connected: readonly MemberId[];
-    /** Present if the cluster has a witness. */
+    /** Present if the cluster has a witness. `namesOnlySelf`: its last record lets only this member continue alone. */
     witness?: Readonly<{ namesOnlySelf: boolean }> | undefined;
     /** How long `VoteDelay` still withholds this member's vote. */
     voteDelayMs: number;

@@ -8,12 +8,15 @@ import type { View } from "./view.js";
 
 const { leader: limits, disk, time } = thresholds;
 
-/** A leader's evidence for a change, and its failed attempts, during one term. Times count ticks. */
+/**
+ * Decides during one term when a leader acts on the change that `decideLeader` proposes. The reason must persist, and
+ * failed transfers back off. Times are counted in ticks.
+ */
 export class LeaderTerm {
   readonly term: number;
   readonly #settings: Settings;
   readonly #emit: Emit;
-  /** From when a slow disk is a reason to hand over. */
+  /** The time from which a slow disk is a reason for a transfer. */
   readonly #slowDiskFromMs: number;
   /** The end of the log when the present disk wait began. */
   #waitIndex: number | undefined;
@@ -25,7 +28,7 @@ export class LeaderTerm {
   #tried: MemberId[] = [];
   #transfers = 0;
   #triedAtMs = Number.NEGATIVE_INFINITY;
-  /** The part of its wait that a change has completed. */
+  /** How long the reason for a change has persisted, as a fraction of its `afterMs`. At 1 the change is made. */
   #evidence = 0;
   #wasSteppingDown = false;
 
@@ -84,7 +87,10 @@ export class LeaderTerm {
     };
   }
 
-  /** The grades of a lossy link flicker, so the evidence for a transfer fades. Silence has to be unbroken. */
+  /**
+   * The grades of a lossy link flicker, so the evidence for a transfer decays slowly. The evidence for stepping down
+   * resets at any break.
+   */
   #weigh(change: LeaderChange | undefined): void {
     const { heartbeatMs, periodMs } = this.#settings.timing;
     const isSteppingDown = change?.reason === "no-quorum";
@@ -101,7 +107,7 @@ export class LeaderTerm {
     return Math.min(2 ** (reason === "disk-stalled" ? 1 : this.#transfers), limits.backoffFactorMax) * electionMs;
   }
 
-  /** Disks are compared by a poll, which earlier releases answer too. */
+  /** Disks are compared by polling the members' conditions, which earlier releases support too. */
   #poll(nowMs: number, everyMs: number): void {
     if (this.#isPolling || nowMs - this.#polledAtMs < everyMs) return;
     this.#isPolling = true;

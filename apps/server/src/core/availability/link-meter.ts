@@ -15,7 +15,7 @@ type Pending = Readonly<{ number: number; atMs: number; sentBytes: number; bytes
 export class LinkMeter {
   /** The last measured round trip. */
   roundTripMs: number | undefined;
-  /** The bytes of all frames with entries. */
+  /** The bytes of all message batches with entries. */
   sentBytes = 0;
   receivedBytes = 0;
   /** A member at either end is often paused by its CPU limit or its host. */
@@ -32,7 +32,7 @@ export class LinkMeter {
   #baseline = { current: Number.POSITIVE_INFINITY, previous: Number.POSITIVE_INFINITY, sinceMs: 0 };
   /** The last late ticks, newest first. */
   #lateAtMs: number[] = [];
-  /** When the last stalls began, newest first. A stall is a run of late round trips. */
+  /** When the last stalls began, newest first. A stall is a series of late round trips. */
   #stallsAtMs: number[] = [];
   #slowAtMs = Number.NEGATIVE_INFINITY;
   #lastPadded = 0;
@@ -64,7 +64,7 @@ export class LinkMeter {
     return this.#overdueMs > time.jitter * this.#timing.periodMs;
   }
 
-  /** Nothing is overdue, or has been late in the last period. */
+  /** No acknowledgement is overdue, and none was late in the last period. */
   get isPrompt(): boolean {
     return !this.isOverdue && !this.#wasLate(1, 1);
   }
@@ -91,7 +91,7 @@ export class LinkMeter {
     return this.#silentMs > this.#bytesAhead / limits.usableBytesPerMs;
   }
 
-  /** Later reports wait behind that one. */
+  /** Whether a padded probe is unacknowledged. Later reports wait behind it. */
   get isPaddingInFlight(): boolean {
     return this.#lastPadded > this.#acknowledged.number;
   }

@@ -1,3 +1,5 @@
+// Members exchange small link reports, which measure the round trip of each link and spread each member's health.
+// This file defines the reports and their wire format.
 import type { MemberId } from "@quorate/common";
 
 /**
@@ -8,7 +10,7 @@ import type { MemberId } from "@quorate/common";
 export const linkGrades = ["good", "unsteady", "unknown", "slow", "cut"] as const;
 export type LinkGrade = (typeof linkGrades)[number];
 
-/** What a member tells all its peers about itself. */
+/** The status that a member reports to all its peers. */
 export type MemberStatus = Readonly<{
   /** It serves promptly right now, so clients can be sent there. */
   isHealthy: boolean;
@@ -21,12 +23,12 @@ export type MemberStatus = Readonly<{
   /** It gets the CPU time that it asks for, and has no limit on that. Release 0.5 states neither. */
   hasSpareCpu: boolean;
   isUnlimited: boolean;
-  /** It commits without the other voter, after a claim at their witness. */
+  /** It is a quorum without the other voter, by the decision of their witness. */
   isAlone?: boolean;
   /** A write to its WAL is overdue, so it could neither vote for another leader nor store that leader's entries. */
   isLogOverdue?: boolean;
   appliedIndex: number;
-  /** The last term whose leader it knows to have stepped down, or has given up; 0 if none. */
+  /** The last term whose leader has stepped down or been abandoned, as far as it knows; 0 if none. */
   endedTerm: number;
   links: ReadonlyMap<MemberId, LinkGrade>;
 }>;
@@ -48,7 +50,10 @@ export type LinkReport = Readonly<{
   paddingBytes: number;
 }>;
 
-/** Takes the other connection while a link is cut. It measures nothing, because entries cannot follow it. */
+/**
+ * A report that is sent on the second connection (the bypass) while the one for entries is cut. It measures nothing,
+ * because entries do not take that path.
+ */
 export type BypassReport = Readonly<{
   status: MemberStatus;
   /** The number of the sender's last ordinary report, whose status is older. */
@@ -101,7 +106,7 @@ export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }:
   return out;
 }
 
-/** It is a report with the number 0, which release 0.5 ignores, and two further fields. */
+/** A bypass report is encoded as a report with the number 0, which release 0.5 ignores, and two further fields. */
 export function encodeBypassReport({ status, after, entryBytes, isBlocked }: BypassReport): Uint8Array {
   const echo = { number: 0, acknowledged: 0, heldMs: 0 };
   const fields = Buffer.alloc(2 * numberBytes);

@@ -21,7 +21,7 @@ export type LinkView = LinkSummary &
     isBypassed: boolean;
   }>;
 
-/** All that is known about the link to one peer, and its classification. */
+/** The state of the link to one peer: its measurements, the peer's last status, and the resulting grade. */
 export class Link {
   readonly meter: LinkMeter;
   /** Undefined until this process of the peer has sent a report. */
@@ -48,7 +48,10 @@ export class Link {
     this.meter = new LinkMeter(timing);
   }
 
-  /** Outlasts the moments in which a new connection works, until a large packet blocks it too. */
+  /**
+   * Whether urgent messages should take the second connection. It stays true through the short periods in which a new
+   * connection for entries works, before a large packet blocks it too.
+   */
   get needsBypass(): boolean {
     return this.#sinceBypassReportMs < time.window * this.#timing.periodMs;
   }

@@ -8,13 +8,14 @@ import { Link, type LinkView } from "./link.js";
 const { link: limits, time } = thresholds;
 /** Fills a jumbo frame. */
 const paddingBytesMax = 9000;
-/** What remains of the largest message's size with each further message. */
+/** The factor by which the remembered largest entry size decays with each further message. */
 const paddingDecay = 0.99;
 
 /**
- * Exchanges reports with the peers. The leader's travel with its heartbeats and the replies with the responses.
- * Followers probe each other rarely, and often while any link is in doubt. If only the connection for entries is cut,
- * reports on the other one keep both ends informed, and urgent messages follow them.
+ * Exchanges link reports with the peers. The leader's reports travel with its heartbeats, and the replies with the
+ * heartbeat responses. Followers probe each other rarely, but often while any link is suspect. Probes of a cut link are
+ * padded to the size of recent entries, since small packets may pass where large ones do not. If only the connection
+ * for entries is cut, reports and urgent messages take the second one (the bypass).
  */
 export class Links {
   readonly #settings: Settings;
@@ -93,11 +94,14 @@ export class Links {
 
   bypassReported(peer: MemberId, report: BypassReport, nowMs: number): void {
     this.#linkTo(peer).bypassReported(report, nowMs);
-    // Only the leader's size decays with further entries. Another's would keep every new connection blocked.
+    // Only the leader's size is adopted, because only it decays with further entries. A follower's would keep every new
+    // connection blocked.
     if (peer === this.#leader) this.#entryBytes = Math.min(report.entryBytes, paddingBytesMax);
   }
 
-  /** A peer's own bypass reports are the condition, so a leader that receives nothing does not prolong its term. */
+  /**
+   * This depends on receiving the peer's bypass reports, so a leader that receives nothing does not prolong its term.
+   */
   needsBypass(peer: MemberId): boolean {
     return this.#links.get(peer)?.needsBypass === true;
   }

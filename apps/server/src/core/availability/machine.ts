@@ -23,12 +23,16 @@ const { leader: limits, time } = thresholds;
 const noActions: readonly Action[] = [];
 
 /**
- * Decides whether this member takes requests, who should lead, and when to campaign. It has no clock, timer or socket:
- * it takes facts and events, and queues actions. A wrong decision costs time, never safety.
+ * Fault masking: hides a faulty member or link from clients. Raft stays safe under a stalled disk, a lossy link or a
+ * starved CPU, but may stay slow for as long as the fault lasts. This machine therefore decides whether this member
+ * accepts requests, which member should lead, and when to campaign.
+ *
+ * It has no clock, timer or socket: it receives facts and events, and queues actions. A wrong decision costs time,
+ * never safety.
  * @see docs/decisions/0067-fault-masking.md
  */
 export class AvailabilityMachine {
-  /** These three take the events of the peer network, of the disk and of Raft's messages. */
+  /** These three directly receive the events of the peer network, of the disk and of Raft's messages. */
   readonly links: Links;
   readonly stall: DiskStall;
   readonly election: ElectionTimer;
@@ -53,7 +57,7 @@ export class AvailabilityMachine {
   /** The last terms in which this member campaigned at the leader's request, and in which it led. */
   #transferTerm = 0;
   #ledTerm = 0;
-  /** The last term whose leader it knows to have stepped down, or has given up. */
+  /** The last term whose leader has stepped down or been abandoned, as far as this member knows. */
   #endedTerm = 0;
 
   constructor(settings: Settings) {
@@ -68,7 +72,7 @@ export class AvailabilityMachine {
     return this.#service;
   }
 
-  /** Whether or not another member is better off. */
+  /** Whether this member is short of CPU time, regardless of whether another member has more. */
   get isStarved(): boolean {
     return this.#cpu.starvation !== "none";
   }
@@ -183,7 +187,7 @@ export class AvailabilityMachine {
     for (const { status, ageMs } of this.#peers)
       if (status !== undefined && ageMs <= 2 * this.#settings.timing.heartbeatMs)
         furthest = Math.max(furthest ?? 0, status.appliedIndex);
-    // Beside a leader that sends no reports, the gaps between the other followers' are no lag.
+    // If the leader sends no reports, the long gaps between the other followers' reports must not count as lag.
     return furthest ?? (this.#peers.some(({ id, grade }) => id === leader && grade === "unknown") ? 0 : undefined);
   }
 
@@ -239,7 +243,10 @@ export class AvailabilityMachine {
     this.#emit({ kind: "hand-over", to, reason });
   }
 
-  /** Followers pass the end of a term on to each other, because an election needs a quorum of them at the same time. */
+  /**
+   * Abandons an unusable leader. Followers spread that decision to each other, because an election needs a quorum of
+   * them at the same time.
+   */
   #follow(view: View, facts: Facts): void {
     const { self, timing } = this.#settings;
     const { leader, term } = facts;
@@ -254,7 +261,7 @@ export class AvailabilityMachine {
     this.election.giveUp(facts);
   }
 
-  /** The backoff doubles, unless the last one has been over for as long as the longest. */
+  /** Doubles the backoff, or resets it if the last one ended more than the longest backoff ago. */
   #backOff(): void {
     const { untilMs, factor: last } = this.#backoff;
     const firstMs = limits.backoff * this.#settings.timing.periodMs;

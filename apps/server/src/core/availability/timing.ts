@@ -6,7 +6,7 @@ export type Timing = Readonly<{
   heartbeatMs: number;
   electionTicks: number;
   electionMs: number;
-  /** The election timeout, but at least a second. */
+  /** The unit of most fault masking thresholds: the election timeout, but at least a second. */
   periodMs: number;
   requestTimeoutMs: number;
 }>;

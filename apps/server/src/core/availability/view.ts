@@ -6,7 +6,10 @@ import type { Settings } from "./facts.js";
 import type { LinkGrade } from "./link-report.js";
 import type { LinkView } from "./link.js";
 
-/** The facts and the evidence that the rules look at. Durations count ticks, so a pause of the process adds nothing. */
+/**
+ * The input of the fault masking rules, which decide whether this member serves clients and who leads. Durations are
+ * counted in ticks, so a pause of the process adds nothing.
+ */
 export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
   Readonly<{
     voters: Voters;
@@ -18,16 +21,16 @@ export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
     leaderlessMs: number;
     /** How long the service level has been `unavailable` or worse. */
     unavailableMs: number;
-    /** How long ago a peer had applied what this member still has not. */
+    /** This member's apply lag: how long ago a peer applied an entry that this member has not applied yet. */
     lagMs: number;
     stall: Pick<DiskStall, "cause" | "stage" | "waitMs" | "isLogOverdue">;
     isDiskFull: boolean;
     starvation: Starvation;
-    /** It has just been paused for as long as it takes to call a link cut. */
+    /** This member has just been paused for as long as it takes to grade a link as cut. */
     wasPaused: boolean;
     /** Its own CPU limit may be the cause of that. */
     isLimited: boolean;
-    /** It has recently given up the leadership, or a leader. */
+    /** This member has recently given up the leadership, or abandoned a leader. */
     isBackingOff: boolean;
   }>;
 

@@ -3,7 +3,7 @@ import type { RaftNode } from "@quorate/raft";
 import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 
 const probeEveryMs = 500;
-/** A member notes the time of a change only if the change was committed at most this long ago. */
+/** A member records the time of a change only if the change was committed at most this long ago. */
 export const lagMaxMs = 1_500;
 const confirmTimeoutMs = 2_000;
 
@@ -12,13 +12,13 @@ type WitnessParts = Readonly<{
   gate: Pick<ReadGate, "wait" | "forget">;
 }>;
 
-/** One moment on both clocks: the monotonic one stands still while a machine is suspended. */
+/** A time on both clocks, because the monotonic one stands still while a machine is suspended. */
 type Moment = Readonly<{ monotonicMs: number; wallMs: number }>;
 
 const never: Moment = { monotonicMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATIVE_INFINITY };
 
 /**
- * Knows whether this member applies changes as they are committed, or catches up on old ones.
+ * Detects whether this member applies changes as they are committed, or catches up on old ones.
  * Entries carry no time, so only in the first case is the time of apply the time of the change.
  *
  * The evidence is a read index, requested twice a second: once it is served, every entry that is
@@ -56,7 +56,7 @@ export class ChangeWitness {
     if (isRecent(this.#current, monotonicMs, wallMs)) return true;
     const { raft } = this.#parts;
     if (raft.loneReadIndex !== undefined) return true;
-    // No read index is served during an election, but a new leader's own entries are newer than it.
+    // No ReadIndex is served during an election, but the entries of a leader's own term are newer than that election.
     return raft.isLeader && term === raft.term && isRecent(this.#followed, monotonicMs, wallMs);
   }
 

@@ -3,23 +3,23 @@ import type { RaftStatus } from "@quorate/raft";
 import type { Progress } from "../contract/progress.js";
 import type { OtherMembers } from "../peers/other-members.js";
 
-/** How another member is, as seen from here. */
+/** The state of a peer, as seen from this member. */
 export type PeerLoad = Readonly<{
   id: MemberId;
   name: string;
   /** Undefined while the network does not know it. */
   status: PeerStatus | undefined;
-  /** What only a leader knows: entries that the member has not confirmed, and messages on their way. */
+  /** Present on a leader: the entries that the peer has not acknowledged, and the messages in flight to it. */
   following: Readonly<{ lagEntries: number; inflight: number }> | undefined;
 }>;
 
-/** What waits in a member at one moment. */
+/** The lengths of a member's queues at one moment. */
 export type CoreLoad = Readonly<{
   /** Entries in the log that wait for the disk or for a majority. */
   uncommitted: number;
   /** Entries that are committed and wait to be applied. */
   unapplied: number;
-  /** Work that waits for its client's share of the thread, and writes that wait to be proposed. */
+  /** Client work that waits in the scheduler, and writes that wait to be proposed. */
   queuedTasks: number;
   queuedWrites: number;
   peers: readonly PeerLoad[];

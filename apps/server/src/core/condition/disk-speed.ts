@@ -1,12 +1,13 @@
+// Compares the members' disks from their status reports, and separates a slow disk from a shortage of CPU time.
 import type { MemberCondition } from "@quorate/proto";
 import { isLinkFault } from "../contract/link-state.js";
 import { isQuorum, reportedVoters } from "../contract/quorum.js";
 
 /** A disk is slow when half of its syncs take at least this long. */
 export const slowSyncUs = 50_000;
-/** Another member should lead when its syncs take this many times less. */
+/** Another member should lead if its syncs are this many times faster. */
 const fasterDisk = 5;
-/** Syncs of the last minute without which a disk is not judged. */
+/** A disk is judged only if it has had this many syncs in the last minute. */
 const syncsMin = 10;
 /** A member that is further behind would have to catch up before it could lead. */
 const behindMax = 1000;
@@ -41,7 +42,8 @@ export function latestSyncUs({ resources, syncMedianUs }: MemberCondition): bigi
 }
 
 /**
- * A transfer helps only if the new leader can commit without the slow disk: it needs sound links to a quorum of far faster ones.
+ * A transfer helps only if the new leader can commit without the slow disk, so it needs healthy links to a quorum of
+ * members with far faster disks.
  * @returns the leader and the voter that should lead in its place.
  */
 export function findFasterDisk(

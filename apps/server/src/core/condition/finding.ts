@@ -1,5 +1,6 @@
 import { type Fact, Finding, type MemberCondition } from "@quorate/proto";
 
+/** The kinds of problem that a diagnosis of the cluster can report. */
 export const findingKinds = [
   "backup-failing",
   "backup-gap",
@@ -68,7 +69,7 @@ export function factOf({ facts }: Finding, name: string): string | undefined {
   return facts.find((fact) => fact.name === name)?.value;
 }
 
-/** The part of the quota that may be used before it is mentioned. */
+/** The fraction of the quota from which a diagnosis warns. */
 const quotaShare = 0.8;
 
 export function isNearQuota({ databaseBytes, quotaBytes }: MemberCondition): boolean {

@@ -4,7 +4,9 @@ import type { RaftEvent } from "@quorate/raft";
 
 /** A member's condition should fit into one packet, so that it passes a link that drops large ones. */
 const changesMax = 8;
-/** A decision this long before a leader's term ends, or an exit this long after it, explains the change. */
+/**
+ * A leader change is attributed to a decision up to this long before it, or to a process exit up to this long after it.
+ */
 const explainsMs = 5000;
 
 /** The last leader changes, with what this member knows of their reasons. */
@@ -18,7 +20,7 @@ export class LeaderHistory {
   readonly #clock: Clock;
   #last: { leader: MemberId; term: number; sinceMs: number; seenAtMs: number } | undefined;
   #resignation: Readonly<{ reason: string; atMs: number }> | undefined;
-  /** The transfers that clients have asked for, by their target, and when. */
+  /** The times of the transfers that clients have requested, by their target. */
   readonly #requests = new Map<MemberId, number>();
 
   constructor(self: MemberId, ports: { clock: Clock }) {
@@ -31,7 +33,9 @@ export class LeaderHistory {
     if (event.kind === "quorum-lost") this.resigning("no-quorum");
   }
 
-  /** This member has become a quorum by itself. That is listed also if it has led this term before. */
+  /**
+   * This member has become a quorum by itself, through the witness. That is recorded even if it already led this term.
+   */
   claimed(term: number): void {
     if (this.#last?.term === term) this.#record(this.#self, term, this.#last, "witness-claim");
     else this.#claimTerm = term;
@@ -42,13 +46,15 @@ export class LeaderHistory {
     this.#resignation = { reason, atMs: this.#clock.monotonicMs() };
   }
 
-  /** A client asks for a transfer. It explains only a change to that member. @returns what to call if it is refused. */
+  /**
+   * A client requests a transfer, which explains only a change to that member. @returns a function to call if it fails.
+   */
   requested(to: MemberId): () => void {
     if (to !== this.#self) this.#requests.set(to, this.#clock.monotonicMs());
     return () => void this.#requests.delete(to);
   }
 
-  /** Why this member has given its leadership to that one, if it has just done so. */
+  /** The reason for which this member has just transferred its leadership to `to`, if it has. */
   reasonForHandOver(to: MemberId): string | undefined {
     if (this.#last?.leader !== this.#self) return undefined;
     const { seenAtMs } = this.#last;

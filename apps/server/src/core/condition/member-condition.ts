@@ -19,7 +19,7 @@ import { type CpuMeasurement, type ShortagePorts, Shortages, shortageMs } from "
 
 /** A peer's last report of a shortage is passed on for this long. */
 const reportedMs = 600_000;
-/** A peer that is short of CPU time gets this long to tell its condition. */
+/** The timeout for the condition of a peer that is short of CPU time. */
 const starvedAnswerMs = 2500;
 
 type ConditionParts = Readonly<{
@@ -36,7 +36,10 @@ type ConditionParts = Readonly<{
 type ConditionPorts = ShortagePorts &
   Readonly<{ network?: PeerNetwork | undefined; hasRoom?: (() => boolean) | undefined }>;
 
-/** Knows how this member is, and asks the others how they are. */
+/**
+ * Builds this member's `MemberCondition`, a status report on its log, disk, CPU and links, and collects those of the
+ * other members. Diagnosis and fault masking use them.
+ */
 export class MemberConditions {
   readonly leaders: LeaderHistory;
   readonly #parts: ConditionParts;
@@ -60,7 +63,7 @@ export class MemberConditions {
     this.#included.push(fields);
   }
 
-  /** The clock of the core ticks. When that is late, the thread was busy with something else. */
+  /** Called at each tick. A late tick shows that the main thread was blocked or short of CPU time. */
   ticked(nextInMs: number): void {
     const { stages, leadership, availability } = this.#parts;
     const { interruptions } = stages;
@@ -84,7 +87,7 @@ export class MemberConditions {
     onsets.observe("cpu", pause === "starved", startMs, nowMs);
     onsets.observe("memory", this.#shortages.memoryPressure !== undefined, startMs, nowMs);
     onsets.observe("disk-full", this.#ports.hasRoom?.() === false, startMs, nowMs);
-    // A sync is observed when it ends, which that of a stalled disk does not.
+    // A sync is normally observed when it ends, but on a stalled disk it does not end.
     if (stall.waitMs >= slowSyncUs / 1000) onsets.observe("disk", true, nowMs - stall.waitMs, nowMs);
     const { peers } = availability;
     onsets.keepPeers(peers.map(({ id }) => id));
@@ -160,7 +163,9 @@ export class MemberConditions {
     });
   }
 
-  /** How all members are, this one first. @param options `isPatient`: waits longer if one is short of CPU time. */
+  /**
+   * The conditions of all members, this one's first. With `isPatient`, it waits longer if a peer is short of CPU time.
+   */
   async all({ isPatient = false } = {}): Promise<readonly MemberCondition[]> {
     const { others, state, availability } = this.#parts;
     const waits = isPatient && availability.peers.some((peer) => hasReportedShortage(peer, shortageMs));

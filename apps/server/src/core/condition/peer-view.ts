@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import type { LinkSummary } from "../contract/link-state.js";
 import type { InterruptionKind } from "../tracing/interruptions.js";
 
-/** What fault masking has measured. `status` is the peer's last report, which has arrived `ageMs` ago. */
+/** The measurements of a peer and its link. `status` is the peer's last report, which arrived `ageMs` ago. */
 export type PeerView = LinkSummary &
   Readonly<{ id: MemberId; grade: string; isPrompt: boolean; ageMs: number }> &
   Readonly<{ status: Readonly<{ isThrottled: boolean; isUnlimited: boolean }> | undefined }>;

@@ -5,7 +5,7 @@ import { thresholds } from "../contract/thresholds.js";
 import { cpuWaitPercentMin } from "./disk-speed.js";
 import { TickDelays } from "./tick-delays.js";
 
-/** The longest delay is kept for each of these pieces of the last minute. */
+/** The longest delay is kept for each interval of this length in the last minute. */
 const pieceMs = 10_000;
 const pieces = 6;
 /** The probe that measured the reported round-trip time began at most this long ago. */
@@ -15,7 +15,7 @@ export const shortageMs = 10_000;
 /** A tick that is late by less than this, or has lost less time, is scheduling noise. */
 const jitterMs = thresholds.time.jitter * thresholds.periodMsMin;
 
-/** What fault masking has measured at the last tick. */
+/** The CPU shortage that `CpuShortage` measured at the last tick. */
 export type CpuMeasurement = Readonly<{ lostCpuMs: number; isStarved: boolean }>;
 
 export type ShortagePorts = Readonly<{
@@ -59,7 +59,7 @@ export class Shortages {
     return (["critical", "high"] as const).find((one) => this.#nowMs - this.#pressureAtMs[one] < shortageMs);
   }
 
-  /** @returns what has held up the main thread since the previous tick, if anything has. */
+  /** @returns the reason for which the main thread was delayed since the previous tick, if it was. */
   ticked(nextInMs: number, { lostCpuMs, isStarved }: CpuMeasurement): "starved" | "stalled" | undefined {
     const nowMs = this.#nowMs;
     const lateMs = nowMs - (this.#tickDueMs ?? nowMs);

@@ -30,7 +30,7 @@ export class TickDelays {
     return totalMs - longestMs;
   }
 
-  /** Of the ticks since a moment; both are 0 without any. */
+  /** The median and the longest delay of the ticks since `startMs`; both are 0 if there were none. */
   since(startMs: number): Readonly<{ medianMs: number; maxMs: number }> {
     const sorted = this.#lateMs.filter((_, at) => (this.#atMs[at] as number) >= startMs).sort();
     return { medianMs: sorted[sorted.length >> 1] ?? 0, maxMs: sorted.at(-1) ?? 0 };

@@ -6,15 +6,14 @@ import type { SharedFile } from "@quorate/mvcc/internal";
 import type { FileWork } from "./file-work.js";
 
 /**
- * Bytes that are written between two syncs: the last sync is short then, and so is the wait of
- * other writes to the disk.
+ * Bytes that are written between two syncs. This keeps the final sync short, and with it the wait of other writes to
+ * the disk.
  */
 const syncEveryBytes = 4_194_304;
 const suffix = ".snap.db";
 
 /**
- * Where a received database waits until it replaces this member's own: `<index>.snap.db` beside it,
- * as in etcd.
+ * The path of a received database until it is installed: `<index>.snap.db` beside this member's database, as in etcd.
  */
 export function receivedPath(databasePath: string, index: LogIndex): string {
   return join(dirname(databasePath), `${index.toString(16).padStart(16, "0")}${suffix}`);
@@ -56,7 +55,7 @@ export function purgeReceived(databasePath: string, logger: Logger): void {
  * disk.
  */
 export class ReceivedFile {
-  /** Its final place. */
+  /** Its final path. */
   readonly path: string;
   /** Where the file is until it is complete. */
   readonly part: string;
@@ -84,7 +83,7 @@ export class ReceivedFile {
     free(chunk);
     if (this.bytes - this.#syncedBytes < syncEveryBytes) return;
     this.#syncedBytes = this.bytes;
-    collectGarbage("young"); // For the network's buffers. V8 itself would collect the whole heap.
+    collectGarbage("young"); // Frees the network's buffers. Left to itself, V8 would collect the whole heap.
     await this.#file.startSync();
   }
 
@@ -101,7 +100,9 @@ export class ReceivedFile {
     await Promise.all([this.#file.close(), this.#work.rename(this.part, this.path)]);
   }
 
-  /** Removes the file, and waits for a running write. Never rejects: what stays is removed before the next snapshot. */
+  /**
+   * Removes the file, and waits for a running write. It never rejects: a leftover is removed before the next snapshot.
+   */
   async discard(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -7,10 +7,11 @@ const headBytes = 1 + tokenBytes;
 /** The message that a snapshot travels with. */
 export type SnapshotMessage = Extract<RaftMessage, { kind: "snapshot" }>;
 
-/** Goes before the bytes of a snapshot. */
+/** Precedes the bytes of a snapshot on the wire. */
 export type SnapshotHeader = Readonly<{
   /**
-   * Tells one copy of the sender from another: copies of the same entry may differ in their bytes.
+   * A random ID of the sender's copy of the database. Two copies at the same index may differ in their bytes, so a
+   * transfer resumes only with the same ID.
    */
   token: number;
   message: SnapshotMessage;
@@ -25,7 +26,7 @@ export function encodeSnapshotHeader({ token, message }: SnapshotHeader): Uint8A
   return out;
 }
 
-/** @returns undefined when the bytes, which come from outside, are no such header. */
+/** @returns undefined if the bytes, which are untrusted, are not a valid header. */
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | undefined {
   if (bytes.length <= headBytes || bytes[0] !== formatVersion) return undefined;
   try {

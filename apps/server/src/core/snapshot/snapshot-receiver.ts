@@ -26,8 +26,8 @@ type Options = Readonly<{ databasePath: string; hasStoreThread: boolean }>;
 const uninstalledMax = 2;
 
 /**
- * Receives snapshots into `<index>.snap.db` beside the database. The consensus core is told of a
- * snapshot when its file is complete, verified and on disk.
+ * Receives snapshots into `<index>.snap.db` beside the database. Raft gets the snapshot message only when the file is
+ * complete, verified and on disk.
  */
 export class SnapshotReceiver {
   readonly #parts: ReceiverParts;
@@ -40,7 +40,7 @@ export class SnapshotReceiver {
   readonly #receiver: CopyReceiver;
   readonly #measureFreeBytes: MvccPorts["measureFreeBytes"];
   #uninstalled = 0;
-  /** Completely received snapshots that the consensus core may still have installed, by path. */
+  /** Completely received snapshots that Raft may still ask to install, by path. */
   readonly #completed = new Map<string, LogIndex>();
   #isStopped = false;
 
@@ -66,10 +66,7 @@ export class SnapshotReceiver {
     this.#gauge = ports.memoryGauge;
   }
 
-  /**
-   * Another member begins to send a snapshot, or continues it.
-   * @returns undefined when it is of no use here.
-   */
+  /** Another member begins or resumes sending a snapshot. @returns undefined to reject it. */
   begin(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {
     if (this.#isStopped || this.#uninstalled >= uninstalledMax) return undefined;
     const read = decodeSnapshotHeader(header);
@@ -77,8 +74,8 @@ export class SnapshotReceiver {
     if (read === undefined || index === undefined || index <= this.#parts.progress.commit) {
       const fields = { "remote-snapshot-sender-id": from.toString(16), "incoming-snapshot-index": index };
       this.#logger.warn("rejected incoming database snapshot", fields);
-      // The leader does not know how far this member is. Stepping the message alone changes nothing
-      // here, and is answered.
+      // The leader does not know this member's progress. Stepping the message without its data changes nothing here,
+      // and makes Raft respond.
       if (read !== undefined) this.#parts.inbox.push({ kind: "message", from, message: read.message });
       return undefined;
     }
@@ -119,7 +116,7 @@ export class SnapshotReceiver {
     };
   }
 
-  /** The consensus core has accepted a snapshot; `installed` follows. */
+  /** Raft has accepted a snapshot; `installed` follows. */
   installing(): void {
     this.#uninstalled += 1;
   }
@@ -147,7 +144,7 @@ export class SnapshotReceiver {
     if (applied.index !== index || applied.term !== term) {
       throw new Error("the database is not of the entry that its message names");
     }
-    // Before it gets its name, so that a snapshot that begins meanwhile does not remove it.
+    // This precedes the rename, so that a snapshot that begins meanwhile does not remove the file.
     this.#completed.set(path, index);
   }
 

@@ -23,7 +23,7 @@ import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js
  * for them again.
  */
 const inFlightMax = 16;
-/** Bytes of a copy that are read in one piece. */
+/** Bytes of a copy that are read at a time. */
 const pieceBytes = 1_048_576;
 /**
  * How long a copy is kept after its last use, together with the log that follows it. The member
@@ -53,7 +53,7 @@ type Ports = Readonly<{
   damaged?: ((error: Error) => void) | undefined;
 }>;
 
-/** One copy of the database, for all members that need one while it is fresh enough. */
+/** A copy of the database, which all members that need a snapshot share while it is recent enough. */
 type Copy = {
   readonly token: number;
   readonly making: Promise<Backup>;
@@ -61,7 +61,10 @@ type Copy = {
   /** The members of the cluster when the copy was made. */
   readonly confState: ConfState;
   users: number;
-  /** It delays checkpoints, so it is closed with its last user. The log is kept as for any copy. */
+  /**
+   * Set if the snapshot is read from the live database file. That delays checkpoints, so it is closed with its last
+   * user. The log is kept as for any copy.
+   */
   live?: Backup;
   /** The copy could not be made. */
   hasFailed?: boolean;
@@ -96,7 +99,7 @@ export class SnapshotSender {
     return least;
   }
 
-  /** The consensus core wants a member to have a snapshot. */
+  /** Sends the snapshot that Raft has requested for a follower. */
   send({ to, message }: Envelope): void {
     if (this.#stopping.signal.aborted || message.kind !== "snapshot") return;
     if (this.#inFlight >= inFlightMax) return this.#report(to, undefined);

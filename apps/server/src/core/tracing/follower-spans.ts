@@ -3,23 +3,23 @@ import type { LogIndex, MemberId } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import type { VerboseTracer } from "./verbose-spans.js";
 
-/** Entries followed at once. With more, the oldest are not followed any further. */
+/** The most entries that are tracked at once. Beyond this, the oldest are dropped. */
 const followedMax = 10_000;
 
-/** An entry of another member's request, and the span of what is being done with it here. */
+/** An entry of another member's request, and the span of its current stage at this member. */
 type Followed = { readonly entry: Entry; readonly parent: Context; span: Span; state: "received" | "syncing" };
 
 /**
  * Spans of a follower for entries that are traced at their leader: `core.receive` until the entry
- * is handed to the log, `core.sync` until it is on disk, `core.acknowledge` until the leader has
- * been told so. It remembers the parent for the span of each entry's apply.
+ * is passed to the WAL, `core.sync` until it is on disk, `core.acknowledge` until the acknowledgement is sent. It
+ * remembers the parent for the span of each entry's apply.
  */
 export class FollowerSpans {
   readonly #tracer: VerboseTracer;
   readonly #followed = new Map<number, Followed>();
   readonly #toApply = new Map<number, Context>();
   #acknowledging: Span[] = [];
-  /** Up to here the log has been committed since messages left last; 0 when it has not. */
+  /** The commit index, if it has advanced since messages were last sent; otherwise 0. */
   #committed = 0;
 
   constructor(tracer: VerboseTracer) {
@@ -96,7 +96,7 @@ export class FollowerSpans {
     return parent;
   }
 
-  /** All work of this turn has been handed to the disk and to the network. */
+  /** The current `Ready` has been passed to the disk and to the network. */
   sent(): void {
     if (this.#committed > 0) this.#endKnown();
     if (this.#acknowledging.length === 0) return;
@@ -108,14 +108,14 @@ export class FollowerSpans {
     this.#committed = commit;
   }
 
-  /** Another member leads: the entries that are followed may never be stored. */
+  /** The leader has changed, so the tracked entries may never be stored. */
   clear(): void {
     for (const index of [...this.#followed.keys()]) this.#end(index);
     this.#toApply.clear();
     this.sent();
   }
 
-  /** Entries that are committed and have not been written here by now were on disk before they came again. */
+  /** Ends the spans of committed entries that were not written. They were duplicates of entries already on disk. */
   #endKnown(): void {
     for (const [index, { state }] of this.#followed) {
       if (index <= this.#committed && state === "received") this.#end(index);

@@ -33,12 +33,15 @@ export const interruptionKinds = [
 ] as const;
 
 /**
- * A leader, and when this member learned of it. Only its predecessor knows the `reason` of a hand-over.
+ * A leader, and when this member learned of it. Only its predecessor knows the `reason` of a transfer.
  * The leader itself knows only that there was one, which is the reason "transfer".
  */
 export type KnownLeader = Readonly<{ leader: MemberId; term: number; sinceMs: number; reason?: string | undefined }>;
 
-/** Stands for all time before the start. No member keeps a request this long. */
+/**
+ * The length of the `down` interruption, which represents all time before the start. No member keeps a request this
+ * long.
+ */
 const downMs = 86_400_000;
 const keptMax = 96;
 const leadersMax = 8;
@@ -71,7 +74,7 @@ export class Interruptions {
     if (known.leader !== this.leaders.at(-1)?.leader) this.leaders = [...this.leaders.slice(1 - leadersMax), known];
   }
 
-  /** The time between the last two ticks was interrupted. */
+  /** Records the time between the last two ticks as interrupted. */
   add(kind: InterruptionKind, peer?: MemberId): void {
     const { startMs, endMs } = this.#tick;
     const at = this.#recent.findLastIndex((one) => one.kind === kind && one.peer === peer && one.endMs === startMs);

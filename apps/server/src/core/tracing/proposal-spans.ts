@@ -14,7 +14,7 @@ type Traced = {
   readonly key: Key;
   readonly parent: Context;
   readonly propose: Span;
-  /** The span of something that the core proposes by itself. It ends when the entry is applied. */
+  /** The root span of an internal proposal. It ends when the entry is applied. */
   readonly root: Span | undefined;
   /** Open from the moment the entry first leaves for a follower until a quorum has it. */
   replicate: Span | undefined;
@@ -24,7 +24,7 @@ type Traced = {
   isPersisted: boolean;
 };
 
-/** A request's serial number, behind the number of its proposer when that is another member. */
+/** A request's serial, or `proposer/serial` for the request of another member. */
 type Key = number | string;
 
 const noLinks: readonly SpanContext[] = [];
@@ -32,7 +32,7 @@ const noLinks: readonly SpanContext[] = [];
 /** Requests traced at once. With more, the oldest are not traced any further. */
 const tracedMax = 10_000;
 
-/** How many watchers were told of an entry, and the spans of their streams that are traced. */
+/** The number of watchers that received an entry's events, and the spans of their traced streams. */
 export type Delivered = { watchers: number; readonly streams: SpanContext[] };
 
 /** A traced entry while it is applied. */
@@ -43,13 +43,13 @@ export interface Applying {
   readonly call: SpanContext | undefined;
   /** Runs the delivery to watchers under a span of its own. */
   watch(deliver: (delivered: Delivered) => void): void;
-  /** @param outcome why it was refused, or what it has changed. */
+  /** @param outcome the error code of a rejected entry, or its changes. */
   end(outcome: { fault: string } | { committed: Committed | LargeCommit | undefined }): void;
 }
 
 /**
- * Spans of what goes through the log. Only requests whose caller is traced cost anything: the
- * others are recognised by an empty map.
+ * Traces the requests that go through the log. Only sampled requests cost anything: for the others, each hook finds an
+ * empty map and returns.
  *
  * docs/tracing.md shows the tree of a put. Raft, the WAL and the store make most of it; this class
  * gives them their parents, carries trace contexts between members, and adds `core.apply` and
@@ -57,7 +57,7 @@ export interface Applying {
  * of `FollowerSpans`, which then are the parents of the WAL's and the other members' spans.
  */
 export class ProposalSpans {
-  /** Makes the spans of the consensus core. */
+  /** Creates Raft's spans. */
   readonly raft: RaftSpans<Key> | undefined;
   readonly #tracer: Tracer | undefined;
   readonly #verbose: VerboseTracer;
@@ -99,7 +99,7 @@ export class ProposalSpans {
     for (const input of inputs) this.raft.input(input);
   }
 
-  /** The consensus core has handed over this work. */
+  /** The driver has taken this `Ready`. */
   ready(ready: Ready): void {
     this.raft?.ready(ready);
   }
@@ -146,7 +146,7 @@ export class ProposalSpans {
 
   /**
    * A quorum has the entries up to here.
-   * @param by the member whose word completed it, on a leader.
+   * @param by on a leader, the member whose acknowledgement completed the quorum.
    */
   committed(commit: LogIndex, by: MemberId | undefined): void {
     if (this.isQuiet) return;
@@ -157,12 +157,12 @@ export class ProposalSpans {
       traced.replicate?.end();
       if (typeof traced.key !== "string") continue;
       endPropose(traced);
-      this.#take(traced.key); // who asked for it answers it; here it is only applied
+      this.#take(traced.key); // The proposer responds to the client. This member only applies the entry.
       this.#follower?.willApply(index, traced.parent);
     }
   }
 
-  /** All messages of this turn have been handed to the network. */
+  /** All messages of the current `Ready` have been passed to the network. */
   sent(): void {
     this.#follower?.sent();
   }
@@ -192,7 +192,7 @@ export class ProposalSpans {
     for (const entry of entries) this.dropped(this.#keyOf(entry), "core/permissions-changed");
   }
 
-  /** The core is about to propose something by itself, under a span from `start`. */
+  /** An internal request is about to be proposed, under a span from `start`. */
   proposedAlone(serial: number, root: Span): void {
     if (root.isRecording()) this.#propose(serial, trace.setSpan(ROOT_CONTEXT, root), root);
     else root.end();
@@ -229,7 +229,7 @@ export class ProposalSpans {
 
   /**
    * An entry is being applied.
-   * @param serial of a request that is answered here; absent when another member answers it.
+   * @param serial of the request, if this member responds to it.
    * @returns undefined when it is not traced.
    */
   applying(index: LogIndex, serial: number | undefined): Applying | undefined {
@@ -255,7 +255,7 @@ export class ProposalSpans {
     };
   }
 
-  /** A request will not be applied here: refused, or its caller has gone. */
+  /** A request will not be applied here, because it was rejected or its caller has gone. */
   dropped(serial: Key, fault: string): void {
     this.raft?.dropped(serial, fault);
     const traced = this.#take(serial);
@@ -266,12 +266,12 @@ export class ProposalSpans {
     traced.root?.setAttribute("error.type", fault).end();
   }
 
-  /** Nobody waits for a request any more. Once it is applied, its remaining spans end by themselves. */
+  /** The caller no longer waits for a request. If that is already applied, its remaining spans end by themselves. */
   cancelled(serial: number): void {
     if (this.#bySerial.has(serial)) this.dropped(serial, "server/deadline");
   }
 
-  /** Begins a span for something that the core does by itself. */
+  /** Starts the root span of an internal operation. */
   start(name: "core.lease-expiry", attributes: Readonly<Record<string, number>>): Span | undefined {
     return this.#tracer?.startSpan(name, { root: true, attributes });
   }
@@ -294,7 +294,7 @@ export class ProposalSpans {
     });
   }
 
-  /** The span that the other member's spans go under. */
+  /** Returns the parent for the spans of the member that receives the entry. */
   #leaving(traced: Traced, kind: "append" | "propose", to: MemberId): SpanContext {
     if (this.#verbose === withoutVerboseSpans) {
       return this.raft?.entryContext(traced.key, to) ?? traced.propose.spanContext();

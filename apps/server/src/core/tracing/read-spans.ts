@@ -9,7 +9,7 @@ import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 /** Reads traced at once. Further ones are not traced. */
 const tracedMax = 10_000;
 
-/** The span of a read that is being answered. */
+/** The span of a read that is being executed. */
 export type ReadSpan = Readonly<{
   /** The parent of the store's spans. */
   trace: SpanContext;
@@ -21,7 +21,7 @@ type Waiting = WaitingRequest & { readonly span: Span; forApply: Span | undefine
 
 /**
  * Spans of reads, under the call's server span: `core.wait-applied` while a read waits for this
- * member to reach its read index, and `core.read-txn` while a transaction is answered. A verbose
+ * member to reach its read index, and `core.read-txn` while a transaction is executed. A verbose
  * tracer adds `core.read-index` around the whole wait, and `core.range` around the store's span.
  */
 export class ReadSpans {
@@ -29,7 +29,7 @@ export class ReadSpans {
   readonly #verbose: VerboseTracer;
   readonly #clock: Pick<Clock, "wallMs">;
   readonly #waiting = new Map<number, Waiting>();
-  /** Those of the waiting reads for which the leader has not been asked yet. */
+  /** The waiting reads for which no ReadIndex request has been sent yet. */
   readonly #unasked = new Map<number, SpanContext>();
   readonly #raft: Pick<RaftSpans, "readRequested" | "readAlone"> | undefined;
 
@@ -85,7 +85,7 @@ export class ReadSpans {
     waiting.forApply ??= this.#tracer?.startSpan("core.wait-applied", { attributes: { "raft.index": index } }, parent);
   }
 
-  /** The wait of a read is over: it is served or refused. */
+  /** A read has stopped waiting, to be served or rejected. */
   waited(serial: number): void {
     if (this.#waiting.size === 0) return;
     const waiting = this.#waiting.get(serial);
@@ -95,7 +95,7 @@ export class ReadSpans {
     this.#unasked.delete(serial);
   }
 
-  /** Starts the span of a range, which may take many turns. Undefined: it is not traced. */
+  /** Starts the span of a range, which may take many event loop iterations. Undefined if it is not traced. */
   range(caller: SpanContext | undefined): ReadSpan | undefined {
     return this.#start(this.#verbose, "core.range", caller);
   }

@@ -3,28 +3,28 @@ import type { Entry } from "@quorate/raft";
 import { FaultOnsets } from "./fault-onsets.js";
 import { type Interruption, Interruptions } from "./interruptions.js";
 
-/** What happened to entries that were given to the log together. Times are monotonic milliseconds. */
+/** The timestamps of one batch of entries that was written to the WAL, in monotonic milliseconds. */
 export type LogWrite = {
   readonly first: LogIndex;
   readonly last: LogIndex;
   /** This member led when it wrote them. */
   readonly isLeader: boolean;
-  /** The turn of the event loop began in which they came. */
+  /** When the driver began to step the inputs that contained them. */
   readonly arrivedMs: number;
-  /** They were given to the log's thread. */
+  /** When they were submitted to the WAL thread. */
   readonly handedMs: number;
-  /** They are on disk; undefined until then. */
+  /** When they were on disk; undefined until then. */
   persistedMs: number | undefined;
-  /** How long their sync took; undefined when an earlier write has told it of the same sync. */
+  /** How long their sync took; undefined if an earlier write has already reported the same sync. */
   syncMs: number | undefined;
-  /** The leader was told so. */
+  /** When their acknowledgement was sent to the leader. */
   toldMs: number | undefined;
 };
 
-/** A step of the commit index. */
+/** An advance of the commit index. */
 type CommitStep = Readonly<{ index: LogIndex; atMs: number; by: MemberId | undefined }>;
 
-/** What is known here of one entry. */
+/** The recorded stages of one entry. */
 export type EntryStages = Readonly<{
   write: LogWrite | undefined;
   committed: CommitStep | undefined;
@@ -45,22 +45,22 @@ export type QueueTime = Readonly<{ startMs: number; endMs: number; totalMs: numb
 const entriesKept = 65_536;
 /** Requests of this member that are remembered; a power of two. They are looked up when they end. */
 const requestsKept = 16_384;
-/** Writes and steps that are remembered. */
+/** WAL writes and commit advances that are remembered. */
 const batchesKept = 8192;
 const noWatchers = -1;
-/** The slowest sync is kept for each of these pieces of the last minute. */
+/** The slowest sync is kept for each interval of this length in the last minute. */
 const pieceMs = 5000;
 const pieces = 12;
-/** A write to the log that takes this long is an interruption. So many of them are reported. */
+/** A WAL write that takes this long counts as an interruption. At most `slowWritesMax` are reported. */
 const slowWriteMs = 50;
 const slowWritesMax = 32;
-/** The median of the last piece needs this many syncs. */
+/** The median of the last interval needs this many syncs. */
 const latestSyncsMin = 3;
 
 /**
- * When each stage of recent requests happened. This is written for every request and read for the
- * few that are kept, so it costs a handful of stores into fixed arrays for a request, and what a
- * turn or a sync shares is noted once for all of them. Nothing here outlives some seconds.
+ * Records when each stage of recent requests happened. A slow request cannot be sampled in advance, so every request is
+ * recorded, and only the few that are retained are read. Recording is therefore a few stores into fixed ring buffers,
+ * and the timestamps that a batch shares are recorded once. Under load, records last only a few seconds.
  */
 export class Stages {
   readonly interruptions: Interruptions;
@@ -81,7 +81,7 @@ export class Stages {
   #firstWrite: LogWrite | undefined;
   readonly #commits: CommitStep[] = [];
   #commitCount = 0;
-  /** The longest sync of each piece of the last minute, and which piece that was. */
+  /** The longest sync of each interval of the last minute, and the number of that interval. */
   readonly #slowest = Array.from({ length: pieces }, () => ({ piece: -1, ms: 0, syncs: 0 }));
   #lastApplied = 0;
   #turnMs = 0;
@@ -93,12 +93,12 @@ export class Stages {
     this.interruptions = new Interruptions(ports.clock.monotonicMs());
   }
 
-  /** Inputs that came together begin to be stepped. */
+  /** The driver begins to step a batch of inputs. */
   turn(): void {
     this.#turnMs = this.#clock.monotonicMs();
   }
 
-  /** Entries are given to the log. @returns what `written` takes when they are on disk. */
+  /** Entries are submitted to the WAL. @returns the record to pass to `written` when they are on disk. */
   writing(entries: readonly Entry[], isLeader: boolean): LogWrite | undefined {
     const first = entries[0];
     const last = entries.at(-1);
@@ -121,11 +121,11 @@ export class Stages {
   written(write: LogWrite): void {
     const nowMs = this.#clock.monotonicMs();
     write.persistedMs = nowMs;
-    // What waited when the last sync began was a part of it.
+    // A write that was already submitted when the last sync began was part of that sync.
     const isShared = write.handedMs <= this.#syncStartMs;
     if (!isShared) this.#syncStartMs = Math.max(write.handedMs, this.#writtenMs);
     this.#writtenMs = nowMs;
-    // The first sync of a life waits until the log's thread has started.
+    // The first sync of a process also waits for the WAL thread to start, so it is not measured.
     if (isShared || write === this.#firstWrite) return;
     write.syncMs = nowMs - this.#syncStartMs;
     this.onsets.observe("disk", write.syncMs >= slowWriteMs, this.#syncStartMs, nowMs);
@@ -140,12 +140,12 @@ export class Stages {
     slot.ms = Math.max(slot.ms, write.syncMs);
   }
 
-  /** The messages that depended on a write have left. */
+  /** The messages that depended on a write have been sent. */
   told(write: LogWrite): void {
     write.toldMs = this.#clock.monotonicMs();
   }
 
-  /** @param by the member whose word completed the majority, on a leader. */
+  /** @param by on a leader, the member whose acknowledgement completed the quorum. */
   committed(index: LogIndex, by: MemberId | undefined): void {
     this.#commits[this.#commitCount++ % batchesKept] = { index, atMs: this.#clock.monotonicMs(), by };
   }
@@ -198,7 +198,7 @@ export class Stages {
     return { startMs, endMs: startMs + (this.#queuedFirstMs[slot] as number), totalMs };
   }
 
-  /** What is still known of an entry. */
+  /** The stages of an entry, as far as they are still recorded. */
   entry(index: LogIndex): EntryStages {
     const isKept = index <= this.#lastApplied && index > this.#lastApplied - entriesKept;
     const slot = index & (entriesKept - 1);
@@ -212,7 +212,7 @@ export class Stages {
     };
   }
 
-  /** Those that ticks have noticed, and the slow writes to the log. */
+  /** The interruptions that ticks have detected, and the slow WAL writes. */
   recentInterruptions(): Interruption[] {
     const nowMs = this.#clock.monotonicMs();
     const slow: Interruption[] = [];
@@ -227,8 +227,8 @@ export class Stages {
   }
 
   /**
-   * Syncs of the last minute: how many, the middle one as far as it is remembered, and the longest.
-   * `latestMedianMs` is the middle one of the last five seconds, or 0 if there were too few.
+   * The syncs of the last minute: their number, the median of those still recorded, and the longest.
+   * `latestMedianMs` is the median of the last five seconds, or 0 if there were too few.
    */
   syncs(): Readonly<{ count: number; medianMs: number; maxMs: number; latestMedianMs: number }> {
     const nowMs = this.#clock.monotonicMs();
@@ -262,12 +262,12 @@ export class Stages {
     return undefined;
   }
 
-  /** The first step that covers an entry. */
+  /** The first commit advance that covers an entry. */
   #findCommit(index: LogIndex): CommitStep | undefined {
     let found: CommitStep | undefined;
     for (let at = this.#commitCount - 1; at >= Math.max(0, this.#commitCount - batchesKept); at--) {
       const step = this.#commits[at % batchesKept] as CommitStep;
-      // When the oldest step that is remembered covers it, an older one may have done so before.
+      // If even the oldest recorded advance covers it, a forgotten one may have done so first.
       if (step.index < index) return found;
       found = step;
     }

@@ -1,4 +1,4 @@
-// Reads what the protocol needs to know from a running member.
+// Collects from a running member the facts that the witness protocol in `claims.ts` needs.
 import type { LogIndex } from "@quorate/common";
 import { decodeConfChange, type MemoryLog, type RaftNode } from "@quorate/raft";
 import { addsThirdVoter, decodeMemberChanges, type MemberChange, type MemberState } from "@quorate/state-machine";
@@ -15,7 +15,7 @@ export type FactParts = Readonly<{
   voteDelay: Pick<VoteDelay, "remainingMs">;
 }>;
 
-/** Call it only between Raft's runs, when the log has all of Raft's entries. */
+/** Call it only while no `Ready` is pending, so that the log has all of Raft's entries. */
 export function claimFactsOf(parts: FactParts): ClaimFacts {
   const { state, raft, log, voteDelay } = parts;
   const { role, term, commit, confState, progress } = raft.status();

@@ -27,12 +27,15 @@ import { VerifiedStore } from "./verified-store.js";
 import { WitnessClient } from "./witness-client.js";
 import { WitnessLink } from "./witness-link.js";
 
-/** In periods. The leader renews the record this often, which limits the age of a restored disk that passes as current. */
+/**
+ * In periods (about one election timeout each). The leader renews the record this often, which limits the age of a
+ * restored disk that passes as current.
+ */
 const renewEvery = 3600;
 /** In periods: the longest that a stop waits for a release. */
 const stopWaitMax = 3;
 
-/** Why a claim at the store that this member sees might not exclude one of its peer. */
+/** A reason for which a claim in the store that this member sees might not exclude a claim by its peer. */
 type StoreObstacle = "different-stores" | "unverified-store";
 
 export type WitnessReport = Readonly<{
@@ -57,15 +60,18 @@ type Parts = FactParts &
     files: Pick<MemberFiles, "read" | "write">;
     questions: Pick<PeerQuestions, "register">;
     inbox: Pick<Inbox, "push" | "stepNow">;
-    /** What the availability machine has decided and observed at its last tick. */
+    /** The decisions and observations of `AvailabilityMachine` at its last tick. */
     machine: Readonly<{ claimWish: ClaimWish; peers: readonly Readonly<{ id: MemberId; grade: string }>[] }>;
     claimed(term: number): void;
-    /** The peer may soon claim, without having confirmed this leader. */
+    /** Called before a release, after which the peer may claim without having confirmed this leader's lease. */
     releasing(): void;
   }>;
 type Timing = Readonly<{ heartbeatMs: number; periodMs: number }>;
 
-/** Runs the protocol of `claims.ts` for a member: calls the witness, and tells Raft when this member is a quorum alone. */
+/**
+ * Runs the witness protocol of `claims.ts`, by which one of two voters claims the right to continue alone. It reads and
+ * creates the witness's records, and notifies Raft when this member is a quorum by itself.
+ */
 export class ClaimKeeper {
   readonly totals = { claims: 0, releases: 0, failures: 0 };
   readonly #parts: Parts;
@@ -102,12 +108,12 @@ export class ClaimKeeper {
     return isCutOff || this.#namesOnly(peer) ? { ...voters, alone: peer } : voters;
   }
 
-  /** What the policy needs to know. Undefined without a witness. */
+  /** The witness's state as `ClaimPolicy` needs it. Undefined without a witness. */
   get standing(): Readonly<{ namesOnlySelf: boolean }> | undefined {
     return this.#link && { namesOnlySelf: this.#namesOnly(this.#parts.raft.id) };
   }
 
-  /** Resolves to why the witness that was removed last has no final record. */
+  /** Resolves to the error, if the final record of the most recently removed witness could not be written. */
   get retired(): Promise<string | undefined> {
     return this.#retirement?.outcome ?? Promise.resolve(undefined);
   }
@@ -165,7 +171,10 @@ export class ClaimKeeper {
     if (event.kind === "vote-counted" && this.#state.stage === "campaigning") this.#ports.turn(() => this.#advance());
   }
 
-  /** Whether Raft is not to get this input. A refusal or another campaign would void the claim that a candidate awaits. */
+  /**
+   * Whether this input must be dropped. A rejected vote or another campaign would void the claim that a candidate
+   * awaits.
+   */
   drops(input: RaftInput): boolean {
     if (!("record" in this.#state)) return false;
     const isRefusal = input.kind === "message" && input.message.kind === "vote-response" && !input.message.isGranted;
@@ -252,7 +261,8 @@ export class ClaimKeeper {
     const wish = machine.claimWish;
     const goal = this.#goal(link, wish);
     const latest = link.fresh;
-    // Writes wait for the rest of the peer's log, and a release that has timed out may still land.
+    // Stop acting alone before the release, so that writes wait for the peer. A release that times out may still take
+    // effect.
     if (goal === "release" && latest !== undefined && raft.isActingAlone) this.#step({ kind: "rejoin" });
     if (goal === "claim" && latest !== undefined && !mayClaim) this.#explainWait(latest, this.#storeObstacle);
     else if (goal !== undefined && latest !== undefined) this.#step({ kind: goal, latest });
@@ -312,7 +322,7 @@ export class ClaimKeeper {
     if (this.#parts.raft.isActingAlone) this.#parts.claimed(term);
   }
 
-  /** Without a quorum nobody can log in, so the log may be the only place where an operator finds this. */
+  /** Without a quorum no user can log in, so the log may be the only place where an operator finds the reason. */
   #explainWait({ number, position }: WitnessRecord, obstacle: WitnessReport["obstacle"]): void {
     if (obstacle === undefined || this.#explained === number) return;
     this.#explained = number;

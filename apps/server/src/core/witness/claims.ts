@@ -1,5 +1,11 @@
-// Decides when one of two voters may act as a quorum alone. It is pure: the caller reads and creates the records.
-// Decision 0078 has the safety argument, and test/core/witness searches the states.
+// Two voters cannot survive the loss of either under Raft alone. A witness, an external store with atomic creation of
+// objects, lets one of them continue. It holds a sequence of numbered records, and each names the members that have
+// every committed entry. A member that the latest record names may *claim*: create the next record with only its own
+// name, after which it is a quorum by itself. A *release* names both voters again. Only one creation of a number
+// succeeds, so the two can never both claim after the same record.
+//
+// This file is the pure state machine of that protocol; its caller reads and creates the records. The safety argument
+// is in docs/decisions/0078-witness-claims.md, and test/core/witness explores the states.
 import type { MemberId } from "@quorate/common";
 
 export type Position = Readonly<{ term: number; index: number }>;
@@ -22,7 +28,7 @@ export type ClaimFacts = Readonly<{
   term: number;
   /** Its term and its vote are on disk. */
   isVoteStored: boolean;
-  /** A leader may still serve reads on the strength of this member's last acknowledgement. */
+  /** A leader may still serve reads under a lease that this member has confirmed. */
   isBoundByLease: boolean;
   stored: Position;
   /** These two are as of the last applied entry. */
@@ -30,7 +36,7 @@ export type ClaimFacts = Readonly<{
   witness: string | undefined;
   /** The changes of the voters or the witness that are in its log and not applied, and whether one removes it or adds a third voter. */
   pending: Readonly<{ count: number; outvotesSelf: boolean }>;
-  /** Of a leader: its commit index, and the last entry that both voters have stored. */
+  /** On a leader: its commit index, and the last entry that both voters have stored. */
   commit: number;
   shared: Position;
 }>;
@@ -60,13 +66,19 @@ export type ClaimStep = Readonly<{
 
 export type ClaimObstacle = "not-current" | "behind-record" | "pending-change";
 
-/** What the policy wants. `watch` reads the witness often, and `may-release` releases only before a stop. */
+/**
+ * The intent of `ClaimPolicy`. `rest` does nothing, `watch` reads the witness often, and `may-release` releases only
+ * before a stop.
+ */
 export type ClaimWish = "rest" | "watch" | "claim" | "may-release" | "release";
 
-/** The state at each start. A claim is never read back from the witness, because a release may still be on its way. */
+/**
+ * The state at each start: a quorum needs both voters. A claim is never restored from the witness, because a release
+ * may still be in flight.
+ */
 export const together: ClaimState = { stage: "together" };
 
-/** Whether this member's own vote, disk and word are a quorum. */
+/** Whether this member is a quorum by itself, for elections, commits and reads. */
 export function actsAlone(state: ClaimState, { self, role, term, voters, witness, pending }: ClaimFacts): boolean {
   // Once the peer has applied such a change, or a second one, there may be a quorum without this member.
   if (pending.count > 1 || pending.outvotesSelf || !voters.includes(self)) return false;
@@ -98,7 +110,9 @@ export function stepClaims(state: ClaimState, input: ClaimInput, facts: ClaimFac
   }
 }
 
-/** The term is compared before a campaign raises it, or a restored member would pass. */
+/**
+ * The term is compared before a campaign raises it. Otherwise a member that was restored from an old backup would pass.
+ */
 function isCurrent(latest: WitnessRecord, { self, term, voters, witness }: ClaimFacts): boolean {
   return latest.witness === witness && latest.term <= term && voters.length === 2 && voters.includes(self);
 }
@@ -112,7 +126,7 @@ function begin(goal: "claim" | "release", latest: WitnessRecord, facts: ClaimFac
     if (role === "leader") return create(record);
     return { state: { stage: "campaigning", record: { ...record, term: term + 1 } }, action: { kind: "campaign" } };
   }
-  // A record that names nobody is final.
+  // A record without members is final.
   if (role !== "leader" || latest.members.length === 0) return undefined;
   // A new leader's commit index may be behind. All that earlier leaders have committed precedes its own entries.
   const hasPeerAll = shared.term === term && shared.index >= facts.commit;
@@ -131,7 +145,7 @@ export function findObstacle({ members, term, position }: WitnessRecord, facts: 
   return pending.outvotesSelf || pending.count > changesMax ? "pending-change" : undefined;
 }
 
-/** The record that follows the removal of a witness. Anybody may create it, because it only prevents claims. */
+/** The record that follows the removal of a witness. Any member may create it, because it only prevents claims. */
 export function finalRecord(latest: WitnessRecord): WitnessRecord | undefined {
   return latest.members.length === 0 ? undefined : { ...latest, number: latest.number + 1, members: [] };
 }

@@ -1,8 +1,9 @@
-// One member stores an object, and asks its peer to read it. The question and its answer are JSON.
+// Checks that both voters see the same witness store: one stores an object, and asks its peer to read it back.
+// The request and its response are JSON.
 import { messageOf } from "./witness-client.js";
 import type { WitnessLink } from "./witness-link.js";
 
-/** `record` is the number of the latest record that the asking member knows. */
+/** `record` is the number of the latest record that the requesting member knows. */
 export type ReadBackQuestion = Readonly<{ name: string; text: string; record: number }>;
 
 /**
@@ -14,7 +15,7 @@ export type ReadBackAnswer = Readonly<{ outcome: "read" | "outdated" | "created"
 export const toJson = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
 export const fromJson = <T>(bytes: Uint8Array): T => JSON.parse(Buffer.from(bytes).toString()) as T;
 
-/** The peer's part. It never rejects. */
+/** Serves a read-back request. It never rejects. */
 export async function readBack(link: WitnessLink, { name, text, record }: ReadBackQuestion): Promise<ReadBackAnswer> {
   const { client } = link;
   if (!new RegExp(`^${client.address.id}/check-[0-9a-f-]+$`).test(name)) return { error: "it has another witness" };

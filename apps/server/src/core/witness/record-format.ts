@@ -1,11 +1,11 @@
-// A record as the witness stores it: one line of JSON, which people can read too.
+// The stored form of a witness record (see `claims.ts`): one line of JSON, so that operators can read it.
 import type { ClusterId, MemberId } from "@quorate/common";
 import type { WitnessRecord } from "./claims.js";
 
 export type StoredRecord = WitnessRecord & Readonly<{ timeMs: number }>;
 export type Writer = Readonly<{ cluster: ClusterId; member: MemberId }>;
 
-/** Each addition has its own folder, so clusters can share a prefix. */
+/** Each witness that is added to a cluster gets its own ID and folder, so clusters can share a prefix. */
 export function recordName(witness: string, number: number): string {
   return `${witness}/${String(number).padStart(12, "0")}.json`;
 }

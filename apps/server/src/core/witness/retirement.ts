@@ -6,11 +6,12 @@ const retryMs = 10_000;
 const attemptsMax = 360;
 
 /**
- * Writes the final record of a witness that has been removed. A member that has missed the removal, such as the peer of
- * a forced one, then cannot claim. A lost witness must be replaceable, so the removal does not depend on this.
+ * Writes the final record of a witness that has been removed. A member that has missed the removal, such as the peer in
+ * a forced removal, then cannot claim the right to continue alone. A lost witness must be replaceable, so the removal
+ * does not depend on this write.
  */
 export class Retirement {
-  /** The first attempt. Resolves to why it has failed. */
+  /** The first attempt. Resolves to its error message, if it failed. */
   readonly outcome: Promise<string | undefined>;
   readonly #client: WitnessClient;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;

@@ -11,7 +11,7 @@ import type { VerifiedStore } from "./verified-store.js";
 import { messageOf } from "./witness-client.js";
 import type { WitnessLink } from "./witness-link.js";
 
-/** These do not grow with the election timeout, because the status promises two minutes. */
+/** These do not grow with the election timeout, because the status must be at most two minutes old. */
 const everyMs = 90_000;
 const validMs = 115_000;
 const retryMs = { min: 1000, max: 30_000 };
@@ -20,7 +20,7 @@ const answerMs = 10_000;
 const request = { ageMsMax: 10_000, waitMs: 2500 };
 /** Members may lack the permission to delete, so they overwrite. A new name also limits the versions of one object. */
 const renameEveryMs = 3_600_000;
-/** More than a claim has, so that a quota with a few bytes left fails the check too. */
+/** Larger than a claim's record, so that a quota with a few bytes left fails the check too. */
 const textBytes = 300;
 
 const notYet = "the first check with its peer has not finished";
@@ -37,8 +37,10 @@ export type CheckParts = Readonly<{
 type Ports = Pick<CorePorts, "clock" | "logger" | "random"> & Readonly<{ failed(): void }>;
 
 /**
- * Shows that a claim would work, and would exclude the peer's: it stores something new, has the peer read that back,
- * and finds the latest record as after a restart. It runs beside the link's calls, so a claim does not wait for it.
+ * Verifies that both voters use the same witness store. Otherwise each could claim the right to continue alone in its
+ * own copy. The check stores a new object, has the peer read it back, and searches for the latest record as after a
+ * restart. It runs in parallel with the link's calls, so a claim does not wait for it.
+ *
  * A member claims only at a store where a check has passed. A later failure there changes only the status, unless it
  * proves that the stores differ.
  * @see docs/decisions/0078-witness-claims.md
@@ -53,7 +55,7 @@ export class StoreCheck {
   readonly #ports: Ports;
   /** The other voter, while it is connected. */
   #peer: MemberId | undefined;
-  /** It has connected since the last check began. */
+  /** The peer has reconnected since the last check began. */
   #hasReturned = false;
   #doubt: string | undefined = notYet;
   /** Whether this member has seen what the peer stored last. */
@@ -85,7 +87,8 @@ export class StoreCheck {
   /** Whether a check has passed at the store that this member has read last, perhaps before a restart. */
   get isStoreVerified(): boolean {
     const { client } = this.#link;
-    // Only an earlier release, which kept no note, can have made this claim. Its member may have no peer to ask.
+    // Only an earlier release, which did not record its verified store, can have made this claim. Its member may have
+    // no peer to ask.
     if (this.#verified.isUnknown) return client.latest?.members.join() === `${this.#self}`;
     return this.#verified.is(client.marks);
   }
@@ -100,14 +103,14 @@ export class StoreCheck {
     this.#dueAtMs = this.#startedAtMs + retryMs.min;
   }
 
-  /** While the link has a problem, it repeats its own calls. */
+  /** No check runs while the link has a problem, because the link retries its own calls. */
   runIfDue(): void {
-    // The share may have been mounted from another place since the last check.
+    // A shared directory may have been mounted from another source since the last check.
     const hasMoved = this.#doubt === undefined && !this.isStoreVerified && this.#peer !== undefined;
     if ((hasMoved || this.#nowMs >= this.#dueAtMs) && this.#link.problem === undefined) void this.#run();
   }
 
-  /** For a request for the status. It never rejects. */
+  /** Runs a check for a status request, unless one has just passed. It never rejects. */
   runNow(): Promise<void> {
     if (this.#hasJustPassed) return Promise.resolve();
     return new Promise((resolve) => {
@@ -124,7 +127,7 @@ export class StoreCheck {
     });
   }
 
-  /** The peer's check has arrived. */
+  /** Serves the read-back request of the peer's check. */
   async answer(question: ReadBackQuestion, from: MemberId): Promise<ReadBackAnswer> {
     const answer = await readBack(this.#link, question);
     if ("error" in answer) return answer;
@@ -274,7 +277,10 @@ export class StoreCheck {
     return differentStores;
   }
 
-  /** It takes both directions, because one store may be a replica of the other. */
+  /**
+   * Clears a mismatch once checks have passed in both directions, because one store may be a one-way replica of the
+   * other.
+   */
   #forgetMismatch(): void {
     const { mismatch, client } = this.#link;
     if (this.#doubt !== undefined || !this.#hasReadPeer || !mismatch.isKnown(this.#peer)) return;

@@ -2,15 +2,15 @@ import type { MemberId } from "@quorate/common";
 import type { WitnessClient } from "./witness-client.js";
 
 /**
- * Remembers that this member and its peer see different stores. The note is kept in the store that this member sees,
- * so it outlasts a restart, and no longer applies once the member is directed to the other store.
+ * Remembers that this member and its peer see different witness stores. The marker is an object in the store that this
+ * member sees, so it outlasts a restart, and no longer applies once the member is directed to the other store.
  */
 export class StoreMismatch {
   readonly #client: WitnessClient;
   readonly #name: string;
   /** The peer's ID, or empty. */
   #text = "";
-  /** What the store holds. Undefined until it has been read. */
+  /** The marker's content in the store. Undefined until it has been read. */
   #stored: string | undefined;
   #isSaving = false;
 
@@ -19,25 +19,25 @@ export class StoreMismatch {
     this.#name = `${client.address.id}/mismatch-${self.toString(16)}`;
   }
 
-  /** A note about a peer that has since been replaced does not count. */
+  /** A marker about a peer that has since been replaced does not count. */
   isKnown(peer: MemberId | undefined): boolean {
     return this.#text === peer?.toString(16);
   }
 
-  /** Reads the note of an earlier run, once. */
+  /** Reads the marker that an earlier process has left, once. */
   async load(): Promise<void> {
     if (this.#stored !== undefined) return;
     const text = Buffer.from((await this.#client.read(this.#name)) ?? []).toString();
     if (this.#stored === undefined) this.#text = this.#stored = text.trim();
   }
 
-  /** Call it only after `load`. Undefined says that both see the same store. Each call repeats a failed write. */
+  /** Call it only after `load`. Undefined means that both see the same store. Each call repeats a failed write. */
   set(peer: MemberId | undefined): void {
     this.#text = peer?.toString(16) ?? "";
     void this.save();
   }
 
-  /** It never rejects, because the note in memory is enough until the next restart. */
+  /** It never rejects, because the value in memory is enough until the next restart. */
   async save(): Promise<void> {
     const text = this.#text;
     if (this.#isSaving || text === (this.#stored ?? text)) return;
@@ -47,7 +47,7 @@ export class StoreMismatch {
       () => false,
     );
     this.#isSaving = false;
-    // A write that has failed may have taken effect, so the next one is needed whatever it says.
+    // A failed write may have taken effect, so the next one must be made whatever its content is.
     this.#stored = isSaved ? text : "unknown";
     if (isSaved) await this.save();
   }

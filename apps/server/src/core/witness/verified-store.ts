@@ -2,12 +2,12 @@ import type { Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 import { messageOf } from "./witness-client.js";
 
-/** The content of the file `witness`. `marks` are the result of the store's `identify`. */
+/** The JSON content of the file `witness`. `marks` are the store's fingerprints, as `identify` returns them. */
 type Note = Readonly<{ witness: string; marks: readonly string[] }>;
 
 /**
- * Remembers the store that this member has last verified with its peer. A copy of that store has valid records too,
- * but not the peer's later claims, so the note is on the member's own disk.
+ * Remembers the witness store that this member has last verified with its peer. A copy of that store has valid records
+ * too, but lacks the peer's later ones, so the fingerprints are kept on the member's own disk.
  */
 export class VerifiedStore {
   readonly #witness: string;
@@ -16,7 +16,7 @@ export class VerifiedStore {
   #marks: readonly string[] | undefined;
   #isSaved = true;
 
-  /** @param witness the ID of the current witness. A note about another one does not count. */
+  /** @param witness the ID of the current witness. A file about another witness is ignored. */
   constructor(witness: string, files: Pick<MemberFiles, "read" | "write">, logger: Logger) {
     this.#witness = witness;
     this.#files = files;
@@ -36,14 +36,14 @@ export class VerifiedStore {
     return this.#marks === undefined;
   }
 
-  /** Whether a store with these marks is the verified one. */
+  /** Whether a store with these fingerprints is the verified one. */
   is(marks: readonly string[]): boolean {
     return marks.some((mark) => this.#marks?.includes(mark));
   }
 
   /**
-   * Replaces the note. Without marks, no store is verified. Each call repeats a failed write.
-   * @returns why the note is not on disk.
+   * Replaces the fingerprints. Without any, no store is verified. Each call repeats a failed write.
+   * @returns an error message if they could not be written to disk.
    */
   async set(marks: readonly string[]): Promise<string | undefined> {
     if (this.#isSaved && this.#marks?.join() === marks.join()) return undefined;

@@ -8,12 +8,15 @@ import { decodeRecord, encodeRecord, recordName, type StoredRecord, type Writer 
 
 export type ClientPorts = Pick<CorePorts, "clock" | "openWitness">;
 
-/** One member's access to one witness. Every call ends within the timeout, and rejects with a message for people. */
+/**
+ * Reads and creates the records of a witness (see `claims.ts`). Every call ends within the timeout, and its errors are
+ * worded for operators.
+ */
 export class WitnessClient {
   readonly address: WitnessAddress;
   /** The newest record that this client has seen. */
   latest: StoredRecord | undefined;
-  /** What has last told the store from a copy of it. */
+  /** The store's last known fingerprints, which distinguish it from a copy. */
   marks: readonly string[] = [];
   readonly #writer: Writer;
   readonly #timeoutMs: number;
@@ -36,7 +39,7 @@ export class WitnessClient {
     return this.#saw(await this.#search(this.latest?.number ?? 0));
   }
 
-  /** Shows that a restarted member, which searches from the first record, would still find the known one. */
+  /** Verifies that a restarted member, which searches from the first record, would still find the known one. */
   async checkSearch(): Promise<void> {
     const known = this.latest?.number ?? 0;
     const found = await this.#search(0);
@@ -58,9 +61,10 @@ export class WitnessClient {
     return true;
   }
 
-  /** Shows that this member may write, and that the store would refuse a second creation. A full store can pass. */
+  /** Verifies that this member may write, and that the store would reject a second creation. A full store can pass. */
   async testWrite(): Promise<void> {
-    // After a retry, a store's client takes an object with the same bytes for its own.
+    // The two texts must differ, because a store's client mistakes an existing object with the same bytes for its own
+    // retried write.
     const text = `${this.#writer.member.toString(16)} ${this.#clock.wallMs()}`;
     const create = (attempt: number): Promise<boolean> =>
       this.create(`${this.address.id}/write-test`, Buffer.from(`${text} ${attempt}\n`));

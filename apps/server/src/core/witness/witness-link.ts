@@ -4,7 +4,10 @@ import type { StoredRecord } from "./record-format.js";
 import { StoreMismatch } from "./store-mismatch.js";
 import { messageOf, type WitnessClient } from "./witness-client.js";
 
-/** In periods. The time between two reads grows within these bounds while nothing changes. */
+/**
+ * In periods (about one election timeout each). The time between two reads grows within these bounds while nothing
+ * changes.
+ */
 const readEvery = { min: 0.25, troubledMax: 5, calmMax: 60 };
 
 /** Makes one call to the witness at a time, decides when to read it, and remembers how the last call ended. */
@@ -21,7 +24,7 @@ export class WitnessLink {
   #call: Promise<unknown> | undefined;
   #endedAtMs = Number.NEGATIVE_INFINITY;
   #isOutdated = true;
-  /** Successful reads do not show that a store which has refused a write works again. */
+  /** Successful reads do not show that a store which has rejected a write works again. */
   #hasWriteFailed = false;
   #situation = { name: "", sinceMs: 0 };
 
@@ -41,7 +44,7 @@ export class WitnessLink {
     return this.#call !== undefined;
   }
 
-  /** The latest record, if it has been read so recently that its successor is worth a try. */
+  /** The latest record, if it was read so recently that creating its successor is likely to succeed. */
   get fresh(): StoredRecord | undefined {
     const isRecent = this.#nowMs - this.#endedAtMs <= readEvery.min * this.#periodMs;
     return isRecent && !this.#isOutdated ? this.client.latest : undefined;
@@ -53,7 +56,7 @@ export class WitnessLink {
     if (name !== this.#situation.name) this.#situation = { name, sinceMs: this.#nowMs };
     const { min, troubledMax, calmMax } = readEvery;
     const elapsed = (this.#nowMs - this.#situation.sinceMs) / this.#periodMs;
-    // A creation that has timed out may land after the trouble has ended.
+    // Reads continue afterwards, because a creation that has timed out may still take effect.
     const isCalm = trouble === "" && this.problem === undefined;
     const periods = isCalm ? Math.min(calmMax, elapsed / 2) : Math.min(troubledMax, elapsed / 10);
     return this.#nowMs - this.#endedAtMs >= Math.max(min, periods) * this.#periodMs;
@@ -75,7 +78,7 @@ export class WitnessLink {
     let isCreated = false;
     await this.#run(async () => {
       isCreated = await this.#write(() => this.client.append(record));
-      // Whatever has become of this record, the next one waits for a read, which limits their rate.
+      // Whatever the outcome, the next record needs a new read first, which limits the rate of records.
       this.#isOutdated = true;
     });
     return isCreated;

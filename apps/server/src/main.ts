@@ -1,3 +1,5 @@
+// The server's entry point. It runs either a member or one of the other programs, such as a proxy. Both are imported
+// lazily, so that printing the version or rejecting a setting does not load them.
 import "./lifecycle/process/idle-signals.js";
 import { hostname } from "node:os";
 import { RealClock, RealRandom } from "@quorate/common";
@@ -24,11 +26,12 @@ const ports = {
 
 keepSignalsAsFirstProcess();
 nameProcess();
-// As etcd. The default action would write the keys into a core file, and does not apply to PID 1.
+// Exit with code 2, as etcd does. The default action would write the keys into a core dump, and does not apply to PID
+// 1.
 process.on("SIGQUIT", () => endAtOnce(2));
 if (process.env.QUORATE_ENDS_WITH_PARENT === "true") endWithParent();
 
-/** By then the code of the start and of the first requests has been compiled. */
+/** V8's code cache is saved this long after the member is ready, when the code that serves requests is compiled too. */
 const keepCodeAfterMs = 250;
 
 export async function run(loader: Loader): Promise<void> {
@@ -44,9 +47,10 @@ export async function run(loader: Loader): Promise<void> {
   await runDaemon(world, async (context) => {
     declineHugePages();
     const threads = startMemberThreads(context.config, loader.early);
-    // What only says a version or refuses its settings need not load a database.
+    // Imported late: a run that only prints the version or rejects its settings need not load the database code.
     const { memberStarter } = await import("./lifecycle/compose.js");
-    await threads; // V8's flags are set next, while no other thread runs.
+    // Starting the member sets V8's flags, which is safe only once the worker threads have finished starting.
+    await threads;
     const member = await memberStarter(ports)(context);
     if (!("kind" in member))
       void member.ready.then(() => ports.clock.after(keepCodeAfterMs, () => void loader.keepCode()));

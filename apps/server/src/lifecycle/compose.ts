@@ -1,3 +1,5 @@
+// The composition root of a member process: the one place where the real clock, disk, network, listeners and metrics
+// are created and wired together. The steps of a start itself are in `start/`, which the simulation runs as well.
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
@@ -58,12 +60,12 @@ import { firstContactMs } from "./start/first-contact.js";
 import { runStart } from "./start/run.js";
 import type { RepairEnd } from "./start/host.js";
 
-/** The world of a member that a process does not pass on by itself. */
+/** The injected dependencies of a member, in addition to its `StartContext`. */
 export type ComposePorts = ListenerWorld &
   Readonly<{
-    /** The process is an application's, so its memory is left alone. */
+    /** The member is embedded in an application's process, so it does not manage that process's memory. */
     sharesProcess?: boolean;
-    /** Absent: `createPeerNetwork`. */
+    /** Defaults to `createPeerNetwork`. */
     createNetwork?: typeof createPeerNetwork;
     /** Awaited before the client ports open, and again when a member that opened them without a quorum is ready. */
     beforeServing?: (member: Member) => Promise<void>;
@@ -75,8 +77,9 @@ const minClusterVersion = "3.0.0";
 const quorumWaitElections = 3;
 
 /**
- * Says how a member is started: bind its ports, take its directory, open log and database, and
- * serve when it has found a leader or given up waiting for one. What was opened is closed again when a later step fails.
+ * Returns the function that starts a member: it binds the ports, locks the data directory, opens the WAL and the
+ * database, and serves once it has found a leader or given up waiting for one. If a step fails, everything that was
+ * opened is closed again.
  */
 export function memberStarter(ports: ComposePorts): StartMember {
   return async (context) => {
@@ -294,7 +297,8 @@ class ServingMember implements RunningMember {
         receivingSnapshot: () => this.#runtime?.receivingSnapshot(),
       },
       noteFile: openNoteFile(join(this.#directories.member, "changes")),
-      // What a turn has to say leaves with it: left to the next one, it would wait for the event loop to look at all sockets again.
+      // Flush the output of an iteration at its end. Otherwise it would wait until the event loop has polled all
+      // sockets again.
       turn: (run, after) =>
         this.#ports.turn(() => {
           run();
@@ -364,7 +368,7 @@ class ServingMember implements RunningMember {
     this.#listeners.clients.open();
     this.#listeners.threads.open("no-quorum");
     this.#listeners.view.clientPortsOpened();
-    // Also without a leader: if all members have moved, that is why there is none.
+    // Checked even without a leader, since changed peer URLs on all members may be the reason that there is none.
     this.#checkPeerUrls(member);
     if (readiness === "no-quorum") return life.servingWithoutQuorum(member.id);
     this.#isReady = true;
@@ -396,7 +400,7 @@ class ServingMember implements RunningMember {
     });
   }
 
-  /** The settings do not move a member: the others go on dialing the URLs in the member list. */
+  /** Warns if the advertised peer URLs differ from the member list. Peers keep dialing the URLs in the list. */
   #checkPeerUrls({ id, state }: Member): void {
     const listed = state.membership.get(id);
     const advertised = this.#context.config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
@@ -461,7 +465,7 @@ class ServingMember implements RunningMember {
     return network;
   }
 
-  /** This member is not part of its cluster any more: it ends, and does not start again. */
+  /** Ends a member that was removed from its cluster. It cannot start again with this data. */
   #removed(): void {
     const { config, logger } = this.#context;
     logger.warn("server error", { error: "the member has been permanently removed from the cluster" });

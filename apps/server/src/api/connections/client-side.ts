@@ -26,13 +26,18 @@ import { ConnectionWork, type Scheduling } from "./connection-work.js";
 import { livenessOnly } from "./liveness-only.js";
 import { WarningBudget } from "./warning-budget.js";
 
-/** Streams do not end by themselves, so they are cut after this time. */
+/**
+ * When clients are diverted to other members, open streams are cut after this time, since they never end by themselves.
+ */
 const divertGraceMs = 500;
-/** Pages are built asynchronously, so their cost is an estimate. `/metrics` takes longest. */
+/**
+ * The estimated CPU time of an HTTP page, which is built asynchronously and cannot be measured. `/metrics` takes
+ * longest.
+ */
 const pageCostMs = 1;
 const probePaths = /^\/(health|livez|readyz)\b/;
 
-/** The world of what faces clients. */
+/** The injected dependencies of `ClientSide`. */
 export type ClientSidePorts = Readonly<{
   clock: Clock;
   random: Random;
@@ -40,19 +45,19 @@ export type ClientSidePorts = Readonly<{
   logger: AppLogger;
   metrics: Metrics;
   tracer?: Tracer | undefined;
-  /** Answers what comes to a client port and is no call of a method. */
+  /** Handles the HTTP requests on a client port that are not RPCs, such as `/health`. */
   pages: HttpHandler;
-  /** For connections of clients. */
+  /** The limit on client connections. */
   room: ConnectionRoom;
-  /** The threads among which the kernel spreads the connections of these ports. Default 1. */
+  /** The number of threads among which the OS spreads the connections of these ports. Default 1. */
   threads?: number;
   observeClient?: ClientObserver | undefined;
 }>;
 
 /**
- * What stands between the sockets of clients and a front: listeners with TLS, the methods of gRPC,
- * the JSON gateway, and what is counted and logged of calls. It listens before there is a front, so
- * that a port in use ends the start early.
+ * The network server for clients on one thread: the listeners with their TLS, the gRPC services, the JSON gateway, and
+ * the metrics and log lines of calls. It binds its ports before the member's data is opened, so that a port in use
+ * fails the start early. The API layer is attached afterwards.
  */
 export class ClientSide {
   cpuLimit: CpuLimit | undefined;
@@ -84,15 +89,15 @@ export class ClientSide {
     this.#gateway = this.#openGateway();
   }
 
-  /** Binds the ports. Connections are taken and wait until `open`. */
+  /** Binds the ports. Connections are accepted, but not served until `open`. */
   listen(plans: readonly ListenerPlan[]): Promise<StartFailure | undefined> {
     const optionsFor = (plan: ListenerPlan): ListenerOptions => this.#optionsFor(plan);
     return openListeners({ kind: "client", plans, optionsFor }, this.#listeners, this.#listenerPorts());
   }
 
   /**
-   * Says who answers calls.
-   * @param register adds the methods.
+   * Attaches the API layer that handles calls.
+   * @param register adds the gRPC methods.
    */
   join(front: Front, register: (services: GrpcServices) => void, scheduling?: Scheduling): void {
     this.#front = front;
@@ -103,7 +108,7 @@ export class ClientSide {
     collectTraffic(this.#ports.metrics, { listeners, services: this.#services });
   }
 
-  /** What is open now. */
+  /** Counts the pending proposals and the open connections and streams. */
   load(): ClientLoad {
     const stats = this.#listeners.map(({ listener }) => listener.stats());
     return {
@@ -113,7 +118,7 @@ export class ClientSide {
     };
   }
 
-  /** Bytes of responses that wait for their clients. */
+  /** Bytes of responses that are buffered because their clients have not read them yet. */
   unsentBytes(): number {
     let bytes = 0;
     for (const { listener } of this.#listeners) bytes += listener.unsentBytes();
@@ -139,12 +144,12 @@ export class ClientSide {
     );
   }
 
-  /** Serves those who wait, and everybody who comes. */
+  /** Starts serving the connections that were already accepted, and new ones. */
   open(): void {
     for (const { listener } of this.#listeners) listener.open();
   }
 
-  /** While clients are diverted, the ports serve only HTTP/1.1 and gRPC health checks. */
+  /** While clients are diverted to other members, the ports serve only HTTP/1.1 and gRPC health checks. */
   divert(isDiverted: boolean): void {
     for (const { listener } of this.#listeners) {
       if (isDiverted) listener.suspendHttp2({ graceMs: divertGraceMs });
@@ -152,12 +157,12 @@ export class ClientSide {
     }
   }
 
-  /** Sends the answers that are there now, and not at the end of this turn of the event loop. */
+  /** Writes the buffered responses now, instead of at the end of this event loop iteration. */
   flush(): void {
     for (const { listener } of this.#listeners) listener.flush();
   }
 
-  /** Takes nobody any more, gives calls that run `graceMs` to end, and closes all connections. */
+  /** Stops accepting connections, gives running calls `graceMs` to finish, and closes all connections. */
   async stop({ graceMs }: { graceMs: number }): Promise<void> {
     await Promise.all(this.#listeners.splice(0).map(({ listener }) => listener.stop({ graceMs })));
   }

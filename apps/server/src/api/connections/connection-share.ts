@@ -6,18 +6,24 @@ import { Holdings } from "./holdings.js";
 const kibibyte = 1024;
 /** The resident memory of an idle connection with one watch, and of a socket that has only been accepted. */
 const costs = { tls: 64 * kibibyte, http1: 20 * kibibyte, http2: 14 * kibibyte, socket: 6 * kibibyte } as const;
-/** The share is most of the limit, so its reserve is smaller than that of others. Arriving connections get as much again. */
+/**
+ * The reserve is a small fraction, because the share is already most of the memory limit. Handshakes get as much again.
+ */
 const reserveOf = (shareBytes: number): number => Math.max(shareBytes / 64, 32 * costs.tls);
-/** So long an arriving connection is safe from others of its address. That covers the round trips of a distant client. */
+/**
+ * For this long, a connection in its handshake is not evicted by others from its address. It covers distant clients.
+ */
 const arrivalMs = 2000;
 /** A gRPC client whose connection was replaced returns at once. It is refused within this time, which makes it back off. */
 const replaceEveryMs = 250;
-/** What probes and commands need: so many connections of a client, and streams of a connection. */
+/**
+ * The connections per client, and streams per connection, that get priority. It is enough for probes and CLI commands.
+ */
 const few = 4;
-/** While writes stay refused, this part of the connections is closed at each check, and not replaced for a while. */
+/** While writes are rejected for lack of memory, each check closes `fraction` of the connections, for `lastsMs`. */
 const shedding = { everyMs: 3000, fraction: 1 / 16, lastsMs: 600_000 } as const;
 const streamBytes = 4000;
-/** More would exhaust Node's heap, whatever the memory limit. */
+/** More streams would exhaust Node's heap, whatever the memory limit. */
 const streamsMax = 750_000;
 
 type Accepted = Parameters<ConnectionGate["admit"]>[0];
@@ -25,7 +31,7 @@ type Entry = { readonly connection: Accepted; holder: string; bytes: number; sin
 
 type Ports = Readonly<{
   clock: Pick<Clock, "monotonicMs" | "after">;
-  /** This thread's part of the budget. */
+  /** This thread's part of the memory budget for connections. */
   connectionBytes(): number;
   heapBytes(): number;
   state(): Readonly<{ hasMemory: boolean; hasPressure: boolean }> | undefined;
@@ -34,15 +40,19 @@ type Ports = Readonly<{
 }>;
 
 /**
- * Decides which client connections and streams one thread has memory for. A connection within the share is never closed
- * to admit another. docs/decisions/0072-what-clients-hold.md has the reasons.
+ * Decides which client connections and streams one thread has memory for.
+ *
+ * Established connections fill the thread's *share* of the memory budget, and a connection within the share is never
+ * closed to admit another. When the share is full, new connections use a small *reserve*, in which they evict those of
+ * the client that holds the most. So one client that leaks connections cannot lock out probes and operators.
+ * @see docs/decisions/0072-what-clients-hold.md
  */
 export class ConnectionShare implements ConnectionGate {
   readonly refusal = "too many connections for the memory of this member: close unused ones, or raise --memory-limit";
   readonly #ports: Ports;
-  /** By address, until the client is known. */
+  /** Connections that are not established yet, grouped by address. */
   readonly #arriving = new Holdings<Entry>();
-  /** By address, certificate name and protocol. */
+  /** Connections within the share, grouped by address, certificate name and protocol. */
   readonly #shared = new Holdings<Entry>();
   readonly #reserve = new Holdings<Entry>();
   #replacedMs = Number.NEGATIVE_INFINITY;
@@ -75,7 +85,7 @@ export class ConnectionShare implements ConnectionGate {
     const share = ports.state()?.hasPressure ? Math.min(ports.heapBytes() / 2 / streamBytes, streamsMax) : streamsMax;
     if (total < share) return true;
     const held = total - ports.queuedRequests();
-    // Streams from before the pressure may exceed any reserve, so a connection's part does not depend on the total.
+    // Streams opened before the memory pressure may exceed any reserve, so the limit per connection ignores the total.
     return held < share || (ports.state()?.hasMemory !== false && own < share * reserveFraction * connectionFraction);
   }
 
@@ -125,7 +135,10 @@ export class ConnectionShare implements ConnectionGate {
     this.#timer = this.#ports.clock.after(shedding.everyMs, check, "coarse");
   }
 
-  /** Connections grow with use, and a limit can be lowered. Without this, they could keep a member from writing forever. */
+  /**
+   * Closes connections of the largest clients. Connections grow with use and the limit can be lowered, so they could
+   * otherwise block writes forever.
+   */
   #shed(): void {
     const shared = this.#shared;
     const shareBytes = this.#ports.connectionBytes();
@@ -139,7 +152,10 @@ export class ConnectionShare implements ConnectionGate {
     }
   }
 
-  /** A client may hold as much of the reserve as is left. Then its connection replaces one of whoever holds the most. */
+  /**
+   * A client may hold as much of the reserve as is still free. Beyond that, it evicts a connection of the largest
+   * client.
+   */
   #enterReserve(entry: Entry, { isPreferred }: { isPreferred: boolean }): boolean {
     const reserve = this.#reserve;
     const own = reserve.of(entry.holder);

@@ -7,12 +7,13 @@ import type { Turn } from "../../ports/turn.js";
 
 export type Scheduling = Readonly<{ scheduler: Scheduler; flows: Flows }>;
 
-/** So little input is parsed at once, so that lease renewals, probes and pings do not queue. */
+/** Input up to this size is parsed immediately, so that lease renewals, probes and pings do not queue. */
 const urgentBytesMax = 1024;
 
 /**
- * Puts the work on client connections under the scheduler of its thread: TLS handshakes, parsing, JSON and pages.
- * Until a member has been joined there is none, and that work is done as it comes.
+ * Submits the work on client connections (TLS handshakes, parsing, JSON and HTTP pages) to the thread's fair scheduler.
+ * The work is charged to the connection's flow, which is the unit of fair queueing. Until the member is attached there
+ * is no scheduler, and work runs as it arrives.
  */
 export class ConnectionWork implements ListenerScheduler {
   scheduling: Scheduling | undefined;

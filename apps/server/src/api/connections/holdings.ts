@@ -1,8 +1,10 @@
-/** A search for the largest holder ends after this many. Those that have held something longest come first. */
+/** `largest` examines at most this many clients, starting with those that have held an item the longest. */
 const searchedMax = 256;
 const none: ReadonlySet<never> = new Set();
 
-/** Items by their holder, each holder's oldest first. An item's fields must not change while it is here. */
+/**
+ * Groups items by client, oldest first, and sums their bytes. An item's fields must not change while it is a member.
+ */
 export class Holdings<Item extends Readonly<{ holder: string; bytes: number }>> {
   bytes = 0;
   readonly #byHolder = new Map<string, Set<Item>>();
@@ -23,7 +25,7 @@ export class Holdings<Item extends Readonly<{ holder: string; bytes: number }>> 
     return this.#byHolder.get(holder) ?? none;
   }
 
-  /** The items of whoever holds the most. */
+  /** The items of the client that has the most. */
   largest(): ReadonlySet<Item> {
     let largest: ReadonlySet<Item> = none;
     let searched = 0;

@@ -2,12 +2,14 @@ import { publicError } from "@quorate/state-machine";
 import { GrpcServices, type ListenerOptions, type Metadata, type Status } from "@quorate/transport";
 import { HealthService } from "../grpc/health-service.js";
 
-/** etcd's Go client does not open these again after a status. Their requests are small, so grpc-go repeats a refused one. */
+/**
+ * etcd's Go client does not retry these streams after an error status, but grpc-go retries them after REFUSED_STREAM.
+ */
 const streamPath = /\/(RangeStream|Snapshot|Observe)$/;
 
 /**
- * What a client port still serves over gRPC while its member cannot read its data: it is live and not ready, because a
- * restart would only interrupt the repair.
+ * The gRPC services of a client port while its member cannot read its data. They report the member as live but not
+ * ready, because a restart would only interrupt the repair.
  */
 export function livenessOnly(): NonNullable<ListenerOptions["probes"]> {
   const services = new GrpcServices();
@@ -16,8 +18,9 @@ export function livenessOnly(): NonNullable<ListenerOptions["probes"]> {
 }
 
 /**
- * Two clients repeat a write after this status, but not always after a refused stream: version 0.5 of `@quorate/client`
- * takes that for an unknown outcome, and grpc-go repeats it only once and only up to 256 KiB.
+ * Chooses an error status, instead of REFUSED_STREAM, for the two clients that reliably retry a write only after a
+ * status. Version 0.5 of `@quorate/client` treats a refused stream as an unknown outcome, and grpc-go retries it only
+ * once and only up to 256 KiB.
  */
 function statusOfOtherCall(metadata: Metadata, path?: string): Status | undefined {
   const agent = metadata.get("user-agent") ?? "";

@@ -6,7 +6,7 @@ const refillMs = 1000;
  * request is slow, and a line for each would take the CPU time that is needed to drain it.
  */
 export class WarningBudget {
-  /** When the budget will be whole again. */
+  /** When the token bucket will be full again. */
   #fullAtMs = Number.NEGATIVE_INFINITY;
   #lastMs = Number.NEGATIVE_INFINITY;
 

@@ -1,3 +1,4 @@
+// Converts the protobuf responses of gRPC handlers to the JSON gateway's HTTP responses.
 import { Code, type LocalReplies, type Status } from "@quorate/transport";
 import type { HeaderPairs, HttpCall } from "@quorate/transport/internal";
 import { JsonStream } from "./json-stream.js";
@@ -11,7 +12,7 @@ const successHeaders: HeaderPairs = [
   ["grpc-metadata-content-type", "application/grpc"],
 ];
 
-/** Sends a refusal, with what is to be on every answer. */
+/** Sends an error response, with the headers that every response carries. */
 export function refuse(http: HttpCall, refusal: Refusal, common: HeaderPairs): void {
   http.answer(refusal.status, [...refusal.headers, ...common], refusal.body);
 }
@@ -20,14 +21,14 @@ export function refuse(http: HttpCall, refusal: Refusal, common: HeaderPairs): v
 export type Recipient = Readonly<{
   http: HttpCall;
   route: Route;
-  /** Headers that are to be on every answer. */
+  /** Headers that every response carries, such as those for CORS. */
   common: HeaderPairs;
   turn: ClientTurn;
-  /** Tells the method that the send buffer has drained. */
+  /** Notifies the gRPC handler that the send buffer has drained. */
   resume(): void;
 }>;
 
-/** Messages from here on are answered piece by piece. */
+/** Messages of at least this size are converted to JSON incrementally. */
 const largeBytes = 4 * sliceBytes;
 
 /**
@@ -47,7 +48,7 @@ function jsonOf(route: Route, bytes: Uint8Array): string {
 
 type PieceRecipient = Readonly<{ http: Pick<HttpCall, "write">; route: Route }>;
 
-/** Writes the JSON of a message that comes in pieces. */
+/** Writes the JSON of a protobuf message that arrives in chunks. */
 class PiecewiseJson {
   readonly #to: PieceRecipient;
   readonly #around: readonly [before: string, after: string];
@@ -58,7 +59,7 @@ class PiecewiseJson {
     this.#around = around;
   }
 
-  /** True from the first piece of a message until its last. */
+  /** True from the first chunk of a message until its last. */
   get isUnfinished(): boolean {
     return this.#stream !== undefined;
   }
@@ -76,7 +77,7 @@ class PiecewiseJson {
   }
 }
 
-/** Answers with the one message of a unary call. */
+/** Writes the single message of a unary call. */
 export class OneAnswer implements LocalReplies {
   readonly #to: Recipient;
   readonly #chunks: WholeChunks;
@@ -121,7 +122,7 @@ export class OneAnswer implements LocalReplies {
   end(status: Status): void {
     const { http, common } = this.#to;
     if (this.#pieces !== undefined) {
-      // The status has left. The body is not valid JSON then, and its last line says why.
+      // The HTTP status has already been sent. The body is then invalid JSON, and its last line gives the error.
       if (this.#pieces.isUnfinished) this.#chunks.write(`\n${errorLine(status)}`);
       http.end();
     } else if (status.code !== Code.OK) refuse(http, refusalOf(status), common);
@@ -129,8 +130,8 @@ export class OneAnswer implements LocalReplies {
 }
 
 /**
- * Answers with a line for each message. Status and headers leave with the first one, because before
- * it nobody knows them.
+ * Writes one line of JSON for each message of a stream. The HTTP status is sent with the first, because the call may
+ * fail before.
  */
 export class ManyAnswers implements LocalReplies {
   readonly #to: Recipient;
@@ -164,7 +165,7 @@ export class ManyAnswers implements LocalReplies {
     if (status.code !== Code.OK && !this.#hasBegun)
       return refuse(this.#to.http, streamRefusalOf(status), this.#to.common);
     this.#begin();
-    // An unfinished message that is still held is dropped. One that has left in part needs the end of its line.
+    // An unfinished message is dropped if it is still buffered. If part of it was sent, its line has to be terminated.
     if (this.#pieces.isUnfinished && this.#chunks.release() === "") this.#to.http.write("\n");
     if (status.code !== Code.OK) this.#to.http.write(errorLine(status));
     this.#to.http.end();

@@ -10,7 +10,6 @@ import { BodyBudget, encodeRequest, ManyMessages, WholeBody } from "./request-bo
 import { type Route, routes } from "./routes.js";
 import { type ChunkBudget, WholeChunks } from "./whole-chunks.js";
 
-/** What the gateway needs to know. */
 export type GatewayOptions = AccessPolicy &
   Readonly<{
     corsOrigins: readonly string[];
@@ -24,23 +23,20 @@ export type GatewayOptions = AccessPolicy &
     assembledBytesMax: number;
   }>;
 
-/**
- * JSON takes more room than protobuf: base64 a third, names and quotes several times what they
- * stand for.
- */
+/** JSON is larger than protobuf: base64 adds a third, and field names and quotes can be several times the data. */
 const jsonPerMessage = 8;
-/** Request bodies that may wait for their ends, as many as for gRPC. */
+/** The default limit on the bytes of incomplete request bodies. It is the same as for gRPC. */
 const heldBytesDefault = 536_870_912;
 /** A chunk is encoded in one step, so a longer one would delay heartbeats. */
 const responseChunkBytesMax = 67_108_864;
 
-/** What the headers of a request say, and those that are to be on its answer. */
+/** The call metadata from a request's headers, and the headers to add to its response. */
 type Headers = Readonly<{ read: Origin; common: HeaderPairs }>;
 
 /**
- * Every method of the API for programs that speak HTTP and JSON and no gRPC. A request becomes a
- * call of the same services, so that checks, rights and counts are the same; its answer becomes
- * JSON again. What is no POST to a path of a method is left to the pages.
+ * Serves the whole API to clients that use HTTP and JSON instead of gRPC. Each request is converted to protobuf and
+ * passed to the same handlers in-process, so validation, permissions and metrics are identical. The response is
+ * converted back to JSON. Anything but a POST to a method's path is left to the handler of the HTTP pages.
  * @see etcd's gateway, which is grpc-gateway 2 with protobuf's JSON mapping.
  */
 export class Gateway implements HttpCalls {
@@ -55,7 +51,7 @@ export class Gateway implements HttpCalls {
   readonly #known = new WeakMap<HeaderPairs, Headers>();
 
   /**
-   * @param ports.needsCallers whether clients have to say who they are.
+   * @param ports.needsCallers whether authentication is enabled.
    * @param ports.unsentBytes the memory of all responses that wait for their clients.
    */
   constructor(
@@ -67,8 +63,8 @@ export class Gateway implements HttpCalls {
     this.#needsCallers = ports.needsCallers;
     this.#turn = ports.turn;
     this.#chunkBudget = { freeBytes: options.assembledBytesMax };
-    // An assembled response waits in its socket as a whole, where text counts twice. That must not make memory tight for
-    // other clients. A short response holds no more than a single piece of a long one.
+    // An assembled response is buffered in its socket in full, where a string takes twice its length. That must not use
+    // up the memory of other clients. A short response is always allowed: it is no larger than one slice of a long one.
     this.#mayAssemble = (bytes) =>
       bytes <= sliceBytes ||
       (bytes <= responseChunkBytesMax && ports.unsentBytes() + 2 * bytes <= 2 * options.assembledBytesMax);
@@ -80,9 +76,7 @@ export class Gateway implements HttpCalls {
     });
   }
 
-  /**
-   * Any path below `/v3/` becomes a WebSocket; one that leads nowhere says so in its only message.
-   */
+  /** Any path below `/v3/` may be upgraded to a WebSocket. An unknown path gets its error as the only message. */
   upgrades(info: HttpInfo): boolean {
     return this.#isWelcome(info) && findPath(info.target)?.startsWith("/v3/") === true;
   }
@@ -109,7 +103,7 @@ export class Gateway implements HttpCalls {
     else this.#serveOne(http, route, read.origin, common);
   }
 
-  /** Clients repeat their headers, and a connection that knows it gives the same list for them. */
+  /** A connection passes the same array when a client repeats its headers, so the result is cached by identity. */
   #readHeaders(http: HttpCall): Headers {
     const { headers } = http;
     const known = this.#known.get(headers);
@@ -164,8 +158,7 @@ export class Gateway implements HttpCalls {
 }
 
 /**
- * The page for what is under `/v3/` and no POST to a method: its path leads nowhere, or it is asked
- * for in another way.
+ * The error for a request under `/v3/` that the gateway did not handle: an unknown path, or a method other than POST.
  */
 export function strayCallPage(path: string): Response {
   const { status, headers, body } = routes.has(path) ? wrongMethod : unknownPath;

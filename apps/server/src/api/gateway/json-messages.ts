@@ -5,13 +5,12 @@ const quote = 0x22;
 const backslash = 0x5c;
 
 /**
- * Divides a stream of bytes into the JSON objects that follow each other in it, wherever it was
- * cut. Only brackets and strings are looked at: whether an object is one is found out by who reads
- * it.
+ * Splits a byte stream into consecutive JSON objects, wherever its chunks end. It tracks only brackets and strings, and
+ * leaves validation to the parser.
  */
 export class JsonMessages {
   readonly #bytesMax: number;
-  /** What has come of the object that is not whole. */
+  /** The bytes received so far of the incomplete object. */
   #parts: Uint8Array[] = [];
   #length = 0;
   #depth = 0;
@@ -24,23 +23,17 @@ export class JsonMessages {
     this.#bytesMax = options.bytesMax;
   }
 
-  /**
-   * Something came that does not begin an object, or an object is too long: nothing after it can be
-   * read.
-   */
+  /** True after a byte that cannot begin an object, or an object that is too long. No further input is read. */
   get isBroken(): boolean {
     return this.#isBroken;
   }
 
-  /** Bytes held for an object that is not whole. */
+  /** Bytes buffered for the incomplete object. */
   get heldBytes(): number {
     return this.#length;
   }
 
-  /**
-   * @returns the objects that have become whole, as they were sent. The bytes may change
-   * afterwards.
-   */
+  /** @returns copies of the objects that these bytes complete. The caller may reuse `bytes` afterwards. */
   push(bytes: Uint8Array): Uint8Array[] {
     const whole: Uint8Array[] = [];
     let from = 0;

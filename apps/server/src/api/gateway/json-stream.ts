@@ -1,36 +1,36 @@
 import { codecOf, jsonCodecOf, messages } from "@quorate/proto";
 
-/** Messages inside a response that can be larger than a piece. Any other field is converted whole. */
+/** The nested message types that can be larger than a chunk. Any other field is converted in one step. */
 const containers: ReadonlySet<string> = new Set(
   ["ResponseOp", "TxnResponse", "RangeResponse", "DeleteRangeResponse"].map((name) => `etcdserverpb.${name}`),
 );
 
-/** A message that has begun. `last` is the number of its last field so far, 0 before the first. */
+/** A message whose JSON object is still open. `last` is 0 before its first field. */
 type Frame = { readonly type: string; restBytes: number; last: number; isInList: boolean };
 
-/** A field as it is encoded. Its content lies from `start` to `end`, which may be beyond what has come. */
+/** An encoded field. Its content lies from `start` to `end`, which may be beyond the bytes received so far. */
 type Field = Readonly<{ number: number; start: number; end: number }>;
 
 const nothing = new Uint8Array(0);
 
 /**
- * Converts an encoded message to JSON while its pieces come, wherever they are cut. Fields have to
- * come in the order of their numbers. Our own messages are never malformed.
+ * Converts a protobuf message to JSON incrementally, wherever its chunks end. Fields must arrive in the order of their
+ * numbers. The input is not validated, because the server itself has encoded it.
  */
 export class JsonStream {
   readonly #frames: Frame[];
   readonly #sliceBytes: number;
-  /** The beginning of a field whose end has not come. */
+  /** The received part of an incomplete field. */
   #unread: Uint8Array = nothing;
   #hasBegun = false;
 
-  /** @param sliceBytes about this much of the message becomes one text. */
+  /** @param sliceBytes the approximate amount of input for each yielded string. */
   constructor(type: string, messageBytes: number, sliceBytes: number) {
     this.#frames = [{ type, restBytes: messageBytes, last: 0, isInList: false }];
     this.#sliceBytes = sliceBytes;
   }
 
-  /** The JSON of the next piece, as far as it can be told. */
+  /** Yields as much JSON as the input so far determines. */
   *push(piece: Uint8Array): Generator<string> {
     if (!this.#hasBegun) yield "{";
     this.#hasBegun = true;
@@ -45,7 +45,7 @@ export class JsonStream {
       if (field === undefined) break;
       const type = field.end > Math.min(bytes.length, this.#sliceBytes) ? containerOf(frame, field) : undefined;
       if (type !== undefined) {
-        // The same field without content gives its name, and says whether it is a list.
+        // Format the same field with empty content, to get its JSON name and whether it is a list.
         const text = joined(frame, field.number, Uint8Array.of(field.number * 8 + 2, 0));
         frame.restBytes -= field.end;
         this.#frames.push({ type, restBytes: field.end - field.start, last: 0, isInList: false });
@@ -62,7 +62,7 @@ export class JsonStream {
     this.#unread = bytes.length === 0 ? nothing : bytes;
   }
 
-  /** Where the whole fields end that have the number of the first one and fit into a slice. */
+  /** The end of the complete fields that repeat the number of `first` and together fit into one slice. */
   #endOfRun(bytes: Uint8Array, first: Field): number {
     let { end } = first;
     for (;;) {
@@ -73,7 +73,7 @@ export class JsonStream {
   }
 }
 
-/** The JSON of fields with one number, as it continues that of their message. A list stays open. */
+/** Formats fields that share one number, as a continuation of their message's JSON. A list is left open. */
 function joined(frame: Frame, number: number, fields: Uint8Array): string {
   const member = jsonCodecOf(frame.type)
     .format(codecOf(frame.type).decode(fields) as object)
@@ -92,7 +92,7 @@ function containerOf(frame: Frame, { number }: Field): string | undefined {
   return type !== undefined && containers.has(type) ? type : undefined;
 }
 
-/** Undefined when its tag or its length has not come yet. */
+/** Undefined if the field's tag or length has not been received yet. */
 function fieldAt(bytes: Uint8Array, at: number): Field | undefined {
   const tag = varintAt(bytes, at);
   const value = tag && varintAt(bytes, tag.end);

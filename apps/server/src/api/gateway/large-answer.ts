@@ -4,23 +4,23 @@ import { JsonStream } from "./json-stream.js";
 import type { Route } from "./routes.js";
 import type { WholeChunks } from "./whole-chunks.js";
 
-/** Runs work later, in a client's share of the thread. */
+/** Schedules work to run later, charged to a client's fair share of the thread. */
 export type ClientTurn = (run: () => void, client: PeerInfo) => void;
 
 /**
- * Bytes of a message that are turned into JSON in one go, some milliseconds of work. Whoever else
- * wants the thread, heartbeats among them, gets it in between.
+ * Bytes of a message that are converted to JSON in one step of a few milliseconds. Heartbeats and other work run in
+ * between.
  */
 export const sliceBytes = 262_144;
 
-/** The JSON of a message in pieces that make it when they are put together. */
+/** Yields the JSON of a message in consecutive slices. */
 export function jsonPieces(route: Route, message: Uint8Array, bytesMax = sliceBytes): Generator<string> {
   return new JsonStream(route.responseType, message.length, bytesMax).push(message);
 }
 
 /**
- * Sends a body piece by piece: the next one is made when the client has room, and others had a
- * turn.
+ * Sends a body slice by slice. Each is produced only when the socket is writable and other work has had a chance to
+ * run.
  */
 export function sendPieces(http: HttpCall, chunks: WholeChunks, pieces: Iterator<string>, turn: ClientTurn): void {
   let isGone = false;

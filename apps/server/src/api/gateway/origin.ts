@@ -3,12 +3,15 @@ import type { HeaderPairs, HttpInfo } from "@quorate/transport/internal";
 import { pollKey } from "../grpc/call-recorder.js";
 import type { LabeledPeer } from "../grpc/caller.js";
 
-/** What the headers of a request say, or why they are refused. */
+/** The metadata, peer and timeout of a call as its HTTP headers give them, or the reason to reject the headers. */
 export type Origin =
   | Readonly<{ kind: "origin"; origin: LocalOrigin; isOverridden: boolean }>
   | Readonly<{ kind: "refused"; status: Status }>;
 
-/** A page may send `Accept` to other members without a CORS preflight, which would refuse `Grpc-Metadata-*`. */
+/**
+ * Marks a poll of the web console. Unlike `Grpc-Metadata-*`, `Accept` can be sent to other members without a CORS
+ * preflight.
+ */
 const pollMediaType = "application/json; quorate=poll";
 const metadataPrefix = "grpc-metadata-";
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
@@ -17,7 +20,7 @@ const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1
  * Turns headers into the metadata of a call: `Authorization` under its own name, where the server
  * looks for a token as it does for gRPC; `Grpc-Metadata-<name>` under `<name>`; the context of a
  * trace. `Grpc-Timeout` becomes the deadline. `Accept` can mark a poll. `User-Agent` names the client.
- * Others mean nothing to any method.
+ * Other headers are ignored.
  */
 export function readOrigin(info: HttpInfo, headers: HeaderPairs): Origin {
   const fields: [string, string][] = [];
@@ -41,11 +44,11 @@ export function readOrigin(info: HttpInfo, headers: HeaderPairs): Origin {
       fields.push([name.slice(metadataPrefix.length), value]);
     }
   }
-  // Forms cannot send other methods than POST, so they say which one they mean.
+  // HTML forms can only send POST, so they name the intended method in a header.
   const isOverridden =
     override !== "" && override.toUpperCase() !== "POST" && contentType === "application/x-www-form-urlencoded";
   const { remoteAddress, remotePort, isTls } = info;
-  // The name in a client certificate grants nothing here: a gateway speaks for many.
+  // As in etcd, a client certificate's name does not authenticate a gateway request. It only labels the client.
   const peer: LabeledPeer = { remoteAddress, remotePort, isTls, commonName: undefined, label: info.commonName };
   return { kind: "origin", origin: { metadata: Metadata.fromWire(fields), peer, timeoutMs }, isOverridden };
 }
@@ -54,7 +57,7 @@ function refused(message: string): Origin {
   return { kind: "refused", status: { code: Code.InvalidArgument, message } };
 }
 
-/** Milliseconds, or undefined for what is no timeout. */
+/** Parses a `grpc-timeout` value to milliseconds. Undefined if it is malformed. */
 function readTimeout(text: string): number | undefined {
   const [, amount, unit] = /^([+-]?[0-9]+)([HMSmun])$/.exec(text) ?? [];
   return amount === undefined || unit === undefined ? undefined : Number(amount) * (unitMs[unit] as number);
@@ -74,7 +77,7 @@ function webSocketHeaders(headers: HeaderPairs): HeaderPairs {
   return token === undefined ? [agent] : [agent, ["authorization", `Bearer ${token}`]];
 }
 
-/** What is wrong with base64 with or without padding, in Go's words. */
+/** Validates base64, with or without padding. @returns Go's error message, or undefined. */
 function base64Problem(text: string): string | undefined {
   const body = text.length % 4 === 0 ? text.replace(/={1,2}$/, "") : text;
   const at = body.search(/[^A-Za-z0-9+/]/);

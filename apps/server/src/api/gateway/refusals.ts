@@ -21,21 +21,19 @@ const httpStatuses: Readonly<Record<number, number>> = {
   [Code.Unauthenticated]: 401,
 };
 
-/** An HTTP answer that says why there is no other. */
+/** An HTTP response that reports a gRPC error. */
 export type Refusal = Readonly<{ status: number; headers: HeaderPairs; body: string }>;
 
 const jsonType = ["content-type", "application/json"] as const;
 
-/** The answer to a call that failed before it had sent anything. */
+/** The response to a call that failed before it had sent anything. */
 export function refusalOf({ code, message }: Status): Refusal {
   const headers: [string, string][] = [[...jsonType]];
   if (code === Code.Unauthenticated) headers.push(["www-authenticate", message.replace(/[^\x20-\x7e]/g, "?")]);
   return { status: httpStatuses[code] ?? 500, headers, body: errorJson({ code, message }) };
 }
 
-/**
- * The same for a call that answers with a stream: the body is what a line of the stream would be.
- */
+/** Like `refusalOf`, for a server-streaming call: the body has the format of a line of the stream. */
 export function streamRefusalOf(status: Status): Refusal {
   return { status: httpStatuses[status.code] ?? 500, headers: [jsonType], body: errorLine(status) };
 }
@@ -51,5 +49,5 @@ function errorJson({ code, message }: Status): string {
 
 /** There is no such path below `/v3/`. */
 export const unknownPath: Refusal = refusalOf({ code: Code.NotFound, message: "Not Found" });
-/** The path is there, and answers POST alone. */
+/** The path exists, but accepts only POST. */
 export const wrongMethod: Refusal = refusalOf({ code: Code.Unimplemented, message: "Method Not Allowed" });

@@ -12,16 +12,16 @@ type Resumable = Pick<HttpCall, "resumeBody">;
 /** Bodies up to this size are never paused. */
 const smallBodyBytes = 16_384;
 
-/** Bodies that are being read, all together. What is sent here is held until it is whole. */
+/** Limits the memory of all request bodies that are being read. A body is buffered until it is complete. */
 export class BodyBudget {
   readonly bytesMax: number;
   readonly totalMax: number;
   #held = 0;
-  /** Bodies that are read on while memory is scarce, and those that wait for their turn. */
+  /** While memory is scarce: the bodies that have a slot to continue, and those that wait for one. */
   readonly #running = new Set<Resumable>();
   readonly #waiting = new Set<Resumable>();
 
-  /** @param limits.bytesMax of one body. @param limits.totalMax of all at once. */
+  /** @param limits `bytesMax` is for one body, and `totalMax` for all bodies together. */
   constructor(limits: { bytesMax: number; totalMax: number }) {
     this.bytesMax = limits.bytesMax;
     this.totalMax = limits.totalMax;
@@ -31,19 +31,16 @@ export class BodyBudget {
     return this.#held;
   }
 
-  /**
-   * Counts bytes that are held, or with a negative number let go. @returns false when there are too
-   * many.
-   */
+  /** Accounts for buffered bytes, or for released ones if negative. @returns false if the total is over the limit. */
   hold(bytes: number): boolean {
     this.#held += bytes;
     return this.#held <= this.totalMax;
   }
 
   /**
-   * Whether more of an unfinished body may be read now. Above a quarter of the total only as many
-   * bodies go on as another quarter can hold at their largest.
-   * @returns false when it has to wait for `resumeBody`.
+   * Whether more of an incomplete body may be read now. Above a quarter of the limit, only as many bodies continue as
+   * would fit into another quarter at their maximum size.
+   * @returns false if the body has to wait for `resumeBody`.
    */
   mayContinue(body: Resumable): boolean {
     if (this.#held <= this.totalMax / 4 || this.#running.has(body)) return true;
@@ -52,7 +49,7 @@ export class BodyBudget {
     return isFree;
   }
 
-  /** A body is complete or has failed, and passes on its turn. */
+  /** Frees the slot of a body that is complete or has failed, and resumes waiting bodies. */
   leave(body: Resumable): void {
     this.#waiting.delete(body);
     if (!this.#running.delete(body) && this.#held > this.totalMax / 4) return;
@@ -64,14 +61,11 @@ export class BodyBudget {
   }
 }
 
-/**
- * Turns the JSON of a request into the bytes of its message, or says why it cannot. An empty text
- * is a message without fields.
- */
+/** Converts a JSON request to protobuf, or returns an error status. An empty body is a message without fields. */
 export function encodeRequest(route: Route, json: Uint8Array, messagesMax?: number): Uint8Array | Status {
   const text = Buffer.from(json.buffer, json.byteOffset, json.length).toString();
   if (text.trim() === "") return route.request.wire.encode({});
-  // Bytes that are no text have become this character; it may have been sent as well.
+  // Invalid UTF-8 decodes to U+FFFD, but the client may also have sent that character.
   if (text.includes("\ufffd") && !isUtf8(json)) return invalid("malformed request body: the text is not UTF-8");
   try {
     return route.request.wire.encodePooled(route.request.json.parse(text, messagesMax));
@@ -89,7 +83,7 @@ function invalid(message: string): Status {
 }
 
 /**
- * Reads a body to its end. What follows the first value in it does not matter, but is waited for.
+ * Buffers the body of a request with a single message. Data after the first JSON value is ignored, but is still read.
  */
 export class WholeBody implements BodyReader {
   readonly #budget: BodyBudget;
@@ -101,7 +95,9 @@ export class WholeBody implements BodyReader {
   #length = 0;
   #isOver = false;
 
-  /** Exactly one of the two is called, once. A large body waits for `turn` before it is handed over. */
+  /**
+   * Calls either `done` or `failed`, once. A large body is delivered through `turn`, so that it is scheduled fairly.
+   */
   constructor(
     http: HttpCall,
     budget: BodyBudget,
@@ -123,7 +119,7 @@ export class WholeBody implements BodyReader {
     if (this.#length > this.#budget.bytesMax) this.#refuse(`the body is larger than ${this.#budget.bytesMax} bytes`);
     else if (!fits) this.#refuse("too many bytes of unfinished requests");
     else this.#parts.push(Uint8Array.prototype.slice.call(bytes));
-    // HTTP/2 admits large bodies by itself, before they are sent.
+    // HTTP/2 flow control has already admitted a large body, before it was sent.
     if (this.#isOver || this.#length <= smallBodyBytes || this.#http.info.protocol === "HTTP/2") return true;
     return this.#budget.mayContinue(this.#http);
   }
@@ -161,8 +157,8 @@ export class WholeBody implements BodyReader {
 }
 
 /**
- * Hands each message of a body over when it has come. A malformed one ends the requests without an
- * error, as in etcd: what was asked for before it goes on.
+ * Delivers each message of a streamed body as soon as it is complete. As in etcd, a malformed message half-closes the
+ * call without an error, and earlier requests continue.
  */
 export class ManyMessages implements BodyReader {
   readonly #route: Route;
@@ -170,17 +166,17 @@ export class ManyMessages implements BodyReader {
   readonly #call: LocalCall;
   readonly #budget: BodyBudget;
   readonly #messages: JsonMessages;
-  /** Whole messages that wait until the method reads again. */
+  /** Complete messages that wait until the handler resumes reading. */
   #waiting: Uint8Array[] = [];
   #held = 0;
   #isOver = false;
   #hasEnded = false;
   readonly #turn: (run: () => void) => void;
-  /** Bytes received since the last turn. */
+  /** Bytes received since this reader last yielded to the scheduler. */
   #turnBytes = 0;
   #isWanted = true;
 
-  /** @param turn a long body repeatedly waits for it, so it is read no faster than its messages are handled. */
+  /** @param turn yields to the scheduler, so that a long body is read no faster than its messages are handled. */
   constructor(route: Route, http: HttpCall, call: LocalCall, budget: BodyBudget, turn: (run: () => void) => void) {
     this.#turn = turn;
     this.#route = route;
@@ -219,7 +215,7 @@ export class ManyMessages implements BodyReader {
     if (this.#isWanted && this.#hasTurn) this.#http.resumeBody();
   }
 
-  /** @returns whether the method wants more. */
+  /** @returns whether the handler accepts more messages. */
   #handOver(): boolean {
     let wants = true;
     while (wants && !this.#isOver && this.#waiting.length > 0) {
@@ -245,7 +241,7 @@ export class ManyMessages implements BodyReader {
   }
 
   fail(): void {
-    this.#finish(); // when the client has gone, whoever answers it hears of that too
+    this.#finish(); // If the client has disconnected, the response side is notified separately.
   }
 
   #finish(): void {

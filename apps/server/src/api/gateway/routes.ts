@@ -7,13 +7,11 @@ import {
   services,
 } from "@quorate/proto";
 
-/** A method that can be called by HTTP, with all that it takes to do so. */
+/** A gRPC method that the JSON gateway serves, with its codecs. */
 export type Route = Readonly<{
-  /** Of the gRPC method. */
+  /** The path of the gRPC method. */
   path: string;
-  /**
-   * Both sides are streams: the body holds many messages, and each is handed over when it has come.
-   */
+  /** The body holds a stream of messages, each of which is delivered when it arrives. */
   takesMany: boolean;
   answersMany: boolean;
   /** The full name of the response message. */
@@ -22,7 +20,7 @@ export type Route = Readonly<{
   response: Readonly<{ json: JsonCodec; wire: MessageCodec<unknown> }>;
 }>;
 
-/** Every method of etcd's API that the definitions give an HTTP path, by that path. */
+/** Every method that has an HTTP path in the protobuf definitions, by that path. */
 export const routes: ReadonlyMap<string, Route> = new Map(
   [...services.values()]
     .flatMap((service) => service.methods)
@@ -31,7 +29,7 @@ export const routes: ReadonlyMap<string, Route> = new Map(
 
 function routeOf(method: MethodDescriptor): Route {
   const both = (name: string): Route["request"] => ({ json: jsonCodecOf(name), wire: codecOf(name) });
-  // A start would take long over the codecs of all routes, and few members are asked by HTTP.
+  // Codecs are built lazily: building all would slow the start, and few members get gateway requests.
   let request: Route["request"] | undefined;
   let response: Route["response"] | undefined;
   return {

@@ -32,7 +32,7 @@ export class WholeChunks implements Pick<HttpCall, "write"> {
 
   write(text: string, { isPart } = { isPart: false }): boolean {
     const fits = text.length <= this.#budget.freeBytes && this.#mayHold(this.#held.length + text.length);
-    // Behind another response, the assembled message would wait where no limit counts it.
+    // A response that is queued behind another is not assembled, because no limit would count it while it waits.
     if (isPart && fits && hasChunks(this.#http) && !this.#isSplit && this.#http.isQueued !== true) {
       this.#budget.freeBytes -= text.length;
       this.#held += text;

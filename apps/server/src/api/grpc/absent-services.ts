@@ -1,7 +1,7 @@
 import { services as allServices } from "@quorate/proto";
 import { Code, type GrpcServices } from "@quorate/transport";
 
-/** Services of etcd's API and our own, by the packages that hold them. */
+/** The protobuf packages of etcd's API and of Quorate's extensions. */
 const ownPackages = ["etcdserverpb.", "v3lockpb.", "v3electionpb.", "quoratepb."];
 
 /**

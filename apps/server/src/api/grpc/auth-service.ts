@@ -28,10 +28,7 @@ import type { Routes } from "./failover/refusable-routes.js";
 
 const service = "/etcdserverpb.Auth/";
 
-/**
- * Methods whose requests go into the log as they come. Questions do as well, so that their answers
- * are as new as the log.
- */
+/** Methods whose requests are proposed to Raft unchanged. That includes the reads, which makes them linearizable. */
 const logged = [
   ["AuthEnable", EntryField.authEnable, AuthEnableRequest],
   ["AuthDisable", EntryField.authDisable, AuthDisableRequest],
@@ -49,7 +46,7 @@ const logged = [
   ["RoleRevokePermission", EntryField.roleRevokePermission, AuthRoleRevokePermissionRequest],
 ] as const;
 
-/** The service for users, roles, rights and logins. */
+/** Registers the Auth service: users, roles, permissions and logins. */
 export function registerAuth(services: Routes, front: Front): void {
   for (const [method, field, codec] of logged) {
     services.unary(`${service}${method}`, (call, message) => {
@@ -105,7 +102,7 @@ function setPassword(front: Front, call: UnaryCall, change: PasswordChange): voi
   });
 }
 
-/** Passwords stand in line for their turn. Whoever has gone has no place in it. */
+/** Password hashing has a queue, so the call gets no server timeout. A cancelled call is removed from the queue. */
 function expectPatiently(front: Front, call: UnaryCall): number {
   const serial = front.expectLong(call);
   call.onCancel(() => front.forget(serial));

@@ -7,11 +7,11 @@ type Group = { readonly sinceMs: number; serials: number[] };
 
 type Calls = Readonly<{
   isOpen(serial: number): boolean;
-  /** @param waitedMs a lower bound. */
+  /** @param waitedMs a lower bound of the time that the call has waited. */
   expire(serial: number, waitedMs: number): void;
 }>;
 
-/** The request timeout of all calls, with one timer. A call that ends in time costs no wake-up of its own. */
+/** Enforces the request timeout of all calls with one timer. Calls are identified by their request ID, `serial`. */
 export class CallDeadlines {
   readonly #calls: Calls;
   readonly #timeoutMs: number;

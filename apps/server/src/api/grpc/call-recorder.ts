@@ -6,57 +6,54 @@ import type { ToCore } from "../../core/contract/core-link.js";
 import { ifSampled } from "../../core/tracing/sampled.js";
 import { type CallStep, CallSteps } from "./call-steps.js";
 
-/** Metadata by which a client asks for the stages of its request in the trailers of the answer. */
+/** The metadata key with which a client asks for the stage timings of its request in the response's trailers. */
 const askKey = "quorate-trace";
-/** Metadata that marks a periodic request of the console. Those are not remembered. */
+/** The metadata key that marks a periodic request of the web console. Such requests are not retained. */
 export const pollKey = "quorate-poll";
-/** Paths of our own service. Its calls are not remembered themselves. */
+/** The path prefix of the diagnostics service, whose own calls are not retained. */
 export const insightPath = "/quoratepb.Insight/";
-/** Calls whose stages are asked for at once. More of them go without. */
+/** At most this many concurrent calls get their stage timings. Further ones are served without. */
 const askedMax = 10_000;
 
-/** A client's call that has ended and is to be kept. Times are monotonic milliseconds. */
+/** A finished call whose trace is to be retained. Times are monotonic milliseconds. */
 export type EndedCall = Readonly<{
   path: string;
-  /** What the core was asked, if it was. */
+  /** The request that was sent to the core, if any. */
   question: ToCore | undefined;
   steps?: readonly CallStep[] | undefined;
   startMs: number;
   endMs: number;
-  /** The code of gRPC. */
+  /** The gRPC status code. */
   code: number;
-  /** What the client was told of the failure. */
+  /** The error message that the client received, or an empty string. */
   refusal: string;
-  /** The id of the trace that the client has begun, or an empty text. */
+  /** The trace ID from the client's `traceparent`, or an empty string. */
   clientTrace: string;
   /** The ID of the exported trace, or an empty text if the call is not sampled. */
   traceId: string;
-  /** The client has asked for its stages. */
+  /** The client has asked for the stage timings. */
   isAsked: boolean;
 }>;
 
-/** What remembers requests. */
+/** Retains the traces of selected requests for diagnostics. */
 export interface RequestMemory {
   isSlow(path: string, endMs: number, tookMs: number): boolean;
   keep(call: EndedCall): void;
-  /** Gives `take` the stages of a call that is being answered: at once, or when they are here. */
+  /** Passes the stage timings of a call that is about to be answered to `take`, possibly asynchronously. */
   stagesNow(call: EndedCall, take: (stages: RequestStages) => void): void;
 }
 
-/** What a client is told of its request that has asked for it. */
+/** The stage timings of one request, as they are returned to its client. */
 export type RequestStages = Readonly<{ id: string; spans: readonly TraceSpan[] }>;
 
-/**
- * Picks out the calls that are worth remembering when they end: slow ones, failed ones, and those
- * whose clients ask for their stages.
- */
+/** Selects the finished calls whose traces are retained: slow ones, failed ones, and those whose clients ask for it. */
 export class CallRecorder {
   readonly #memory: RequestMemory;
   readonly #clock: Clock;
-  /** Calls whose stages are asked for, and when they began. */
+  /** The start times of the calls whose clients have asked for stage timings. */
   readonly #asked = new Map<object, number>();
   readonly #steps = new WeakMap<object, CallSteps>();
-  /** What the client of the call that ends right now was told. */
+  /** The error message of the call that is being failed right now. */
   #refusal: { readonly call: object; readonly message: string } | undefined;
 
   constructor(memory: RequestMemory, ports: { clock: Clock }) {
@@ -76,7 +73,7 @@ export class CallRecorder {
     return steps;
   }
 
-  /** A call is about to be told why it fails. */
+  /** Records the error message with which a call is about to fail. */
   refusing(call: object, message: string): void {
     this.#refusal = { call, message };
   }
@@ -87,20 +84,19 @@ export class CallRecorder {
     const isUnary = call.kind === "unary";
     if (code === Code.OK) {
       if (!isAsked && !(isUnary && this.#memory.isSlow(call.path, endMs, endMs - startMs))) return;
-    } else if (code === Code.Canceled && !isUnary) return; // that is how clients end their streams
+    } else if (code === Code.Canceled && !isUnary) return; // Clients normally end streams by cancelling.
     if (call.path.startsWith(insightPath) || call.metadata.get(pollKey) !== undefined) return;
     this.#memory.keep({ ...this.#describe(call, startMs, endMs), code, isAsked });
   }
 
-  /** Whether the client wants the stages of this call in the trailers of its answer. */
+  /** Whether the client wants the stage timings of this call in the response's trailers. */
   isAsked(call: object): boolean {
     return this.#asked.size > 0 && this.#asked.has(call);
   }
 
   /**
-   * Finds the trailers with the stages of a call that is being answered, and whose client has asked
-   * for them.
-   * @param refusal what the client is told when the call fails, else an empty text.
+   * Builds the trailers with the stage timings of a call that is about to be answered.
+   * @param refusal the error message if the call fails, or else an empty string.
    */
   findTrailers(call: object, refusal: string, take: (trailers: Metadata) => void): void {
     const endMs = this.#clock.monotonicMs();

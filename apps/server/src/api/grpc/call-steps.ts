@@ -1,19 +1,20 @@
 import type { Clock } from "@quorate/common";
 import type { ToCore } from "../../core/contract/core-link.js";
 
-/** What identifies a request to the core in its recorded stages. It holds no key or value. */
+/** The fields that identify a request in the core's recorded stage timings. It holds no key or value. */
 export type RequestMark = Readonly<{
   kind: ToCore["kind"];
   serial?: number | undefined;
   serializable?: boolean | undefined;
 }>;
 
-/** A call that the member has made to itself for a lock or an election. */
+/** One internal call that the member makes to itself while it serves a lock or election request. */
 export type CallStep = { readonly path: string; readonly startMs: number; endMs?: number; question?: RequestMark };
 
 /** A call with more steps keeps the first and the latest half of this many. */
 const stepsMax = 16;
 
+/** Records the internal calls of one lock or election request, for its trace. */
 export class CallSteps {
   readonly list: CallStep[] = [];
   readonly #clock: Clock;

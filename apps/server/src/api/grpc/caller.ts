@@ -5,13 +5,16 @@ import { clientText } from "../../core/contract/client-text.js";
 import type { Caller } from "../../core/contract/core-link.js";
 import type { Front } from "./front.js";
 
-/** Who makes a call. It is read also while authentication is disabled, which can change before the call is served. */
+/**
+ * The credentials of a call. They are read even while authentication is disabled, which can change before the call is
+ * served.
+ */
 export function callerOf(front: Front, call: CallInfo): Caller {
   const { metadata, peer } = call;
   const { connection, anonymous } = describe(call);
   const token = metadata.get("token") ?? metadata.get("authorization");
   if (token !== undefined) return { token: withoutScheme(token), certifiedName: undefined, connection };
-  // A gateway shows its own certificate, whoever has sent the call.
+  // An external gRPC gateway presents its own certificate, which does not identify the original caller.
   const isNamed = front.takesCertificateNames && metadata.get("grpcgateway-accept") === undefined;
   return isNamed ? { token: undefined, certifiedName: peer.commonName, connection } : anonymous;
 }
@@ -29,12 +32,12 @@ export type LabeledPeer = PeerInfo & Readonly<{ label?: string | undefined }>;
 
 type Description = Readonly<{ client: string; connection: string; anonymous: Caller }>;
 
-/** Programs call themselves the same on all calls of a connection, so it is read once. */
+/** A client sends the same user agent on all calls of a connection, so it is read once. */
 const descriptions = new WeakMap<PeerInfo, Description>();
 /** Unix sockets have no port, and get negative numbers instead. */
 let lastUnixId = 0;
 
-/** The client's address and program, for the history of keys. */
+/** The client's address and user agent, which are recorded in the metadata of the revisions that it writes. */
 export function clientOf(call: CallInfo): string {
   return describe(call).client;
 }

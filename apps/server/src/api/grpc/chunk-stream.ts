@@ -8,10 +8,9 @@ function fail(call: StreamCall, fault: Fault): void {
 }
 
 /**
- * Answers a call with pieces that the core makes one at a time: the next one is asked for when the
- * last has gone into the socket's buffer and that is not too full, so that a slow reader holds one
- * piece and not the whole answer.
- * @param ask puts the question under the number given.
+ * Serves a server-streaming call with chunks that the core produces one at a time. The next chunk is pulled only when
+ * the socket's buffer has space, so a slow client holds one chunk in memory and not the whole response.
+ * @param ask sends the request to the core, under the given request ID.
  */
 function open(front: Front, call: StreamCall, ask: (serial: number) => void): void {
   const serial = front.expectChunks({
@@ -34,5 +33,5 @@ function open(front: Front, call: StreamCall, ask: (serial: number) => void): vo
   ask(serial);
 }
 
-/** Streams of pieces. */
+/** Helpers for server-streaming calls. */
 export const streamChunks = { open, fail };

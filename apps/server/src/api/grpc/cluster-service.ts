@@ -15,7 +15,7 @@ import type { Routes } from "./failover/refusable-routes.js";
 
 const service = "/etcdserverpb.Cluster/";
 
-/** The service that tells and changes who the members are. */
+/** Registers the Cluster service, which lists and changes the members. */
 export function registerCluster(services: Routes, front: Front): void {
   services.unary(`${service}MemberList`, (call, message) => {
     const request = decodeRequest(call, MemberListRequest, message);
@@ -44,7 +44,7 @@ export function registerCluster(services: Routes, front: Front): void {
   services.unary(`${service}MemberUpdate`, (call, message) => {
     const request = decodeRequest(call, MemberUpdateRequest, message);
     if (request === undefined) return;
-    // Whatever the URLs are: etcd takes them as they come.
+    // As in etcd, the URLs are not validated.
     change(front, call, { kind: "update", id: request.ID as MemberId, peerURLs: [...request.peerURLs] });
   });
   services.unary(`${service}MemberPromote`, (call, message) => {
@@ -53,7 +53,7 @@ export function registerCluster(services: Routes, front: Front): void {
   });
 }
 
-/** A change waits as long as its caller does: there may be no quorum for it. */
+/** A membership change has no server timeout, and waits for a quorum until its caller gives up. */
 function change(front: Front, call: UnaryCall, request: MemberRequest): void {
   const serial = front.expectLong(call);
   call.onCancel(() => front.forget(serial));

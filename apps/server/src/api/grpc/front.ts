@@ -26,27 +26,30 @@ import { LargeReplies, type PiecewiseCall } from "./large-replies.js";
 import { ClientFailover } from "./failover/client-failover.js";
 import { notePiece } from "./request-stats.js";
 
-/** What waits for one answer: a unary call, whose context is its question, or something inside the process. */
+/**
+ * A call that waits for one response: a client's unary call, whose `context` is its request to the core, or an internal
+ * one.
+ */
 export type Asker = Pick<UnaryCall, "isOver" | "reply" | "replyParts" | "fail"> & Partial<Pick<UnaryCall, "context">>;
 
-/** Only clients ask for responses that may come in pieces. */
+/** A call whose response may arrive in chunks. Internal calls never get such a response. */
 type LargeAsker = Asker & PiecewiseCall & Pick<UnaryCall, "end">;
 
-/** Takes the pieces of a streamed answer. */
+/** Receives the messages of a server-streaming call from the core. */
 export interface ChunkReader {
   chunk(parts: readonly Uint8Array[], last: boolean): void;
   fail(fault: Fault): void;
 }
 
-/** Takes what a watch stream is sent. */
+/** Receives the responses of a watch stream from the core. */
 export interface WatchReader {
-  /** A whole message; or, with `restBytes`, the next piece of one. */
+  /** Delivers a complete message or, if `restBytes` is defined, the next chunk of one. */
   message(parts: readonly Uint8Array[], restBytes: number | undefined): void;
-  /** The stream ends for this reason. */
+  /** Ends the stream with an error. */
   end(fault: Fault): void;
 }
 
-/** One key that hardly exists. */
+/** The read of a health probe: a single key that is unlikely to exist. */
 const probeQuery: RangeQuery = { range: { kind: "key", key: new Uint8Array([0]) }, limit: 1, keysOnly: true };
 const firstState: FrontState = {
   leader: undefined,
@@ -63,9 +66,13 @@ const firstState: FrontState = {
 };
 
 /**
- * The side of a member that faces its clients: knows which call waits for which answer of the core,
- * and gives up those that wait too long. All unary calls wait equally long, so one queue in order
- * of arrival holds their deadlines.
+ * Connects the gRPC handlers to the core, the part of a member that runs Raft, apply and reads.
+ *
+ * The two sides only exchange messages over `link`, so the API layer can also run on a worker thread. A handler
+ * registers its call here under a request ID (`serial`) and sends the request. The core's response carries the same ID,
+ * and `receive` passes it to the waiting call. This is the role of etcd's `wait.Wait`.
+ *
+ * The class also enforces the request timeout, and keeps a copy of the core's state for checks that precede a request.
  */
 export class Front {
   readonly limits: Limits;
@@ -76,7 +83,7 @@ export class Front {
   readonly failover: ClientFailover;
   /** Called when `state` has changed. */
   onStateChanged: (() => void) | undefined;
-  /** Remembers calls that are worth a look. */
+  /** Retains the traces of slow and failed calls. */
   readonly recorder: CallRecorder;
   readonly tracer: Tracer | undefined;
   readonly #calls = new IdMap<Asker>();
@@ -112,17 +119,17 @@ export class Front {
     );
   }
 
-  /** What the core last said of itself. */
+  /** The state that the core last reported. */
   get state(): FrontState {
     return this.#state;
   }
 
-  /** Calls that wait for an answer. */
+  /** The number of calls that wait for a response. */
   get pending(): number {
     return this.#calls.size + this.#chunkReaders.size;
   }
 
-  /** Those of them that wait until their entry of the log is applied. */
+  /** The number of calls that wait for their log entry to be applied. */
   get pendingProposals(): number {
     let count = 0;
     for (const call of this.#calls.values()) if (!call.isOver && proposalOf(call) !== undefined) count++;
@@ -135,41 +142,38 @@ export class Front {
     return serial !== undefined && this.#calls.has(serial);
   }
 
-  /** A call has ended with an error. If its client has given up, the core drops what it has not done yet. */
+  /** Called when a call has ended with an error. If the core still has its request, it may drop the remaining work. */
   abandon({ context }: Pick<UnaryCall, "context">): void {
     const serial = (context as Readonly<{ serial?: number }> | undefined)?.serial;
     if (serial === undefined || !this.#calls.has(serial) || this.#largeReplies.has(serial)) return;
     this.link.send({ kind: "abandon", serial });
   }
 
-  /** Streams that have to be ended when the member stops, but for watches. */
+  /** The number of streams, other than watches, that have to be ended when the member stops. */
   get openStreams(): number {
     return this.#streams.size;
   }
 
-  /** Whether a client wants to know where the time of this request goes. */
+  /** Whether the client has asked for the stage timings of this request. */
   isTraced(serial: number): boolean {
     const call = this.#calls.get(serial);
     return call !== undefined && this.recorder.isAsked(call);
   }
 
-  /** Remembers a call until its answer comes. @returns the number to ask with. */
+  /** Registers a call until its response arrives or it times out. @returns the request ID to send to the core. */
   expect(call: Asker): number {
     const serial = this.ids.next();
     this.expectAs(serial, call);
     return serial;
   }
 
-  /** The same with a number that is chosen already. */
+  /** Like `expect`, with a request ID that the caller has already allocated. */
   expectAs(serial: number, call: Asker): void {
     this.#calls.set(serial, call);
     this.#deadlines.add(serial);
   }
 
-  /**
-   * The same for work that may take as long as it needs; only the caller's own deadline ends the
-   * wait.
-   */
+  /** Like `expect`, without the server's request timeout. Only the client's own deadline ends the wait. */
   expectLong(call: Asker): number {
     const serial = this.ids.next();
     this.#calls.set(serial, call);
@@ -177,9 +181,8 @@ export class Front {
   }
 
   /**
-   * Reads as a client does, for the pages that say how the member is: from this member's own state,
-   * or agreed with a majority first.
-   * @returns the text of the error, or undefined when it could be read.
+   * Performs a serializable or linearizable read for a health check, on the same path as a client's.
+   * @returns the error message, or undefined on success.
    */
   probe(options: { isLinearizable: boolean }, signal: AbortSignal): Promise<string | undefined> {
     return new Promise((resolve) => {
@@ -202,20 +205,20 @@ export class Front {
     });
   }
 
-  /** The caller has gone: its answer is not waited for any more. */
+  /** Unregisters a call whose response is no longer needed, and cancels its request in the core. */
   forget(serial: number): void {
     this.#largeReplies.forget(serial);
     if (this.#calls.delete(serial)) this.link.send({ kind: "cancel", serial });
   }
 
-  /** Remembers who takes the pieces of a streamed answer. @returns the number to ask with. */
+  /** Registers the receiver of a streamed response. @returns the request ID to send to the core. */
   expectChunks(reader: ChunkReader): number {
     const serial = this.ids.next();
     this.#chunkReaders.set(serial, reader);
     return serial;
   }
 
-  /** Nobody takes the pieces any more. */
+  /** Unregisters the receiver of a streamed response, and cancels its request in the core. */
   forgetChunks(serial: number): void {
     if (this.#chunkReaders.delete(serial)) this.link.send({ kind: "cancel", serial });
   }
@@ -229,7 +232,7 @@ export class Front {
     if (this.#watchReaders.delete(stream)) this.link.send({ kind: "watch-close", stream });
   }
 
-  /** Ends a call with what a client sees of a fault. */
+  /** Fails a call with the public gRPC status of an error. */
   fail(call: Asker, fault: Fault): void {
     const { status, message } = publicError(fault);
     if (!this.recorder.isAsked(call)) {
@@ -242,7 +245,7 @@ export class Front {
     });
   }
 
-  /** Takes what the core says. */
+  /** Dispatches a message from the core. */
   receive(message: FromCore): void {
     switch (message.kind) {
       case "reply":
@@ -272,7 +275,7 @@ export class Front {
       if (!call.isOver && !this.#largeReplies.has(serial)) this.failover.refuseWaiting(call);
   }
 
-  /** A stream that has to be ended when the member stops. */
+  /** Registers a stream that has to be ended when the member stops. */
   joinStreams(stream: { end(fault: Fault): void }): void {
     this.#streams.add(stream);
   }
@@ -295,7 +298,7 @@ export class Front {
     }
   }
 
-  /** Refuses all that waits. Nothing is remembered after this. */
+  /** Fails all pending calls. None is registered afterwards. */
   stop(): void {
     this.failover.streams.stop();
     // A caller inside the process may react to its failure with another request.
@@ -311,7 +314,7 @@ export class Front {
 
   #reply(serial: number, parts: readonly Uint8Array[]): void {
     const call = this.#calls.get(serial);
-    if (call === undefined) return; // timed out, or proposed in an earlier life of this member
+    if (call === undefined) return; // The call timed out, or was proposed before this member restarted.
     this.#calls.delete(serial);
     if (call.isOver) return endCancelled(call);
     if (this.recorder.isAsked(call)) {
@@ -364,13 +367,14 @@ export class Front {
       endCancelled(call);
       return this.forget(serial);
     }
-    // What gets on, such as a large range, is not given up. Its caller is looked after again.
+    // The core decides whether the request times out, since one that makes progress, such as a large range, does not.
+    // So the deadline is set again.
     this.#deadlines.add(serial);
     if (!this.#largeReplies.has(serial)) this.link.send({ kind: "give-up", serial, waitedMs });
   }
 }
 
-/** The serial of a call's proposal, if it has made one. */
+/** The request ID of a call's proposal, if it has made one. */
 function proposalOf({ context }: Pick<Asker, "context">): number | undefined {
   const question = context as ToCore | undefined;
   return question?.kind === "propose" ? question.serial : undefined;
@@ -383,7 +387,7 @@ function endCancelled(call: Asker): void {
 
 /**
  * Decodes a request.
- * @returns undefined after it has failed the call: what came is not the message it should be.
+ * @returns undefined if the request is malformed. The call has then been failed.
  */
 export function decodeRequest<T>(
   call: { fail(status: { code: number; message: string }): void },

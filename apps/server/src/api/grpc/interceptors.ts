@@ -14,8 +14,8 @@ const learnerPaths: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What is looked at before any handler: whether a learner may answer this, whether the caller's version
- * is text, and whether it insists on a leader.
+ * Registers the checks that precede every handler, as in etcd: a learner serves only some methods, the client's API
+ * version must be UTF-8, and a call with the `hasleader` metadata needs a leader.
  */
 export function registerInterceptors(
   services: GrpcServices,
@@ -46,7 +46,7 @@ function isForLearners(path: string): boolean {
   return learnerPaths.has(path) || path.startsWith(insightPath) || path.startsWith(healthPath);
 }
 
-/** @param latin1 one character a byte, as metadata comes. */
+/** @param latin1 a metadata value, in which each character represents one byte. */
 function isText(latin1: string | undefined): boolean {
   return latin1 === undefined || !/[\x80-\xff]/.test(latin1) || isUtf8(Buffer.from(latin1, "latin1"));
 }

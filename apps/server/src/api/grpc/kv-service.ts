@@ -1,3 +1,9 @@
+// The KV service, where every read and write enters the server.
+//
+// A handler decodes its request only to validate it. It runs the checks in etcd's order, so that a request with several
+// problems gets the same error as on etcd. A read then goes to the core as a query. A write is not encoded again: the
+// client's bytes are wrapped in a log entry with a request ID (`serial`) and proposed. When the entry is applied, the
+// ID leads back to the waiting call.
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -32,10 +38,10 @@ import { decodeRequest, type Front } from "./front.js";
 import type { Routes } from "./failover/refusable-routes.js";
 
 const service = "/etcdserverpb.KV/";
-/** Entries that may be committed and not yet applied before requests are refused. */
+/** Writes are rejected while more entries than this are committed but not yet applied. */
 const applyBacklogMax = 5000;
 
-/** The key-value service: checks what clients ask, in etcd's order, and hands it to the core. */
+/** Registers the methods of the KV service. */
 export function registerKv(services: Routes, front: Front): void {
   services.unary(`${service}Range`, (call, message) => range(front, call, message));
   services.unary(`${service}Put`, (call, message) => put(front, call, message));
@@ -48,7 +54,7 @@ export function registerKv(services: Routes, front: Front): void {
 function range(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, RangeRequest, message);
   if (request === undefined) return;
-  // A learner's state may be read, but what is newest it cannot find out.
+  // As in etcd, a learner serves only serializable reads.
   if (front.state.isLearner && !request.serializable) return front.fail(call, { code: "server/learner" });
   const fault = checkRange(request);
   if (fault !== undefined) return front.fail(call, fault);
@@ -103,6 +109,10 @@ function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
   ask(front, call, { kind: "read-txn", serial: front.expect(call), caller: callerOf(front, call), ...asked });
 }
 
+/**
+ * Whether a transaction may read or write much more than its own size: it has a key range, or a put that reuses a
+ * value.
+ */
 function hasRange({ compare, success, failure }: TxnRequest): boolean {
   return compare.some(({ rangeEnd }) => rangeEnd.length > 0) || success.some(isRange) || failure.some(isRange);
 }
@@ -120,9 +130,10 @@ function compact(front: Front, call: UnaryCall, message: Uint8Array): void {
 }
 
 /**
- * Hands a request to the log. Its bytes go in as the client sent them.
- * @param field which request it is, a number of `EntryField`.
- * @param room bytes on either side of `body` that belong to it.
+ * Wraps a request in a log entry, with its bytes as the client sent them, and proposes the entry.
+ * @param field the type of the request, a value of `EntryField`.
+ * @param room spare bytes on either side of `body`, in which the entry can be built without a copy.
+ * @param coversRange whether applying the request may touch much more data than the request holds.
  */
 export function propose(
   front: Front,
@@ -135,7 +146,7 @@ export function propose(
   if (front.state.applyBacklog > applyBacklogMax) return front.fail(call, { code: "server/too-many-requests" });
   const serial = front.ids.next();
   const entry = encodeEntry(field, body, { proposer: front.ids.proposer, serial }, room);
-  // While callers have to say who they are, that comes first, and the core looks at the size.
+  // With authentication enabled, its errors take precedence, so the core checks the size after the credentials.
   if (entry.length > front.limits.requestBytesMax && !front.state.needsCallers)
     return front.fail(call, { code: "server/request-too-large" } satisfies Fault);
   front.expectAs(serial, call);
@@ -144,23 +155,20 @@ export function propose(
   ask(front, call, { kind: "propose", serial, caller, entry, trace, client: clientOf(call), coversRange });
 }
 
-/**
- * Hands a question to the core. The call keeps it, for the log line that is due when the answer
- * takes long.
- */
+/** Sends a request to the core. The call keeps a reference to it for the slow-request log line. */
 function ask(front: Front, call: UnaryCall, question: ToCore): void {
   call.context = question;
   front.link.send(question);
 }
 
 /**
- * Refuses what would not fit any more, and raises the alarm. A request that costs nothing always
- * passes.
+ * Rejects a write for which memory, disk space or the quota is lacking, and raises the NOSPACE alarm for the quota. A
+ * request that adds no data always passes.
  */
 export function findQuotaFault(front: Front, cost: number): ServerFault | undefined {
   const { databaseBytes, quotaBytes, hasRoom } = front.state;
   if (cost > 0 && !front.state.hasMemory) return { code: "server/too-many-requests" };
-  // The disk of this member is not the whole cluster's business, as the quota is: no alarm.
+  // A full disk affects only this member, so it does not raise the cluster-wide alarm.
   if (cost > 0 && !hasRoom) return { code: "server/no-space" };
   if (cost === 0 || quotaBytes === undefined || databaseBytes + cost < quotaBytes) return undefined;
   front.link.send({ kind: "raise-no-space" });

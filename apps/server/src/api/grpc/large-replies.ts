@@ -2,21 +2,23 @@ import { lengthOf } from "@quorate/state-machine";
 import type { UnaryCall } from "@quorate/transport";
 import type { CoreLink } from "../../core/contract/core-link.js";
 
-/** A call that can take its response in pieces. */
+/** A call whose response can be sent in chunks. */
 export type PiecewiseCall = Pick<UnaryCall, "isOver" | "peer" | "sendPiece" | "onDrain" | "onCancel">;
 
-/** The large responses of one connection: the bytes that they hold or have asked for, and those that wait for their turn. */
+/**
+ * The large responses of one connection: the bytes that are buffered or requested, and the responses that wait to pull.
+ */
 type Connection = { bytes: number; readonly waiting: Set<Reply> };
 
 type Reply = { readonly serial: number; readonly connection: Connection; bytes: number; restBytes: number };
 
-/** What a piece is expected to weigh before it has come. */
+/** The size that is reserved for a chunk until it arrives. */
 const expectedBytesMax = 1_048_576;
 
 /**
- * Carries large responses from the core to their clients. The next piece is asked for when the last
- * one has left, and the pieces of one connection have a bound together. So a client that stops
- * reading holds a part of the memory for responses, and delays only itself.
+ * Streams large responses from the core to their clients with backpressure. The next chunk is pulled when the previous
+ * one has been written, and the chunks of one connection share a limit. So a client that stops reading holds only a
+ * part of the memory for responses, and delays only itself.
  */
 export class LargeReplies {
   readonly #link: CoreLink;
@@ -30,8 +32,8 @@ export class LargeReplies {
   }
 
   /**
-   * Takes a piece. The first one of a response is empty.
-   * @param ended is called when all of it has left, or the client has gone.
+   * Receives a chunk from the core. The first chunk of a response is empty.
+   * @param ended is called when the whole response has been written, or the client has cancelled.
    */
   take(
     call: PiecewiseCall,
@@ -46,12 +48,12 @@ export class LargeReplies {
     else this.#pullWaiting(reply.connection);
   }
 
-  /** True from the first piece of a response until its last one has left. */
+  /** True from the first chunk of a response until its last one has been written. */
   has(serial: number): boolean {
     return this.#replies.has(serial);
   }
 
-  /** The response has ended, in whatever way. */
+  /** Releases a response that has completed, failed or been cancelled. */
   forget(serial: number): void {
     const reply = this.#replies.size === 0 ? undefined : this.#replies.get(serial);
     if (reply === undefined) return;

@@ -44,7 +44,7 @@ function revoke(front: Front, call: UnaryCall, message: Uint8Array): void {
 function timeToLive(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, LeaseTimeToLiveRequest, message);
   if (request === undefined) return;
-  const serial = front.expectLong(call); // the core has its own deadline, and says why
+  const serial = front.expectLong(call); // The core applies its own deadline, with a more specific error.
   front.link.send({
     ...{ kind: "lease-time-to-live", serial, caller: callerOf(front, call) },
     ...{ lease: request.ID as LeaseId, keys: request.keys, trace: call.span?.spanContext() },
@@ -57,16 +57,13 @@ function list(front: Front, call: UnaryCall, message: Uint8Array): void {
   front.link.send({ kind: "lease-list", serial: front.expect(call), caller: callerOf(front, call), trace });
 }
 
-/**
- * Renewals that may wait for their answers on one stream; then the stream is not read until some
- * are answered.
- */
+/** With more unanswered renewals than this, a stream is not read until some are answered. */
 const waitingMax = 1000;
 
 /** Renewals of one stream that the core works on at once. At a follower each takes a round trip to the leader. */
 const askedMax = 64;
 
-/** A renewal that the core was asked for, and its outcome once that is known. */
+/** A renewal that was sent to the core, and its outcome once that is known. */
 type Renewal = {
   readonly serial: number;
   readonly span: Span | undefined;
@@ -74,8 +71,8 @@ type Renewal = {
 };
 
 /**
- * Renews leases, and answers in the order of the stream. The stream ends when its client has ended
- * it and all is answered.
+ * Renews leases, and responds in request order. The stream ends when the client has half-closed it and all renewals are
+ * answered.
  */
 class KeepAliveStream {
   readonly #front: Front;
@@ -99,7 +96,7 @@ class KeepAliveStream {
     call.onCancel(() => this.#leave());
   }
 
-  /** The member stops. */
+  /** Ends the stream with an error, because the member stops or moves it. */
   end(fault: Fault): void {
     if (!this.#call.isOver) streamChunks.fail(this.#call, fault);
     this.#leave();
@@ -115,8 +112,8 @@ class KeepAliveStream {
   }
 
   /**
-   * Answers and asks. Most are answered before `send` returns: a loop, so that a thousand
-   * of them do not fill the stack.
+   * Sends finished responses in order, and passes queued renewals to the core. Most complete synchronously, so this
+   * loops instead of recursing, which could overflow the stack.
    */
   #next(): void {
     if (this.#isAsking) return;
@@ -167,7 +164,7 @@ class KeepAliveStream {
     return this.#front.tracer?.startSpan("core.keep-alive", { root: true, links, attributes });
   }
 
-  /** Nothing is asked or answered any more. */
+  /** Unregisters the stream and cancels its pending renewals. */
   #leave(): void {
     this.#front.leaveStreams(this);
     this.#queue = [];

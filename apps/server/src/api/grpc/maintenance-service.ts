@@ -47,7 +47,7 @@ function alarm(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, AlarmRequest, message);
   if (request === undefined) return;
   const isKnown = Object.values<number>(AlarmAction).includes(request.action);
-  // etcd lets this into its log, and every member dies of it at each start.
+  // etcd proposes an unknown action, and then every member crashes on that entry at each start.
   if (!isKnown) return front.fail(call, { code: "server/unknown-alarm-action", action: request.action });
   propose(front, call, EntryField.alarm, message);
 }

@@ -20,7 +20,7 @@ import { ifSampled, traceField } from "../../core/tracing/sampled.js";
 
 /** A unary call that has ended, and when. */
 export type EndedCall = Readonly<{
-  /** Its context is what the core was asked, if it was. */
+  /** Its `context` is the request that was sent to the core, if any. */
   call: Pick<CallInfo, "path" | "peer" | "context"> & Partial<Pick<CallInfo, "span">>;
   /** The reply in parts; undefined when the call has failed. */
   answer: readonly Uint8Array[] | undefined;
@@ -29,7 +29,7 @@ export type EndedCall = Readonly<{
   endedWallMs: number;
 }>;
 
-/** What the line says of the messages. Sizes are bytes; -1 stands for what is not counted. */
+/** The fields of the log line. Sizes are in bytes, and -1 means not counted. */
 type Stats = Readonly<{
   requests: number;
   requestBytes: number;
@@ -40,10 +40,10 @@ type Stats = Readonly<{
 
 type StatsOfRequest = Omit<Stats, "responseBytes"> & Partial<Stats>;
 
-/** Of a response that was sent in pieces: its first part, its last one, and the bytes of all. */
+/** For each response that was sent in chunks: its first bytes, its last bytes, and its total size. */
 const piecewise = new WeakMap<object, { ends: Uint8Array[]; bytes: number }>();
 
-/** Remembers what the line about a call needs to know of a piece of its response. */
+/** Keeps the parts of a response chunk that the log line needs. */
 export function notePiece(call: object, parts: readonly Uint8Array[], restBytes: number): void {
   const [first] = parts;
   if (first === undefined || first.length === 0) return;
@@ -58,21 +58,23 @@ const leadingBytes = 64;
 /** So do the fields after the keys of a range. */
 const trailingBytes = 64;
 
-/** A line describes this much of a request. Quoting all of a large one would stop the member for seconds. */
+/**
+ * The log line quotes at most this much of a request. Quoting all of a large one would block the member for seconds.
+ */
 const describedItemsMax = 32;
 const describedKeyBytesMax = 256;
 
 const uncounted: Stats = { requests: -1, requestBytes: -1, responses: -1, responseBytes: -1, content: "" };
 
 /**
- * Writes etcd's line about a call that took long, or about any call when `level` is debug. Values
- * are told by their size alone.
+ * Writes etcd's "request stats" line for a slow call, or for any call at debug level. Only the sizes of values are
+ * logged.
  */
 export function logRequestStats(
   ended: EndedCall,
   { logger, level }: { logger: Pick<AppLogger, "write">; level: "warn" | "debug" },
 ): void {
-  // All requests of a flood are slow, and the logger's sampling drops nearly all their lines.
+  // The fields are built lazily: under overload all requests are slow, and log sampling drops nearly all their lines.
   logger.write(level, "request stats", () => fieldsOf(ended));
 }
 
@@ -160,7 +162,7 @@ function varintAt(bytes: Uint8Array, from: number): number {
   return value;
 }
 
-/** etcd has a form of its own for transactions, because it has to leave out the values in them. */
+/** Formats a transaction as etcd does, which has a special format in order to omit the values. */
 function describeTxn({ compare, success, failure }: TxnRequest, left = { items: describedItemsMax }): string {
   const listed = <Item>(items: readonly Item[], describeItem: (item: Item) => string): string => {
     const texts: string[] = [];
@@ -180,7 +182,7 @@ function describeTxn({ compare, success, failure }: TxnRequest, left = { items: 
 const orders = { none: 0, ascend: 1, descend: 2 } as const;
 const targets = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
 
-/** The request that a query was read from, but for numbers that were out of range. */
+/** Reconstructs the request that a query came from, except for numbers that were out of range. */
 function rangeRequestOf({ query, serializable }: Extract<ToCore, { kind: "range" }>): RangeRequest {
   const { range, sort } = query;
   const number = (value: number | undefined): bigint => BigInt(value ?? 0);
@@ -201,7 +203,7 @@ function rangeRequestOf({ query, serializable }: Extract<ToCore, { kind: "range"
   });
 }
 
-/** Names of the numbers that stand for words. */
+/** The enum of each enum-valued field, to print names instead of numbers. */
 const words: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   sortOrder: RangeRequest_SortOrder,
   sortTarget: RangeRequest_SortTarget,
@@ -210,8 +212,7 @@ const words: Readonly<Record<string, Readonly<Record<string, number>>>> = {
 };
 
 /**
- * A message as Go's protobuf prints it on one line: fields with their default are left out, and
- * values are told by their size.
+ * Formats a message like Go's single-line protobuf text. Default fields are omitted, and values appear as their size.
  */
 function describe(message: object): string {
   return Object.entries(message)
@@ -232,7 +233,7 @@ function describeField(name: string, value: unknown): string {
     const word = Object.entries(words[name] ?? {}).find(([, number]) => number === value)?.[0];
     return value ? `${shown}:${word ?? String(value)}` : "";
   }
-  // One of several possible fields: it carries its own name.
+  // A `oneof` field, which carries its own name.
   if ("kind" in value && "value" in value) return describeField(String(value.kind), value.value);
   return `${shown}:{${describe(value)}}`;
 }

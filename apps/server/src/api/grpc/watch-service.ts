@@ -9,7 +9,10 @@ import type { Routes } from "./failover/refusable-routes.js";
 import { tryAnother } from "./failover/refusals.js";
 import { retryHabitOf } from "./failover/retry-habit.js";
 
-/** The watch service: carries requests to the core and answers back, in order. */
+/**
+ * Registers the Watch service. The watchers live in the core; this side relays requests and responses in order. For
+ * flow control it reports how many bytes it has written, and the core sends only a bounded amount beyond that.
+ */
 export function registerWatch(services: Routes, front: Front): void {
   services.bidi("/etcdserverpb.Watch/Watch", (call) => new WatchStream(front, call));
 }
@@ -19,8 +22,8 @@ class WatchStream {
   readonly #call: StreamCall;
   readonly #stream: number;
   /**
-   * Bytes that must have left before the core is told. Below the core's lowest bound, so that it never
-   * waits for news it will not get.
+   * Written bytes are reported in steps of this size. It is below the core's smallest window, so the stream cannot
+   * stall.
    */
   readonly #reportBytes: number;
   #unreported = 0;
@@ -56,7 +59,7 @@ class WatchStream {
   }
 
   #take(message: Uint8Array): void {
-    // Decoded here only to refuse it or its stream; the core reads the bytes again.
+    // The request is decoded here only to reject it or its stream. The core decodes it again.
     const request = decodeRequest(this.#call, WatchRequest, message);
     if (request === undefined || this.#refuseNew(request)) return this.#front.closeWatch(this.#stream);
     const trace = this.#call.span?.spanContext();
@@ -78,8 +81,8 @@ class WatchStream {
       if (this.#unreported >= this.#reportBytes) this.#report();
       return;
     }
-    // Who does not read answers may not ask for more of them: they would pile up here. etcd's
-    // streams block the same way.
+    // Stop reading requests from a client that does not read responses, or they would pile up. etcd's streams block
+    // too.
     this.#isFull = true;
     this.#call.pauseReading();
     this.#call.onDrain(() => {

@@ -11,7 +11,7 @@ export function responseOf({ status, headers, body }: Page): Response {
   return new Response(body, { status, headers });
 }
 
-/** A page of text that browsers must not take for anything else, as Go's `http.Error` makes it. */
+/** A plain-text response with content sniffing disabled, like that of Go's `http.Error`. */
 export function errorPage(status: number, body: string, headers: Page["headers"] = {}): Page {
   return { status, headers: { "content-type": plainText, "x-content-type-options": "nosniff", ...headers }, body };
 }
@@ -20,22 +20,21 @@ export function errorText(status: number, body: string, headers: Page["headers"]
   return responseOf(errorPage(status, body, headers));
 }
 
-/** The answer for paths that nobody serves. */
+/** The response for an unknown path. */
 export function notFound(): Response {
   return errorText(404, "404 page not found\n");
 }
 
-/** The answer to other methods than GET. */
+/** The response to methods other than GET. */
 export function methodNotAllowed(body = "Method Not Allowed\n"): Response {
   return errorText(405, body, { allow: "GET" });
 }
 
-/** Text as a page. */
 export function text(body: string): Response {
   return new Response(body, { status: 200, headers: { "content-type": plainText } });
 }
 
-/** An answer without its body, for HEAD. */
+/** Strips the body, for HEAD requests. */
 export function withoutBody(response: Response): Response {
   return new Response(null, { status: response.status, headers: response.headers });
 }

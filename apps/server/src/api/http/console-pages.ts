@@ -6,10 +6,9 @@ import { errorText, methodNotAllowed, notFound } from "./answers.js";
 /** Whether the web console is served, and whether it offers to change anything. */
 export type ConsoleMode = "on" | "read-only" | "off";
 
-/** What the console's pages need. */
 export type ConsolePorts = Readonly<{
   files: ConsoleFiles;
-  /** Where clients reach the members. */
+  /** The client URLs of all members. */
   clientUrls: () => readonly string[];
 }>;
 
@@ -28,8 +27,8 @@ const types: Readonly<Record<string, string>> = {
 type Body = Readonly<{ plain: Uint8Array<ArrayBuffer>; gzipped: Uint8Array<ArrayBuffer> }>;
 
 /**
- * The web console: files that a build has made. Each is read when it is first asked for and kept, compressed as well, so that
- * a start pays nothing for them. Only names that the build made are served, so a path cannot leave their folder.
+ * Serves the web console's static files. Each is read and compressed on its first request and then cached, so the
+ * console costs nothing at startup. Only the file names from the build are served, which rules out path traversal.
  */
 export class ConsolePages {
   readonly #mode: ConsoleMode;
@@ -42,7 +41,7 @@ export class ConsolePages {
     this.#ports = ports;
   }
 
-  /** @param path without escapes. @returns undefined for what is none of the console's paths. */
+  /** @param path percent-decoded. @returns undefined if the path is not the console's. */
   page(
     path: string,
     request: Readonly<{ method: string; headers: Headers }>,
@@ -87,13 +86,13 @@ export class ConsolePages {
       return { plain, gzipped: new Uint8Array(await promisify(gzip)(plain, { level: 9 })) };
     });
     this.#bodies.set(name, read);
-    read.catch(() => this.#bodies.delete(name)); // the next visitor may have more luck
+    read.catch(() => this.#bodies.delete(name)); // The next request tries again.
     return read;
   }
 
   /**
-   * The page runs its own scripts only, and talks to the members of this cluster only. It needs the others to go on when this
-   * one ends.
+   * The Content-Security-Policy: the page runs only its own scripts, and connects only to the members of this cluster.
+   * It needs the other members to fail over when this one stops.
    */
   #contentPolicy(): string {
     // A policy has no way to write an IPv6 address, and one stray character would end the directive.

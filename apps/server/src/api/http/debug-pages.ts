@@ -2,17 +2,17 @@ import { errorText, methodNotAllowed, withoutBody } from "./answers.js";
 import type { MemberView } from "./member-view.js";
 import { type ProfileName, type Profiler, profileNames } from "./profiles.js";
 
-/** What the process says of itself. */
+/** Read-only information about the running process. */
 export interface ProcessView {
   /** The command line. */
   readonly argv: readonly string[];
   /** Bytes of memory by kind. */
   memory(): Readonly<Record<string, number>>;
-  /** Bytes that its JavaScript heap may grow to: beyond, it ends. Absent: nobody knows. */
+  /** The limit of the JavaScript heap, beyond which the process aborts. Absent if unknown. */
   heapBytesMax?(): number;
   /** File descriptors it may open. */
   fileDescriptorLimit(): number;
-  /** What keeps the event loop going: kinds of sockets, timers and so on, repeated for each one. */
+  /** The types of the resources that keep the event loop alive, such as sockets and timers, one element for each. */
   activeResources(): readonly string[];
 }
 
@@ -30,10 +30,7 @@ export function varsPage(method: string, member: MemberView, process: ProcessVie
   return new Response(`${body}\n`, { headers: { "content-type": "application/json; charset=utf-8" } });
 }
 
-/**
- * `/debug/pprof/<name>`: the paths of Go's profiles with Node's behind them. An empty name is the
- * index.
- */
+/** `/debug/pprof/<name>`: serves Node's profiles under the names of Go's. An empty name is the index. */
 export async function profilePage(
   name: string,
   query: URLSearchParams,

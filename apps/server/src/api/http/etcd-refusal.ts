@@ -2,12 +2,12 @@ import type { Clock, Logger } from "@quorate/common";
 
 const logEveryMs = 30_000;
 
-/** Why a member that is not migrating has nothing to do with etcd members. */
+/** The error for an etcd peer that contacts a member which is not migrating. */
 export const etcdRefusal =
   "this Quorate member does not speak etcd's peer protocol; only a member that joins an etcd cluster, or takes over " +
   "etcd's data directory, with --migrate-from-etcd does, and only until the migration is finished";
 
-/** @returns what logs a contact with etcd. That retries ten times a second, so most contacts are not logged. */
+/** @returns a function that logs a rejected etcd peer. It is rate-limited, because etcd retries ten times a second. */
 export function etcdRefusalLog(ports: { clock: Clock; logger: Logger }): (peer: string) => void {
   let loggedMs = Number.NEGATIVE_INFINITY;
   return (peer) => {

@@ -1,3 +1,4 @@
+// etcd's access checks for HTTP requests on a client port: the Host header, client certificates and CORS.
 import type { HttpInfo } from "@quorate/transport/internal";
 import { errorText } from "./answers.js";
 import { findPath, hostOfTarget } from "./request-path.js";
@@ -7,13 +8,13 @@ const anything = "*";
 /** The part of a client port's policy that decides which HTTP requests are served. */
 export type AccessPolicy = Readonly<{
   isGatewayOn: boolean;
-  /** Names in Host headers that are answered on connections without TLS; `*` for all. */
+  /** The host names that are accepted in the Host header on connections without TLS; `*` for all. */
   hostWhitelist: readonly string[];
-  /** A client certificate names a user. */
+  /** Whether the common name of a client certificate authenticates a user. */
   takesCertificateNames: boolean;
 }>;
 
-/** The response to a request that neither the pages nor the gateway may serve, or undefined. */
+/** Returns the error response for a request that may not be served, or undefined if it may. */
 export function accessRefusal(
   info: HttpInfo,
   policy: AccessPolicy,
@@ -28,15 +29,12 @@ export function accessRefusal(
   return namesUser && policy.isGatewayOn && isCallPath(findPath(info.target) ?? "") ? certificateIgnored() : undefined;
 }
 
-/** Where methods are called by HTTP: those of etcd's API and our own. */
+/** Whether the path belongs to the JSON gateway, for etcd's API or Quorate's extensions. */
 export function isCallPath(path: string): boolean {
   return path.startsWith("/v3/") || path.startsWith("/quorate/");
 }
 
-/**
- * True when the name in a Host header may be used. The port does not count; everything else does,
- * case included.
- */
+/** Whether the Host header is whitelisted. The port is ignored, and the comparison is case-sensitive. */
 function isHostAllowed(host: string | undefined, whitelist: readonly string[]): boolean {
   return whitelist.includes(anything) || whitelist.includes(nameOf(host ?? ""));
 }
@@ -47,18 +45,16 @@ function nameOf(host: string): string {
   return found === null ? host : (found[1] ?? found[2] ?? "");
 }
 
-/** True when a Host header holds only what names, addresses and ports are made of. */
+/** Whether a Host header has only characters that are valid in host names, addresses and ports. */
 function isHostWellFormed(host: string): boolean {
   return /^[!$%&'()*+,\-.0-9:;=A-Z[\]_a-z~]*$/.test(host);
 }
 
-/** The answer to a Host header that is no name at all. */
 function malformedHost(): Response {
   const headers = { "content-type": "text/plain; charset=utf-8", connection: "close" };
   return new Response("400 Bad Request: malformed Host header", { status: 400, headers });
 }
 
-/** The answer to a host that is not on the list. */
 function hostNotAllowed(host: string | undefined): Response {
   return errorText(
     421,
@@ -77,8 +73,8 @@ This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-201
 }
 
 /**
- * The answer to a client whose certificate names it, while clients have to say who they are:
- * through the gateway the name would not count, and the client would be taken for nobody.
+ * The response to a gateway request with a client certificate that names a user, while authentication is enabled. The
+ * gateway would ignore the name and treat the client as anonymous.
  */
 function certificateIgnored(): Response {
   return errorText(
@@ -87,10 +83,7 @@ function certificateIgnored(): Response {
   );
 }
 
-/**
- * The origin that answers allow, or undefined for none: the same text as the request's, unless all
- * are allowed.
- */
+/** The value for `Access-Control-Allow-Origin`: `*`, the request's origin, or undefined if that is not allowed. */
 export function allowedOrigin(origin: string | undefined, origins: readonly string[]): string | undefined {
   if (origins.includes(anything)) return anything;
   return origin !== undefined && origins.includes(origin) ? origin : undefined;
@@ -105,7 +98,7 @@ export function corsHeaders(origin: string): readonly (readonly [string, string]
   ];
 }
 
-/** The same on an answer that is made already. */
+/** Adds the CORS headers to an existing response. */
 export function addCorsHeaders(response: Response, origin: string): Response {
   for (const [name, value] of corsHeaders(origin)) response.headers.set(name, value);
   return response;

@@ -3,10 +3,10 @@ import type { Metrics } from "@quorate/telemetry";
 import { errorText, text } from "./answers.js";
 import type { MemberView } from "./member-view.js";
 
-/** What the pages about health need. */
+/** The dependencies of the health endpoints. */
 export type HealthPorts = Readonly<{ member: MemberView; metrics: Metrics; logger: Logger }>;
 
-/** `/health`: alarms, a leader, and a read; or the first of these that is not as it should be. */
+/** `/health`: checks for alarms, a leader and a successful read, and reports the first failure. */
 export async function healthPage(query: URLSearchParams, signal: AbortSignal, ports: HealthPorts): Promise<Response> {
   const reason = await findTrouble(query, signal, ports.member);
   const { etcd } = ports.metrics;

@@ -10,7 +10,7 @@ import { isProbePath, type Probe, probePage } from "./probe-pages.js";
 import { Profiler, type Wait } from "./profiles.js";
 import { cleanPath, currentPath, parseTarget, redirect } from "./request-path.js";
 
-/** What is served, and to whom. */
+/** Which HTTP endpoints are enabled, and who may use them. */
 export type HttpOptions = AccessPolicy &
   Readonly<{
     isPprofOn: boolean;
@@ -20,27 +20,23 @@ export type HttpOptions = AccessPolicy &
     corsOrigins: readonly string[];
   }>;
 
-/** The world of the pages. */
+/** The dependencies of the HTTP pages, which are the endpoints other than RPCs. */
 export type HttpPorts = HealthPorts &
   Readonly<{
     process: ProcessView;
     wait: Wait;
     console: ConsolePorts;
-    /**
-     * Answers what is no call of a method under `/v3/` or `/quorate/`: other paths, and other ways
-     * to ask for them.
-     */
+    /** Responds to a request under `/v3/` or `/quorate/` that has an unknown path or the wrong HTTP method. */
     strayCalls(path: string): Response;
   }>;
 
-/** A request on its way through the pages. */
 type Visit = Readonly<{ request: Request; info: HttpInfo; path: string; query: URLSearchParams }>;
-/** A page, or undefined when there is none of that path. */
+/** Returns undefined for a path that it does not serve. */
 type Pages = (visit: Visit) => Promise<Response> | Response | undefined;
 
 /**
- * Answers what comes to a client port and is not gRPC, in etcd's order: rewriting of former paths,
- * the Host header, headers for web pages, then the page.
+ * Handles the requests on a client port that are not RPCs. The steps are in etcd's order: rewriting of legacy paths,
+ * the Host check, CORS headers, and then the page.
  * @see etcd 3.7.1, embed/serve.go.
  */
 export function createClientHandler(options: HttpOptions, ports: HttpPorts): HttpHandler {
@@ -62,7 +58,7 @@ export function createClientHandler(options: HttpOptions, ports: HttpPorts): Htt
   };
 }
 
-/** Answers what comes to a port of `--listen-metrics-urls`: metrics and health, to anybody. */
+/** Handles the ports of `--listen-metrics-urls`, which serve metrics and health without access checks. */
 export function createMetricsHandler(ports: HealthPorts): HttpHandler {
   const pages = firstOf([healthPages(ports)]);
   return async (request, info) => finish(await route(pages, request, info, []), info);
@@ -72,7 +68,7 @@ function finish(response: Response, info: HttpInfo): Response {
   return info.method === "HEAD" ? withoutBody(response) : response;
 }
 
-/** Paths whose form with a slash at the end is meant. */
+/** Paths that are redirected to the same path with a trailing slash. */
 function redirectedPrefixes(options: HttpOptions): readonly string[] {
   return [
     ...(options.isGatewayOn ? ["/v3"] : []),
@@ -95,11 +91,11 @@ async function route(pages: Pages, request: Request, info: HttpInfo, prefixes: r
   const target = parseTarget(info.target);
   if (target.kind === "invalid") return errorText(400, "400 Bad Request", { connection: "close" });
   const escaped = currentPath(target.escaped);
-  // The target of CONNECT is no path: there is no other spelling of it.
+  // The target of CONNECT is not a path, so it is not normalized.
   const clean = info.method === "CONNECT" ? escaped : cleanPath(escaped);
   if (prefixes.includes(clean)) return redirect(info.method, `${clean}/`, target.query);
   if (clean !== escaped) return redirect(info.method, clean, target.query);
-  // A slash that was escaped belongs to a name, and no page has one in its name.
+  // An escaped slash is part of a segment. Leave such a path escaped, so that it matches no page.
   const path = target.segments.some((segment) => segment.includes("/")) ? escaped : decodeURIComponent(escaped);
   const answer = pages({ request, info, path, query: new URLSearchParams(target.query) });
   return answer === undefined ? notFound() : answer;

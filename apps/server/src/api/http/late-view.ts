@@ -7,9 +7,10 @@ const stopped = "etcdserver: server stopped";
 type Options = Readonly<{ serverVersion: string; waitMs: number }>;
 
 /**
- * The view of a member whose ports open before its data does. etcd opens its metrics port afterwards,
- * so a probe that connects expects a member: it waits for one, up to `waitMs`.
- * A readiness probe waits in the same way for the client ports, which open last.
+ * A `MemberView` for the time before the member's data is open, when its ports are already bound. etcd opens its
+ * metrics
+ * port only after its data, so a probe that connects expects a running member. Reads therefore wait up to `waitMs` for
+ * the member. A readiness probe waits in the same way for the client ports, which open last.
  */
 export class LateView implements MemberView {
   readonly #options: Options;
@@ -52,7 +53,7 @@ export class LateView implements MemberView {
   readonly raftStatus = () => this.#view?.raftStatus() ?? {};
 
   /**
-   * A member without a leader is not held back: as on etcd, the first pod of a new cluster must be able to pass a
+   * A member without a leader does not wait for its ports. As on etcd, the first pod of a new cluster must pass a
    * readiness probe that excludes the linearizable read, or the others would never be started.
    */
   readonly closedPorts = async () => {

@@ -5,9 +5,8 @@ import { openMetricsContentType } from "@quorate/telemetry/internal";
 import type { Page } from "./answers.js";
 
 /**
- * `/metrics`: exactly etcd's families, so that what was made for etcd works and can be compared;
- * with `?quorate` also those that etcd does not have, and then in the format OpenMetrics when the
- * client prefers that. Compressed when the client takes that.
+ * `/metrics`: exactly etcd's metric families, so that dashboards for etcd work unchanged. With `?quorate` it adds
+ * Quorate's own, in OpenMetrics format if the client prefers that. The body is compressed if the client accepts gzip.
  */
 export async function metricsPage(
   request: { headers: Pick<Headers, "get"> },

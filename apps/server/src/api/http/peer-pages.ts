@@ -26,13 +26,13 @@ export interface EtcdPages {
 export type EtcdSide = Readonly<{
   /** "starting" while it is not known yet whether the member migrates. */
   pages(): EtcdPages | "starting" | undefined;
-  /** An etcd member with that ID was turned away. */
+  /** Called when a call from the etcd member with this ID was rejected. */
   refused(peer: string): void;
 }>;
 
 /**
- * What the peer port answers over HTTP: which version this is, who the members are, and how this
- * one is. etcd's own protocol between members is spoken only during a migration.
+ * Handles plain HTTP on the peer port: `/version`, `/members` and `/health`. etcd's peer protocol is served only during
+ * a migration.
  */
 export function createPeerHandler(ports: PeerPorts, member: () => Member | undefined, etcd?: EtcdSide): HttpHandler {
   return (request, info, body) => {
@@ -66,7 +66,10 @@ export function createPeerHandler(ports: PeerPorts, member: () => Member | undef
   };
 }
 
-/** A member that has lost its data during a migration no longer knows of it, and only etcd members may call. */
+/**
+ * Reports an etcd peer's call to the core. If this member lost its data during a migration, such a call may be the only
+ * sign of that.
+ */
 function reportEtcdCall(headers: Headers, member: Member | undefined): void {
   const [from, to] = ["x-server-from", "x-raft-to"]
     .map((name) => headers.get(name) ?? "")

@@ -3,7 +3,7 @@ import type { HealthPorts } from "./health-page.js";
 import type { MemberView } from "./member-view.js";
 
 type CheckName = "data_corruption" | "serializable_read" | "linearizable_read" | "non_learner";
-/** Looks at one thing. @returns why it is not as it should be. */
+/** One health check. @returns the reason for its failure, or undefined. */
 type Check = (member: MemberView, signal: AbortSignal) => Promise<string | undefined> | string | undefined;
 
 const checks: Readonly<Record<CheckName, Check>> = {
@@ -22,13 +22,10 @@ const probes = {
   readyz: ["data_corruption", "serializable_read", "linearizable_read", "non_learner"],
 } as const satisfies Record<string, readonly CheckName[]>;
 
-/** A page that asks whether the process should be restarted (`livez`) or given work (`readyz`). */
+/** A Kubernetes-style probe: whether the process is alive (`livez`), or ready for requests (`readyz`). */
 export type Probe = keyof typeof probes;
 
-/**
- * The checks that `/<probe>/<name>` reaches; all of them when there is no name. Undefined: there is
- * no such page.
- */
+/** The checks of `/<probe>/<name>`, or all checks of the probe if there is no name. Undefined for an unknown name. */
 function checksOf(probe: Probe, name: string | undefined): readonly CheckName[] | undefined {
   const all: readonly CheckName[] = probes[probe];
   if (name === undefined) return all;
@@ -36,13 +33,13 @@ function checksOf(probe: Probe, name: string | undefined): readonly CheckName[] 
   return found === undefined ? undefined : [found];
 }
 
-/** True when the path is a page. */
+/** Whether `/<probe>/<name>` exists. */
 export function isProbePath(probe: Probe, name: string | undefined): boolean {
   return checksOf(probe, name) !== undefined;
 }
 
 /**
- * Runs the checks and says how they went.
+ * Runs the checks and reports their results.
  * @param name a single check, which then cannot be excluded.
  */
 export async function probePage(
@@ -71,7 +68,7 @@ export async function probePage(
     isGood = false;
     lines.push(`[-]${diskCheck} failed: the disk is full\n`);
   }
-  // Of the single checks, only this one says that a client can be served.
+  // Only the linearizable read implies that clients can be served, so only it also needs the client ports.
   const needsPorts = all.includes("linearizable_read") && !excluded.includes(portsCheck);
   const closed = isGood && needsPorts ? await ports.member.closedPorts?.() : undefined;
   if (closed !== undefined) {

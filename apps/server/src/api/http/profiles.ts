@@ -1,6 +1,6 @@
 import { Session } from "node:inspector/promises";
 
-/** The profiles of Node that stand under the names of Go's. */
+/** The names of Go's pprof profiles, under which Node's equivalents are served. */
 export const profileNames = [
   "allocs",
   "block",
@@ -23,7 +23,7 @@ const usualSeconds: Readonly<Partial<Record<ProfileName, number>>> = {
 };
 const secondsMax = 300;
 
-/** Waits, no longer than the signal lasts. */
+/** Waits for `ms`, or until the signal aborts. */
 export type Wait = (ms: number, signal: AbortSignal) => Promise<void>;
 
 /** Takes profiles of this process through Node's inspector, one at a time. */
@@ -36,7 +36,7 @@ export class Profiler {
   }
 
   /**
-   * Samples where the processor's time goes, or where memory comes from, for a while.
+   * Samples CPU time or heap allocations for the given number of seconds.
    * @returns the profile as Node's tools read it (`.cpuprofile`, `.heapprofile`), or undefined
    *   while another one is being taken.
    */

@@ -1,7 +1,7 @@
-/** Where a request goes. */
+/** A parsed HTTP request target. */
 export type RequestPath =
   | { kind: "path"; segments: readonly string[]; escaped: string; query: string }
-  /** The target is not the name of anything. */
+  /** The target has a malformed percent-encoding. */
   | { kind: "invalid" };
 
 /**
@@ -11,10 +11,7 @@ export function hostOfTarget(target: string): string | undefined {
   return /^[a-zA-Z][a-zA-Z0-9+.-]*:\/\/([^/?#]*)/.exec(target)?.[1];
 }
 
-/**
- * Takes a request target apart. Escapes are undone in each segment by itself, so that an escaped
- * slash does not divide.
- */
+/** Parses a request target. Each segment is percent-decoded separately, so that an escaped slash is not a separator. */
 export function parseTarget(target: string): RequestPath {
   const local = target.replace(/^[a-zA-Z][a-zA-Z0-9+.-]*:\/\/[^/?#]*/, "");
   const question = local.indexOf("?");
@@ -23,13 +20,12 @@ export function parseTarget(target: string): RequestPath {
   try {
     return { kind: "path", segments: escaped.split("/").map(decodeURIComponent), escaped, query };
   } catch {
-    return { kind: "invalid" }; // an escape that is none
+    return { kind: "invalid" }; // malformed percent-encoding
   }
 }
 
 /**
- * The path that a target leads to, with escapes undone and the names of former versions replaced.
- * Undefined when the client has to be sent to another spelling first, or when it is no path.
+ * The percent-decoded path of a target, with legacy prefixes rewritten. Undefined if it is invalid or needs a redirect.
  */
 export function findPath(target: string): string | undefined {
   const parsed = parseTarget(target);
@@ -38,7 +34,7 @@ export function findPath(target: string): string | undefined {
   return cleanPath(escaped) === escaped ? decodeURIComponent(escaped) : undefined;
 }
 
-/** The path that took the place of a former one. */
+/** Rewrites the legacy prefix `/v3beta/`. */
 export function currentPath(escaped: string): string {
   return escaped.replace(/^\/v3beta\//, "/v3/");
 }
@@ -54,9 +50,7 @@ export function cleanPath(escaped: string): string {
   return `/${kept.join("/")}${escaped.endsWith("/") && kept.length > 0 ? "/" : ""}`;
 }
 
-/**
- * Sends the client to another path of this server. The page is for people and comes with GET only.
- */
+/** Redirects to another path of this server. As in Go, only a GET gets an HTML body. */
 export function redirect(method: string, path: string, query: string): Response {
   const location = query === "" ? path : `${path}?${query}`;
   const headers = new Headers({ location });

@@ -5,7 +5,7 @@ import type { Member } from "../../lifecycle/member/member.js";
 
 const alarmNames: Readonly<Record<number, string>> = { [AlarmType.NOSPACE]: "NOSPACE", [AlarmType.CORRUPT]: "CORRUPT" };
 
-/** Shows a running member to the HTTP pages. */
+/** Adapts a running member to the `MemberView` of the HTTP endpoints. */
 export function viewMember(
   member: Member,
   versions: { server: string; storage: string },
@@ -30,7 +30,7 @@ export function viewMember(
     // The read alone would succeed as long as nothing new is committed.
     linearizableRead: async (signal) =>
       core.stall === undefined ? probe(true, signal) : `the disk of the ${core.stall} is stalled or full`,
-    // The text is etcd's, without its wait. A stalled disk has its own.
+    // Return etcd's timeout message without waiting for the timeout. A disk problem has its own message above.
     refusal: () => {
       const { cause } = front.state.service;
       return front.failover.canServe || cause.startsWith("disk-") ? undefined : "etcdserver: request timed out";

@@ -11,7 +11,10 @@ import { holdTheSame } from "./tls-context.js";
 /** Files that are loaded together, and the flags that name the certificate and the authorities. */
 export type CertificateFiles = TlsPaths & Readonly<{ certFlag: string; caFlag: string }>;
 
-/** The certificates whose expiry would hurt: those in a process's files, and those of its recent clients. */
+/**
+ * Tracks the certificates whose expiry would cause an outage: those in the process's files, and those of recent
+ * clients.
+ */
 export class CertificateInventory {
   /** For the listeners of this thread. */
   readonly observeClient: ClientObserver;
@@ -24,7 +27,7 @@ export class CertificateInventory {
     this.#readers = files.map(expiryReader);
   }
 
-  /** For what other threads observe. */
+  /** Records a client certificate, also one that another thread has observed. */
   readonly recordClient = (sighting: ClientSighting): void => this.#clients.record(sighting);
 
   /** Reads the files as a handshake would, so a renewal shows without one. Call it once when they are first loaded. */

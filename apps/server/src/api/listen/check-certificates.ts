@@ -11,8 +11,9 @@ import { discoveryFailed, type StartFailure, withAdvice } from "../../failure/st
 type Use = Parameters<typeof findIncompatibilities>[1];
 
 /**
- * Looks for what etcd accepts and Quorate refuses in the member's certificate files, before the member changes anything. It stops a
- * migration, and a member that could trust nobody. Other findings are logged, since an unused authority may stay in a CA file.
+ * Checks the member's certificate files, before any data is changed, for properties that etcd accepts and Quorate
+ * rejects. A finding fails the start of a migration, or of a member that would have no usable CA. Otherwise it is only
+ * logged, since a CA file may contain an unused CA.
  * @param beginsMigration by default, whether the member is about to convert etcd's directory.
  */
 export async function checkCertificates(
@@ -68,7 +69,7 @@ export function checkPeerName(
   return withAdvice(discoveryFailed(`${file}: ${reason}`), advice);
 }
 
-/** Finds a host that the certificate names by Node's rules, which 0.2 applied, and not by Go's. */
+/** Reports a host that the certificate matches by Node's rules, which release 0.2 applied, but not by Go's. */
 function whyLegacyName(settings: TlsSettings | undefined, urls: readonly string[]): string | undefined {
   const [certificate] = settings?.ownCertificate === undefined ? readCertificates(settings?.certFile) : [];
   if (certificate === undefined) return undefined;
@@ -84,7 +85,9 @@ function whyLegacyName(settings: TlsSettings | undefined, urls: readonly string[
   return `the certificate is not valid for ${host}, because its common name and partial wildcards do not count: reissue it with the subjectAltName DNS:${host}`;
 }
 
-/** The settings' own checks have reported files that are needed and cannot be read. */
+/**
+ * Returns nothing for an unreadable file. The validation of the settings has already reported those that are needed.
+ */
 export function readCertificates(name: string | undefined): ReturnType<typeof certificatesIn> {
   try {
     return name ? certificatesIn(readTlsFiles({ authorities: { name, bytes: readFileSync(name) } }).ca ?? "") : [];
@@ -104,7 +107,7 @@ async function acceptsItself(settings: PeerTlsSettings): Promise<boolean> {
   const dialing = optionsOf(settings.clientCertFile, settings.clientKeyFile);
   const authorities = authoritiesOf(serving);
   const [near, far] = duplexPair();
-  // The dialing end can trust a partial chain, which Node's server cannot, so it is the one that judges.
+  // The client side does the verification, because it can trust a partial chain and Node's server cannot.
   createServer(serving).emit("connection", far);
   const socket = connect({ ...dialing, socket: near, rejectUnauthorized: false, checkServerIdentity: () => undefined });
   return new Promise<boolean>((resolve) => {

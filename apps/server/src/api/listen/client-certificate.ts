@@ -23,13 +23,15 @@ export interface NameService {
 
 const systemNames: NameService = { namesOf: lookUpNames, addressesOf: lookUpAddresses };
 
-/** Looks at a certificate whose chain is verified. @returns why it is refused, in etcd's words, or undefined. */
+/**
+ * Checks a certificate whose chain is already verified. @returns etcd's error message, or undefined if it is accepted.
+ */
 export type CertificateCheck = (
   socket: TLSSocket,
   deviates?: () => boolean,
 ) => string | undefined | Promise<string | undefined>;
 
-/** A check of what the settings demand of a client's certificate beyond its chain; undefined when that is nothing. */
+/** Builds the check of allowed names, revocation and client address. Undefined if the settings require none of them. */
 export function clientCertificateCheck(
   settings: TlsSettings,
   { logger, names = systemNames }: { logger: Logger; names?: NameService },
@@ -41,9 +43,9 @@ export function clientCertificateCheck(
   return (socket, deviates) => {
     const presented = presentedCertificates(socket);
     const [certificate] = presented;
-    if (certificate === undefined) return undefined; // none was needed
+    if (certificate === undefined) return undefined; // The listener does not require a certificate.
     const commonName = commonNameOf(socket.getPeerCertificate());
-    // Only Go ignores a final dot, so such a name admits no chain that only OpenSSL accepts.
+    // Only Go ignores a trailing dot in a name, so such a name must not admit a chain that only OpenSSL accepts.
     const isFor = (name: string): boolean =>
       matchesHostname(certificate.subjectAltName, name) && !(name.endsWith(".") && deviates?.());
     if (!isAllowed(settings, { commonName, isFor })) return notAllowed;
@@ -57,14 +59,14 @@ export function clientCertificateCheck(
 /** The first revoked certificate of those that a client presented. */
 function revokedSerial(presented: readonly X509Certificate[], revoked: ReadonlySet<string>): string | undefined {
   const serial = presented.map(({ serialNumber }) => serialOf(serialNumber)).find((one) => revoked.has(one));
-  // Go writes whole bytes.
+  // Pad to an even number of hex digits, as Go prints it.
   return serial?.padStart(serial.length + (serial.length % 2), "0");
 }
 
-/** etcd's words. */
+/** etcd's error message. */
 export const notAllowed = "client certificate authentication failed";
 
-/** Whether somebody with these names may connect, or be connected to. */
+/** Whether a certificate with these names passes the allowed common names or host names. */
 export function isAllowed(
   { allowedCommonNames, allowedHostnames }: Pick<TlsSettings, "allowedCommonNames" | "allowedHostnames">,
   { commonName, isFor }: { commonName: string | undefined; isFor(name: string): boolean },
@@ -74,8 +76,9 @@ export function isAllowed(
 }
 
 /**
- * Whether somebody at `address` may show this certificate: one that names addresses or hosts must name that one, by a lookup in either direction.
- * @returns why not, in etcd's words, or undefined.
+ * Checks that a client at `address` may present this certificate. If the certificate lists addresses or hosts, one of
+ * them must match, by forward or reverse DNS lookup.
+ * @returns etcd's error message, or undefined.
  */
 export async function whyElsewhere(
   certificate: X509Certificate,

@@ -1,11 +1,11 @@
 import { ConnectionRoom } from "@quorate/transport";
 import { defaultLimits } from "@quorate/transport/internal";
 
-/** Files that a member keeps for its log, its database and copies of it, and for connections that it opens itself. */
+/** File descriptors reserved for the WAL, the database and its copies, and outgoing connections. */
 const ownFiles = 150;
-/** What Node keeps open for a thread, and what the thread opens of the database. */
+/** File descriptors for each API thread: Node's own, and those of its database connection. */
 const threadFiles = 16;
-/** Connections to the peer ports, and to the metrics ports: at most this many each, and these parts of all files. */
+/** Peer and metrics connections are each limited to this number, and to the following fractions of the descriptors. */
 const othersMax = 1000;
 const peersShare = 1 / 8;
 const metricsShare = 1 / 32;
@@ -18,9 +18,10 @@ type Kind = "clients" | "peers" | "metrics";
 export type ConnectionRooms = Readonly<Record<Kind, ConnectionRoom>>;
 
 /**
- * Leaves a member the files that it needs: one that cannot begin a new segment of its log has to end.
- * @param filesMax how many files the process may have open; 0: nobody knows.
- * @param ports how many there are of each kind.
+ * Divides the process's file descriptors so that connections cannot exhaust them: a member that cannot create a WAL
+ * segment has to exit.
+ * @param filesMax the limit on open files, or 0 if unknown.
+ * @param ports the number of listening ports of each kind.
  * @param frontThreads threads that serve clients, each with its own listener for each port.
  */
 export function connectionRooms(

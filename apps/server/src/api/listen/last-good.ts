@@ -1,7 +1,8 @@
 /**
- * Reads something again at each call, and answers with what was read last when it cannot be read any more. `complain` hears of each new problem once.
- * @param read gets what it returned last, to return it again when nothing has changed.
- * @returns a function that throws only as long as nothing good was read.
+ * Wraps a function that reloads a value, so that the last good value is returned when a reload fails. `complain` is
+ * called once for each new error.
+ * @param read receives its previous result, which it can return if nothing has changed.
+ * @returns a function that throws only if no read has ever succeeded.
  */
 export function keepLastGood<Value extends object>(
   read: (last: Value | undefined) => Value,

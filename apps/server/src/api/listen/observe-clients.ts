@@ -4,8 +4,9 @@ import { type CertificateExpiry, clientSource, dayMs, expiryOf } from "../../cer
 import { type ClientSighting, stillConnectedEveryMs } from "../../certificates/recent-clients.js";
 
 /**
- * An open connection shows that a certificate with this lifetime is still in use: an API server can stay connected for a
- * year, and fail at its next reconnection. Shorter ones are renewed automatically, and their connections outlive them.
+ * A certificate with at least this lifetime counts as in use while its connection is open: a Kubernetes API server can
+ * stay connected for a year, and fail when it reconnects. Shorter-lived certificates are renewed automatically, and
+ * their connections outlive them.
  */
 const longLivedMs = 30 * dayMs;
 

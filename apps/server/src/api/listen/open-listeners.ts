@@ -14,7 +14,7 @@ import { type CertificateCheck, clientCertificateCheck, type NameService } from 
 import type { ClientObserver } from "./observe-clients.js";
 import { tlsContextReader } from "./tls-context.js";
 
-/** A listener with the plan it was opened for. */
+/** A listener with its `ListenerPlan`, the address and protocols that the configuration gives for it. */
 export type OpenListener = Readonly<{ plan: ListenerPlan; listener: Listener }>;
 
 /**
@@ -62,7 +62,7 @@ export function tlsOptionsOf(
   const unasked = settings.trustedCaFile === undefined ? "none" : "ifGiven";
   const clientCertificate = settings.requiresClientCertificate ? "verify" : unasked;
   const context = tlsContextReader(settings, { trustsSystem: clientCertificate !== "none" }, ports);
-  // The machine's authorities take a while to read: that is for the start, not for the first client.
+  // Loading the system's CAs is slow, so do it at startup instead of in the first handshake.
   context();
   const checkClient = observed(clientCertificateCheck(settings, ports), ports.observeClient);
   const options = { context, clientCertificate, allowsPlain: plan.takesPlain } as const;

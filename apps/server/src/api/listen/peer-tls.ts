@@ -5,7 +5,10 @@ import type { Config } from "../../config/config.js";
 import { isAllowed, notAllowed } from "./client-certificate.js";
 import { tlsContextReader } from "./tls-context.js";
 
-/** How this member speaks with peers at `https` URLs. Without settings: by the machine's authorities, and without a certificate. */
+/**
+ * The TLS options for dialing peers at `https` URLs. Without settings, the system's CAs are trusted and no certificate
+ * is sent.
+ */
 export function peerTlsOf({ peerTls }: Pick<Config, "peerTls">, ports: { logger: Logger }): PeerTls {
   if (peerTls === undefined) return { context: () => ({ ca: trustedBySystem(), allowPartialTrustChain: true }) };
   const { clientCertFile: certFile, clientKeyFile: keyFile } = peerTls;

@@ -9,11 +9,10 @@ import { keepLastGood } from "./last-good.js";
 type ContextSettings = TlsPaths & Pick<TlsSettings, "minVersion" | "maxVersion" | "ciphers">;
 
 /**
- * Reads the files anew at each call, so that they can be exchanged under a running member. The
- * answer is the same object as long as the files hold the same. When they have gone bad, that is
- * logged once and the last good ones stay in use.
- * @param options `trustsSystem`: without a file of authorities, those of the machine count.
- * @returns a function that throws only as long as there have been no good files.
+ * Returns a function that reads the TLS files at each call, so that they can be replaced while the member runs. It
+ * returns the same object while their contents are unchanged. If they become unusable, it logs that once and keeps the
+ * last good ones. It throws only if the files have never been usable.
+ * @param options with `trustsSystem`, the system's CAs are used if there is no CA file.
  */
 export function tlsContextReader(
   settings: ContextSettings,

@@ -1,15 +1,12 @@
 import { assert } from "@quorate/common";
 
 const startBytes = 16_384;
-/** A buffer that has grown past this is not kept for the next pack. */
+/** A buffer that has grown past this size is not reused for the next batch. */
 const keptBytesMax = 1_048_576;
-/** A character takes at most three bytes for each of JavaScript's units. */
+/** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const unitBytesMax = 3;
 
-/**
- * Packs numbers, texts and bytes one behind the other. Each pack goes to another thread whole, and
- * costs one message however much is in it.
- */
+/** Serializes numbers, strings and bytes into one buffer, so that a batch of messages costs a single `postMessage`. */
 export class BytePacker {
   #bytes = Buffer.allocUnsafeSlow(startBytes);
   #view = viewOf(this.#bytes);
@@ -41,7 +38,7 @@ export class BytePacker {
     this.#put(value);
   }
 
-  /** Several pieces as one. */
+  /** Writes several parts as one length-prefixed byte string. */
   joined(parts: readonly Uint8Array[]): void {
     let length = 0;
     for (let i = 0; i < parts.length; i++) length += (parts[i] as Uint8Array).length;
@@ -56,7 +53,7 @@ export class BytePacker {
     this.#at += 4 + length;
   }
 
-  /** Hands over what was packed, and begins anew. */
+  /** Returns the packed bytes and starts a new batch. */
   take(): ArrayBuffer {
     const packed = this.#bytes.buffer.slice(0, this.#at) as ArrayBuffer;
     this.#at = 0;
@@ -119,7 +116,7 @@ export class ByteUnpacker {
     return value;
   }
 
-  /** Bytes where they lie: they keep the whole pack alive. */
+  /** Returns a view without copying, which keeps the whole batch in memory. */
   bytes(): Uint8Array {
     const length = this.#view.getUint32(this.#at, true);
     const start = this.#at + 4;

@@ -5,18 +5,23 @@ import { isSameService } from "../../core/contract/service-level.js";
 import { AnswerPacker } from "./packed-answers.js";
 import type { FromFrontThread, FrontThreadData, ToFrontThread } from "./thread-messages.js";
 
-/** From source, as tests run, the thread is the built one: Node does not follow `.js` imports to `.ts` files. */
+/**
+ * When run from source, as in tests, the worker loads the built file, because Node does not resolve `.js` imports to
+ * `.ts`.
+ */
 const threadFile = new URL(
   import.meta.url.endsWith(".ts") ? "../../../dist/api/threads/front-thread.js" : "./front-thread.js",
   import.meta.url,
 );
 
-/** At most as much as the main thread has (`--max-semi-space-size` in bin/quorate). It stays resident. */
+/**
+ * The limit of a worker's young generation, which stays resident. It is at most the main thread's (see bin/quorate).
+ */
 const youngGeneration = { mebibytesMax: 24, shareOfLimit: 1 / 48 };
-/** News that no check of a request needs at once wait so long for other messages to go with. */
+/** A state update that is not urgent waits up to this long, to be batched with other messages. */
 const newsDelayMs = 100;
 
-/** The main thread's line to one front thread. */
+/** The main thread's handle on one API thread. It starts the worker, and batches the core's messages to it. */
 export class FrontLine {
   readonly #worker: Worker;
   readonly #clock: Clock;
@@ -28,7 +33,7 @@ export class FrontLine {
   #isEnding = false;
   #hasEnded = false;
 
-  /** `failed` hears why the thread has ended, unless that was asked for. */
+  /** `failed` is called if the thread ends without having been asked to. */
   constructor(
     data: FrontThreadData,
     ports: { clock: Clock; receive: (message: FromFrontThread) => void; failed: (error: Error) => void },
@@ -46,12 +51,12 @@ export class FrontLine {
     });
   }
 
-  /** Nothing is heard from the thread any more. */
+  /** True once the thread has exited. */
   get hasEnded(): boolean {
     return this.#hasEnded;
   }
 
-  /** Takes what the core says. All that it says at once goes in one message. */
+  /** Queues a message from the core. All messages until the next microtask are posted as one batch. */
   receive(message: FromCore): void {
     if (message.kind === "state") {
       this.#news = message;
@@ -68,7 +73,7 @@ export class FrontLine {
     queueMicrotask(() => this.flush());
   }
 
-  /** Sends what was gathered. */
+  /** Posts the queued messages. */
   flush(): void {
     this.#isDue = false;
     this.#packNews();
@@ -77,7 +82,7 @@ export class FrontLine {
     this.#worker.postMessage(packed, [packed]);
   }
 
-  /** Says something else, behind all answers so far. */
+  /** Posts a control message, after all responses that are queued. */
   tell(message: Exclude<ToFrontThread, ArrayBuffer>): void {
     this.flush();
     if (!this.#isEnding) this.#worker.postMessage(message);
@@ -89,7 +94,7 @@ export class FrontLine {
     await this.#worker.terminate();
   }
 
-  /** News come before the answers that may rely on them. */
+  /** A state update is packed before the responses that may depend on it. */
   #packNews(): void {
     if (this.#news === undefined) return;
     this.#answers.add(this.#news);
@@ -101,8 +106,8 @@ export class FrontLine {
 }
 
 /**
- * Whether a front would refuse what it should not, or the other way round, without these news. That
- * the database grows and entries wait is told with every answer.
+ * Whether the API thread would wrongly reject or accept requests without this update. Growth of the database or of the
+ * apply backlog is not urgent, because it is sent along with the next response.
  */
 function isUrgent(told: FrontState, state: FrontState): boolean {
   return (

@@ -36,7 +36,10 @@ import type { FromFrontThread, FrontThreadData, ToFrontThread } from "./thread-m
 /** Calls that may wait before a thread pauses flooding connections. Each takes memory here and in the core. */
 const waitingCalls = { max: 5000, limitBytesEach: 128 * 1024 };
 
-/** Serves clients in a thread of its own, and asks the core in the main thread. */
+/**
+ * A worker thread that serves client connections (`--front-threads`). It runs its own listeners and API layer, and
+ * exchanges batches of requests and responses with the core on the main thread.
+ */
 class FrontThread {
   readonly #data: FrontThreadData;
   readonly #port: MessagePort;
@@ -177,7 +180,7 @@ class FrontThread {
     this.#services = services;
   }
 
-  /** What all sockets have brought in this turn goes to the core together. */
+  /** The link to the core. All requests of one event loop iteration are posted as one batch. */
   readonly #link = {
     send: (message: ToCore): void => {
       if (this.#reads?.take(message) !== true) this.#addQuestion(message);
@@ -227,5 +230,5 @@ class FrontThread {
 }
 
 assert(parentPort !== null, "a front thread is started by the main thread");
-// What it throws ends the thread, and the start of the member.
+// An exception here ends the thread, and thereby fails the member's start.
 void new FrontThread(workerData as FrontThreadData, parentPort).listen();

@@ -21,35 +21,32 @@ type FrontThreadsPorts = Readonly<{
   clock: Clock;
   logger: AppLogger;
   metrics: Metrics;
-  /** Answers what comes to a client port and is no call of a method. */
+  /** Handles the HTTP requests on a client port that are not RPCs, such as `/health`. */
   pages: HttpHandler;
-  /** For connections of clients. */
+  /** The limit on client connections. */
   room: ConnectionRoom;
   recordClient?: (sighting: ClientSighting) => void;
-  /** A thread has ended: the member would be deaf on a part of its connections. */
+  /** Called when a thread has died. The member must stop, or some of its connections would go unserved. */
   fatal: (error: Error) => void;
 }>;
 
-/** One thread, and what is waited for from it. */
+/** One API thread, and the callbacks that wait for its messages. */
 type Thread = {
   readonly front: number;
   readonly line: FrontLine;
   readonly questions: QuestionUnpacker;
-  /** Pages that are being made, by the numbers that the thread has for them. */
+  /** The HTTP pages that are being built for the thread, by its request ID. */
   readonly pages: Map<number, AbortController>;
   load: ClientLoad;
   totals: ThreadTotals;
   listening: (failure: StartFailure | undefined) => void;
   failed: (error: Error) => void;
-  /** Those who wait for counts, in the order in which they have asked. */
+  /** The callers that wait for the thread's metrics, in request order. */
   readonly counting: (() => void)[];
   stopped: () => void;
 };
 
-/**
- * The front threads of a member. They share its client ports, and the system gives each of them a
- * part of the connections. Without any of them this does nothing.
- */
+/** Manages a member's API threads. They share its client ports, and the OS spreads the connections among them. */
 export class FrontThreads {
   readonly #config: Config;
   readonly #ports: FrontThreadsPorts;
@@ -62,14 +59,14 @@ export class FrontThreads {
     this.#ports = ports;
   }
 
-  /** What is open in all threads, as of the last time that the metrics were collected. */
+  /** The open connections, streams and proposals of all threads, as of the last metrics collection. */
   load(): ClientLoad {
     return sumOfLoads(this.#threads.map(({ load }) => load));
   }
 
   /**
-   * Picks the ports that the threads can share. A socket in the file system can only be one
-   * thread's, and so can a port on a system that does not spread connections.
+   * Selects the listeners that the threads can share. That excludes Unix sockets, and all ports on an OS without
+   * SO_REUSEPORT balancing.
    */
   async choosePlans(plans: readonly ListenerPlan[]): Promise<readonly ListenerPlan[]> {
     if (this.#config.frontThreads === 0) return [];
@@ -100,7 +97,7 @@ export class FrontThreads {
     return undefined;
   }
 
-  /** The threads ask this member from now on. */
+  /** Connects the threads to the member's core. */
   join(member: Member): void {
     this.#member = member;
     this.resized(); // A thread misses a change while it starts.
@@ -139,12 +136,12 @@ export class FrontThreads {
     for (const { line } of this.#threads) line.tell({ kind: "resized", memory: this.#config.memory });
   }
 
-  /** Each thread has a heap of its own. They collect while the caller does. */
+  /** Has each thread collect its own heap, in parallel with the caller. */
   collectGarbage(scope: "all" | "all-and-shrink"): void {
     for (const { line } of this.#threads) line.tell({ kind: "collect-garbage", scope });
   }
 
-  /** Sends the answers that are there now. */
+  /** Posts the queued responses now. */
   flush(): void {
     for (const { line } of this.#threads) line.flush();
   }
@@ -153,7 +150,7 @@ export class FrontThreads {
     for (const { line } of this.#threads) line.tell({ kind: "end-streams" });
   }
 
-  /** Takes nobody any more, gives calls that run `graceMs` to end, and ends the threads. */
+  /** Stops accepting connections, gives running calls `graceMs` to finish, and ends the threads. */
   async stop({ graceMs }: { graceMs: number }): Promise<void> {
     const threads = this.#threads.splice(0);
     await Promise.all(
@@ -161,7 +158,7 @@ export class FrontThreads {
         await new Promise<void>((resolve) => {
           if (thread.line.hasEnded) return resolve();
           thread.stopped = resolve;
-          thread.failed = () => resolve(); // it has ended all the same
+          thread.failed = () => resolve(); // A thread that fails has stopped too.
           thread.line.tell({ kind: "stop", graceMs });
         });
         for (const resolve of thread.counting) resolve();
@@ -241,7 +238,9 @@ export class FrontThreads {
     thread.counting.shift()?.();
   }
 
-  /** The thread has found it slow among its own calls. */
+  /**
+   * A thread knows only that a call is slow among its own, so that is checked again against the calls of all threads.
+   */
   #remember(call: EndedCall): void {
     const traces = this.#member?.core.traces;
     const { path, startMs, endMs, code, isAsked } = call;
@@ -256,7 +255,7 @@ export class FrontThreads {
     thread.line.tell({ kind: "page", id, answer });
   }
 
-  /** Asks all threads for what they have counted. */
+  /** Fetches the metrics of all threads. */
   async #count(): Promise<void> {
     await Promise.all(
       this.#threads.map(

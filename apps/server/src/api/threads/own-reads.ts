@@ -11,16 +11,16 @@ type Range = Extract<ToCore, { kind: "range" }>;
 export type OwnReadsPorts = Readonly<{
   clock: Clock;
   logger: Logger;
-  /** Numbers for questions. */
+  /** Allocates request IDs. */
   ids: { next(): number };
-  /** Asks the core, at the end of this turn. */
+  /** Sends a request to the core at the end of this event loop iteration. */
   ask(message: ToCore): void;
-  /** Has `leave` called at the end of this turn. */
+  /** Schedules a call of `leave` at the end of this iteration. */
   wake(): void;
   answer(message: FromCore): void;
-  /** Clients need no rights, of which only the core knows. */
+  /** Whether authentication is disabled. Only the core can check permissions. */
   isOpenToAll(): boolean;
-  /** The client wants to know where the time of this request goes, which the core remembers. */
+  /** Whether the client has asked for the stage timings of this request, which only the core records. */
   isTraced(serial: number): boolean;
   /** False while the thread's unsent responses fill its share of the memory. */
   hasMemory(): boolean;
@@ -28,20 +28,22 @@ export type OwnReadsPorts = Readonly<{
   served(range: Range, sentBytes: number, ms: number): void;
 }>;
 
-/** A range that is probably larger is left to the core, which reads it in slices: this thread has others to answer. */
+/** A range that is probably larger is left to the core, which reads it in steps. Here it would block other clients. */
 const rangeBytesMax = 4_194_304;
-/** So many keys have to be read in one turn: to take news costs as much as the core has work with fewer. */
+/**
+ * The minimum of keys per iteration. With fewer, producing a replica update costs the core as much as the reads would.
+ */
 const keysMin = 8;
-/** What a span counts for, whatever is in it. */
+/** A key span is counted as this many keys, whatever it contains. */
 const spanKeys = 64;
-/** What one batch may take of the thread, and add to its unsent responses. The core serves the rest in fair order. */
+/** The time and response bytes that one batch may use. The core serves the rest in fair order. */
 const batchMax = { ms: 4, bytes: 4_194_304 };
-/** After a failure the core answers all reads for so long. */
+/** After an error, all reads go to the core for this long. */
 const pauseMs = 60_000;
 
 /**
- * Ranges of one kind. Those of a turn share one question for news, and those that come while it is on its way wait for the next: so a question leaves after
- * the reads that it is for.
+ * The serializable or the linearizable ranges. Those of one iteration share a request for a replica update. Ranges that
+ * arrive while it is in flight wait for the next, because an update must be requested after the reads that it serves.
  */
 type Line = {
   readonly isSerializable: boolean;
@@ -50,15 +52,18 @@ type Line = {
 };
 
 /**
- * Answers ranges in a front thread, from a mirror of the store. The core only says what has changed, once for all reads of a turn, and for linearizable
- * ones when that is enough. Whatever is unusual goes to the core as it came. The mirror is there while much is read.
+ * Serves range requests on an API thread from a read replica of the store, to take load off the main thread.
+ *
+ * For each batch of reads, the core only sends the changes that the replica lacks. For linearizable reads it does so
+ * after a ReadIndex. Any unusual request is forwarded to the core unchanged. The replica is open only while the read
+ * rate is high.
  */
 export class OwnReads {
   readonly #cacheBytes: number;
   readonly #place: MirrorPlace;
   readonly #ports: OwnReadsPorts;
   readonly #demand: ReadDemand;
-  /** A serializable read does not wait for a leader, so the two do not wait for each other. */
+  /** Two queues, so that serializable reads never wait for a leader behind linearizable ones. */
   readonly #lines: readonly Line[] = [true, false].map((isSerializable) => ({
     isSerializable,
     coming: new Map(),
@@ -75,23 +80,25 @@ export class OwnReads {
     this.#demand = new ReadDemand(ports.clock, () => this.close());
   }
 
-  /** Ranges that were answered here. */
+  /** The number of ranges that this thread has served. */
   get answered(): number {
     return this.#answered;
   }
 
-  /** Looks at what goes to the core. @returns true when it waits here until `leave`, or need not go. */
+  /** Inspects a request to the core. @returns true if it is handled here and must not be sent. */
   take(message: ToCore): boolean {
     if (message.kind === "range") return this.#takeRange(message);
     if (message.kind !== "cancel" && message.kind !== "give-up") return false;
     const range = this.#remove(message.serial);
     if (range === undefined) return false;
     if (message.kind === "cancel") return true;
-    this.#ports.ask(range); // only the core knows why there is no answer
+    this.#ports.ask(range); // Only the core can give the reason for a timeout.
     return false;
   }
 
-  /** The turn is over: asks for news, or has the core answer. */
+  /**
+   * Runs at the end of an iteration. It requests a replica update for the queued ranges, or forwards them to the core.
+   */
   leave(): void {
     const isOpenToAll = this.#ports.isOpenToAll();
     for (const line of this.#lines) {
@@ -103,7 +110,7 @@ export class OwnReads {
     }
   }
 
-  /** Looks at what the core says. @returns true when it is for nobody else. */
+  /** Inspects a message from the core. @returns true if it was the response to an update request, and is consumed. */
   receive(message: FromCore): boolean {
     if (message.kind !== "reply" && message.kind !== "fail") return false;
     const line = this.#lines.find(({ asked }) => asked?.serial === message.serial);
@@ -116,14 +123,14 @@ export class OwnReads {
     return true;
   }
 
-  /** Reads go to the core until there are many again. */
+  /** Closes the replica. Reads go to the core until the read rate is high again. */
   close(): void {
     this.#mirror?.close();
     this.#mirror = undefined;
     for (const line of this.#lines) this.#passOn(line);
   }
 
-  /** The core answers these. */
+  /** Forwards the waiting ranges to the core. */
   #passOn({ coming }: Line): void {
     for (const range of coming.values()) this.#ports.ask(range);
     coming.clear();
@@ -167,7 +174,7 @@ export class OwnReads {
     return undefined;
   }
 
-  /** @param news the header for answers behind its length, and the news for the mirror. */
+  /** @param news a length byte, the encoded response header, and then the update for the replica. */
   #answer(ranges: readonly Range[], news: Uint8Array): void {
     const headerEnd = 1 + (news[0] as number);
     const header = news.subarray(1, headerEnd);
@@ -208,7 +215,7 @@ export class OwnReads {
       );
       if (lengthOf(parts) >= rangeBytesMax) return undefined;
     } catch (error) {
-      if (error instanceof MvccError) return undefined; // it may have to wait for its revision
+      if (error instanceof MvccError) return undefined; // For example, the replica lacks the revision.
       throw error;
     }
     const tookMs = clock.monotonicMs() - startMs;
@@ -229,7 +236,7 @@ export class OwnReads {
   }
 }
 
-/** Keys that are to be read, roughly. */
+/** Estimates the number of keys that these ranges read. */
 function keysIn(ranges: ReadonlyMap<number, Range>): number {
   let keys = 0;
   for (const { query } of ranges.values()) keys += query.range.kind === "key" ? 1 : spanKeys;

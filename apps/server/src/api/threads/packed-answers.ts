@@ -6,7 +6,7 @@ import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 
 const Kind = { other: 0, reply: 1, chunk: 2, lastChunk: 3, watch: 4, state: 5, piece: 6, watchPiece: 7 } as const;
 
-/** What is said of a member's state. */
+/** The flag bits of an encoded `FrontState`. */
 const State = {
   leader: 1,
   learner: 2,
@@ -18,7 +18,7 @@ const State = {
   impaired: 128,
 } as const;
 
-/** Packs what the core says to a front. */
+/** Encodes a batch of messages from the core to an API thread. */
 export class AnswerPacker {
   readonly #packer = new BytePacker();
 

@@ -1,3 +1,5 @@
+// The binary format of the requests that an API thread sends to the core on the main thread. All requests of one event
+// loop iteration travel in one buffer. The frequent kinds have a compact form, because decoding uses the core's time.
 import { deserialize, serialize } from "node:v8";
 import { createTraceState } from "@opentelemetry/api";
 import type { LeaseId, Revision, SpanContext } from "@quorate/common";
@@ -7,13 +9,16 @@ import { anybody, type Caller, type ToCore } from "../../core/contract/core-link
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 import { NumberedTexts, TextNumbers } from "./repeated-texts.js";
 
-/** Which question follows. All others are packed by `v8.serialize`, which takes the core a few microseconds. */
+/**
+ * The type tag of a request. `pull` asks for the next chunk of a response, and `storeNews` for the changes that the
+ * thread's read replica lacks. `other` is encoded with `v8.serialize`, which costs the core a few microseconds.
+ */
 const Kind = { other: 0, propose: 1, range: 2, leaseRenew: 3, pull: 4, watchDrained: 5, storeNews: 6 } as const;
 
-/** What a question has beside its kind. */
+/** Flag bits for the optional metadata of a request. `range` carries the value of `coversRange`. */
 const Has = { token: 1, certifiedName: 2, trace: 4, traceState: 8, client: 16, connection: 32, range: 64 } as const;
 
-/** What is said of a range. */
+/** Flag bits for the options of a range request. */
 const Range = { serializable: 1, keysOnly: 2, countOnly: 4, revision: 8, limit: 16, span: 32, end: 64 } as const;
 
 const byKey = { order: "none", target: "key" } as const;
@@ -21,11 +26,13 @@ const byKey = { order: "none", target: "key" } as const;
 type Asked = Readonly<{
   caller?: Caller;
   trace?: SpanContext | undefined;
+  /** The client's address and user agent. */
   client?: string | undefined;
+  /** Whether applying the proposal may touch much more data than it holds, as a range deletion does. */
   coversRange?: boolean | undefined;
 }>;
 
-/** Packs what a front says to its core. */
+/** Encodes a batch of requests, on the API thread. */
 export class QuestionPacker {
   readonly #packer = new BytePacker();
   readonly #clients = new TextNumbers();
@@ -92,7 +99,7 @@ export class QuestionPacker {
     if (end !== undefined) packer.bytes(end);
   }
 
-  /** The context of a trace is no plain data, so it goes by itself. */
+  /** A trace context is not plain data, so it is encoded separately. */
   #addOther(message: ToCore): void {
     const trace = "trace" in message ? message.trace : undefined;
     this.#begin(Kind.other, { trace });
@@ -131,7 +138,7 @@ export class QuestionUnpacker {
   readonly #clients = new NumberedTexts();
   readonly #slab = new ByteSlab();
 
-  /** Hands each question to `take`, in order. */
+  /** Passes each request to `take`, in order. */
   read(packed: ArrayBuffer, take: (message: ToCore) => void): void {
     const unpacker = new ByteUnpacker(packed);
     while (!unpacker.isAtEnd) take(this.#next(unpacker, packed.byteLength));
@@ -175,8 +182,8 @@ export class QuestionUnpacker {
   }
 
   /**
-   * Entries are kept for members that lag. One that is a small part of its pack is copied out of
-   * it, so that the rest can go.
+   * Raft keeps entries in memory for lagging followers. An entry that is a small part of its batch is copied, so that
+   * it does not keep the whole buffer alive.
    */
   #keep(entry: Uint8Array, packedBytes: number): Uint8Array {
     if (entry.length * 2 > packedBytes) return entry;

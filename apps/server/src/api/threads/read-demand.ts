@@ -1,12 +1,12 @@
 import type { Clock } from "@quorate/common";
 
-/** So many keys have to be read within a second. */
+/** Demand becomes high when this many keys are read within a second. */
 const keysMin = 2000;
 const secondMs = 1000;
-/** Fewer than that in so long, and it is over. */
+/** Demand becomes low again when fewer than `keysMin` keys are read within this time. */
 const quietMs = 10_000;
 
-/** Knows whether much is being read: a mirror of the store is worth its memory only then. */
+/** Tracks whether the read rate is high. Only then is a read replica of the store worth its memory. */
 export class ReadDemand {
   readonly #clock: Clock;
   readonly #over: () => void;
@@ -14,7 +14,7 @@ export class ReadDemand {
   #sinceMs = 0;
   #isHigh = false;
 
-  /** @param over is told when much was read, and little since. */
+  /** @param over is called when demand changes from high to low. */
   constructor(clock: Clock, over: () => void) {
     this.#clock = clock;
     this.#over = over;

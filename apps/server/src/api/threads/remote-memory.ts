@@ -5,8 +5,8 @@ import type { EndedCall, RequestMemory, RequestStages } from "../grpc/call-recor
 const noBytes = new Uint8Array(0);
 
 /**
- * Requests that the core of another thread remembers. The slowest of all threads are among the
- * slowest of their own, so only those are told.
+ * An API thread's proxy for the retained traces on the main thread. A call that is among the slowest of all threads is
+ * also among the slowest of its own, so of the successful calls only those need to be sent.
  */
 export class RemoteMemory implements RequestMemory {
   readonly #slowest = new RequestShelves<EndedRequest>();
@@ -46,7 +46,7 @@ export class RemoteMemory implements RequestMemory {
   }
 }
 
-/** Only the number of a question counts for what is remembered, and what kind it was. */
+/** Drops the payload, because a retained trace needs only the ID and the kind of a request. */
 function withoutContent({ question, ...call }: EndedCall): EndedCall {
   return { ...call, question: question === undefined ? undefined : shortened(question) };
 }

@@ -5,8 +5,8 @@ import type { PageAnswer, PageRequest } from "./thread-messages.js";
 type Waiting = { resolve(answer: PageAnswer): void };
 
 /**
- * Pages that another thread makes. There are few requests for them, and what they show is known
- * there.
+ * Forwards an API thread's requests for HTTP pages, such as `/metrics`, to the main thread. They are rare, and need its
+ * state.
  */
 export class RemotePages {
   readonly #waiting = new Map<number, Waiting>();
@@ -39,7 +39,7 @@ export class RemotePages {
   }
 }
 
-/** Makes a page for another thread. */
+/** Builds a page on the main thread, for an API thread. */
 export async function answerPage(
   { url, method, headers, info }: PageRequest,
   pages: HttpHandler,

@@ -1,9 +1,9 @@
 import type { BytePacker, ByteUnpacker } from "./byte-packer.js";
 
-/** Texts that both sides remember. With more, both forget all of them. */
+/** The size of the table. When it is full, the encoder starts again at index 0. */
 const textsMax = 4096;
 
-/** Packs texts that come again and again, such as the name of a client, once each; then by number. */
+/** Encodes a recurring string, such as a client's name, in full once, and afterwards by its index in a table. */
 export class TextNumbers {
   readonly #numbers = new Map<string, number>();
 
@@ -11,13 +11,13 @@ export class TextNumbers {
     const known = this.#numbers.get(text);
     if (known !== undefined) return packer.number(known);
     if (this.#numbers.size === textsMax) this.#numbers.clear();
-    packer.number(-1 - this.#numbers.size); // a new one
+    packer.number(-1 - this.#numbers.size); // A negative number defines a new entry.
     packer.text(text);
     this.#numbers.set(text, this.#numbers.size);
   }
 }
 
-/** The other side, which reads every pack, in order. */
+/** The decoder, which must read every batch in order to keep the same table. */
 export class NumberedTexts {
   readonly #texts: string[] = [];
 

@@ -18,9 +18,8 @@ export async function canSharePorts(): Promise<boolean> {
 }
 
 /**
- * Chooses the port that threads are to share. Whoever shares a port does not notice another process
- * that does so, too: two members that were given the same port by mistake would both serve. So it
- * is bound for a moment by this process alone.
+ * Chooses and checks the port that the threads will share. With SO_REUSEPORT, two members that were given the same port
+ * by mistake would both serve on it. So the port is first bound exclusively for a moment.
  * @throws the system's error: EADDRINUSE, EACCES, ...
  */
 export async function claimPort(address: Port): Promise<Port> {
@@ -30,8 +29,8 @@ export async function claimPort(address: Port): Promise<Port> {
 }
 
 /**
- * Binds without listening: whoever waits for the port would find it open, and then be refused until
- * the threads have started. Node does that only for a socket that connects, here to where nobody can be.
+ * Binds without listening. Otherwise a client that waits for the port would find it open, and then be refused until the
+ * threads have started. Node binds without listening only for an outgoing socket, so this connects to port 0.
  */
 async function bindUnseen(address: string, port: number): Promise<void> {
   const loopback = address.includes(":") ? "::1" : "127.0.0.1";

@@ -13,27 +13,27 @@ import type { Period } from "../../features/usage/load-period.js";
 import type { Readiness } from "../grpc/health-service.js";
 import type { ClientLoad } from "../../metrics/collect-traffic.js";
 
-/** What a front thread starts with. */
+/** The `workerData` of an API thread. */
 export type FrontThreadData = Readonly<{
   config: Config;
-  /** Ports that it shares with the other front threads. */
+  /** The listeners that it shares with the other API threads. */
   plans: readonly ListenerPlan[];
-  /** For connections of clients, with all threads. */
+  /** The limit on client connections, which all threads share. */
   room: RoomSize;
   place: FrontPlace;
-  /** Where the clock of the main thread begins. */
+  /** The origin of the main thread's monotonic clock. */
   clockOriginMs: number;
 }>;
 
-/** What a thread has done since it began. */
+/** A thread's counters since its start. */
 export type ThreadTotals = Readonly<{
-  /** Time in which it was not waiting for anything. */
+  /** The time for which its event loop was busy. */
   activeSeconds: number;
-  /** Ranges that it has answered by itself. */
+  /** The ranges that it has served from its read replica. */
   ownReads: number;
 }>;
 
-/** An HTTP request that is no call of a method: the main thread answers it. */
+/** An HTTP request that is not an RPC. The main thread handles it. */
 export type PageRequest = Readonly<{
   url: string;
   method: string;
@@ -50,13 +50,10 @@ export type PageAnswer =
     }>
   | Readonly<{ kind: "failed"; reason: string }>;
 
-/**
- * What the main thread tells a front thread. Answers of the core come as `ArrayBuffer`, all of one
- * turn in one.
- */
+/** Messages from the main thread to an API thread. An `ArrayBuffer` is a batch of the core's responses. */
 export type ToFrontThread =
   | ArrayBuffer
-  /** The member is there. */
+  /** The member is open, and the thread can connect to its core. */
   | { kind: "join"; member: MemberId; startMs: number; store: MirrorPlace }
   | { kind: "open"; readiness: Readiness }
   | { kind: "divert"; isDiverted: boolean }
@@ -68,20 +65,18 @@ export type ToFrontThread =
   | { kind: "end-streams" }
   | { kind: "stop"; graceMs: number };
 
-/** What a front thread tells the main thread. Questions to the core come as `ArrayBuffer`. */
+/** Messages from an API thread to the main thread. An `ArrayBuffer` is a batch of requests to the core. */
 export type FromFrontThread =
   | ArrayBuffer
   | { kind: "listening"; failure: StartFailure | undefined }
   /** A line for the log. */
   | { kind: "line"; line: string; facts: LineFacts | undefined }
-  /**
-   * What was counted since the last time, what is open now, and totals since the thread began.
-   */
+  /** The metric increments since the last report, the current load, and the totals since the thread's start. */
   | { kind: "counted"; counts: Counts; load: ClientLoad; totals: ThreadTotals }
   | { kind: "page"; id: number; request: PageRequest }
-  /** Nobody waits for the page any more. */
+  /** The client has cancelled the page request. */
   | { kind: "page-gone"; id: number }
-  /** A call that may be worth remembering. */
+  /** A finished call whose trace may be worth retaining. */
   | { kind: "ended"; call: EndedCall }
   | { kind: "stages"; id: number; call: EndedCall }
   /** The reads that the thread has served itself. */

@@ -34,7 +34,7 @@ const delays: Partial<Record<ErrorCode, string>> = {
   "etcd/learner-not-ready": "This passes when the member has caught up with the leader.",
 };
 
-/** Speaks to one member through a client, which it closes. */
+/** Implements `JoinEndpoint` with a client that is connected to one member. Closing the endpoint closes the client. */
 export function clientEndpoint(client: Client): JoinEndpoint {
   return {
     list: () => explained("read the member list", async () => viewOf(await client.cluster.members())),

@@ -25,8 +25,8 @@ import type { Routes } from "../failover/refusable-routes.js";
 const service = "/v3electionpb.Election/";
 
 /**
- * Elections for clients that have none of their own: candidates queue as for a lock, and the value
- * of the oldest key is what the leader says.
+ * Registers etcd's server-side Election service. Candidates queue as for a lock: the oldest key is the leader, and its
+ * value is the leader's proclamation.
  */
 export function registerElection(services: Routes, calls: WaitingCalls): void {
   services.unary(`${service}Campaign`, (call, message) => {
@@ -65,8 +65,7 @@ async function campaign(
     const { isDone } = await ifStill(client, own, proposal(own, value));
     if (!isDone) return { code: "server/election-not-leader" };
   }
-  // etcd does not look whether the candidate's lease has outlived the wait, and tells it that it
-  // leads.
+  // etcd does not check whether the candidate's lease has outlived the wait, and would report it as the leader.
   const turn = await waitForTurn(client, own, { name, signal });
   if (turn === undefined) return { code: "server/election-not-leader" };
   const leader = { name, key: own.key, rev: own.revision, lease: own.lease };
@@ -85,14 +84,14 @@ async function resign(client: OwnClient, { leader }: ResignRequest): Promise<Uin
   return ResignResponse.encode({ header });
 }
 
-/** Writes what a leader says, and leaves its key with the lease that it has. */
+/** The put that sets the leader's value and keeps its key attached to the same lease. */
 function proposal({ key, lease }: Pick<LeaderKey, "key" | "lease">, value: Uint8Array): RequestOp["request"] {
   return { kind: "requestPut", value: PutRequest.create({ key, value, lease, ignoreLease: lease === 0n }) };
 }
 
 type Observed = Readonly<{ call: StreamCall; name: Uint8Array }>;
 
-/** Tells who leads and what it says, and each change of either, until the caller has enough. */
+/** Streams the current leader and its value, and every change of either, until the call is cancelled. */
 async function observe(client: OwnClient, { call, name }: Observed, signal: AbortSignal): Promise<void> {
   let told: KeyValue | undefined;
   try {
@@ -107,7 +106,7 @@ async function observe(client: OwnClient, { call, name }: Observed, signal: Abor
       }
     }
   } catch (error) {
-    if (!(error instanceof RefusedError)) throw error; // in etcd the stream just ends for who may not look
+    if (!(error instanceof RefusedError)) throw error; // As in etcd, a denied read just ends the stream.
   }
 }
 
@@ -128,7 +127,7 @@ async function untilPut(
   await endOf(watch, signal);
 }
 
-/** Tells what a leader says, until its key is deleted. */
+/** Streams the new values of a leader's key until the key is deleted. */
 async function tellChanges(
   client: OwnClient,
   { call, key, after }: { call: StreamCall; key: Uint8Array; after: bigint },

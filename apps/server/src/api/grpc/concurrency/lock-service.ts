@@ -8,10 +8,7 @@ import type { Routes } from "../failover/refusable-routes.js";
 
 const service = "/v3lockpb.Lock/";
 
-/**
- * Locks for clients that have none of their own. Who has a lock has a key, which goes with its
- * lease.
- */
+/** Registers etcd's server-side Lock service. The holder of a lock owns a key, which is deleted when its lease ends. */
 export function registerLock(services: Routes, calls: WaitingCalls): void {
   services.unary(`${service}Lock`, (call, message) => {
     const request = decodeRequest(call, LockRequest, message);

@@ -16,10 +16,13 @@ import type { CallInfo } from "@quorate/transport/internal";
 import type { CallSteps, RequestMark } from "../call-steps.js";
 import { failoverHeader } from "../failover/retry-habit.js";
 
-/** A refused watch ends after this time. Its caller then reads again, so it polls and keeps its place in the queue. */
+/**
+ * A rejected watch ends after this time. Its caller then reads again, so it falls back to polling and stays in the
+ * queue.
+ */
 const refusedWatchMs = 1000;
 
-/** A question that the member's own services have refused. */
+/** An error status from one of the member's own services. */
 export class RefusedError extends Error {
   readonly status: Status;
 
@@ -32,16 +35,16 @@ export class RefusedError extends Error {
 
 /** An open watch. */
 export interface OwnWatch {
-  /** Resolves when nothing more comes: it was closed, or the member has ended it. */
+  /** Resolves when the watch was closed by its caller or ended by the member. */
   readonly ended: Promise<void>;
-  /** There is room again, after `take` has said that there was none. */
+  /** Resumes delivery after the response callback has returned false. */
   resume(): void;
   close(): void;
 }
 
 /**
- * Calls the member's own services in the name of a client: with its token, so that it can do by way
- * of a lock only what it could do itself.
+ * Calls the member's own services in-process on behalf of a client. It uses the client's credentials, so a lock or an
+ * election can do nothing that the client could not do directly.
  */
 export class OwnClient {
   readonly #caller: LocalCaller;
@@ -68,10 +71,7 @@ export class OwnClient {
     return (await this.#ask("Lease/LeaseGrant", LeaseGrantRequest.encode({ TTL: ttlSeconds }), LeaseGrantResponse)).ID;
   }
 
-  /**
-   * @throws RefusedError. A question is never taken back: whoever asks has to know what it has
-   * done.
-   */
+  /** The call is never cancelled, because the caller must learn its outcome. @throws RefusedError. */
   #ask<T>(method: string, request: Uint8Array, codec: MessageCodec<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const step = this.#steps.begin(`/etcdserverpb.${method}`);
@@ -93,7 +93,7 @@ export class OwnClient {
     });
   }
 
-  /** @param take gets each response, and says whether there is room for more. */
+  /** @param take receives each response, and returns false to apply backpressure. */
   watch(create: Partial<WatchCreateRequest>, take: (response: WatchResponse) => boolean): OwnWatch {
     let end: () => void = () => {};
     const ended = new Promise<void>((resolve) => {
@@ -126,7 +126,7 @@ export class OwnClient {
 
   #open(method: string, replies: Parameters<LocalCaller["call"]>[2]): LocalCall {
     const { peer, span } = this.#client;
-    // A step is never sent to another member, because the steps before it have had their effect.
+    // Disable failover: the client must not retry at another member, because earlier steps have already taken effect.
     const metadata = Metadata.fromWire([[failoverHeader, "false"], ...this.#client.metadata.wireFields]);
     return this.#caller.call(`/etcdserverpb.${method}`, { metadata, peer, span, timeoutMs: undefined }, replies);
   }

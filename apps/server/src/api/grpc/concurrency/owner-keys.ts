@@ -14,33 +14,33 @@ import {
 import type { OwnClient, OwnWatch } from "./own-client.js";
 
 /**
- * Locks and elections are queues of keys: each who wants to own a name has a key under it, which
- * ends with the lease, and the oldest key owns.
+ * Locks and elections are queues of keys. Each contender for a name creates a key under it that is attached to the
+ * contender's lease, and the key with the lowest create revision owns the name.
  * @see etcd API guide, concurrency. The idea: Burrows, The Chubby lock service, OSDI 2006.
  */
 
-/** Seconds that a lease lives which was granted for a caller without one. Nobody renews it. */
+/** The TTL of the lease that is granted for a caller without one. It is never renewed. */
 const ownLeaseSeconds = 60n;
 
 /** A key in the queue of a name. */
 export type OwnerKey = Readonly<{
   key: Uint8Array;
   lease: bigint;
-  /** Its place: the revision at which it was made. */
+  /** The key's create revision, which is its position in the queue. */
   revision: bigint;
-  /** Made by this call, and not by an earlier one with the same lease. */
+  /** True if this call created the key, and false if an earlier call with the same lease did. */
   isNew: boolean;
-  /** What it held before, when it is not new. */
+  /** The key's current value. */
   value: Uint8Array;
   header: ResponseHeader | undefined;
 }>;
 
-/** What all keys of a name begin with. */
+/** The prefix of all keys in the queue of a name. */
 export function prefixOf(name: Uint8Array): Uint8Array {
   return Buffer.concat([name, Buffer.from("/")]);
 }
 
-/** Joins the queue of a name, or finds the place that the lease has in it already. */
+/** Creates a key in the queue of a name, or finds the key that the lease already has there. */
 export async function joinQueue(
   client: OwnClient,
   owner: { name: Uint8Array; lease: bigint; value: Uint8Array },
@@ -63,11 +63,10 @@ export async function joinQueue(
 }
 
 /**
- * Waits until a key is the oldest of its name. A caller who has gone or is refused loses its place,
- * so that nobody waits for it; a place that was there before this call belongs to an earlier one
- * and stays. After a stop places are kept: clients find them again at another member.
- * @returns the header of the last look, or undefined when the key does not own the name: its lease
- *   has ended during the wait, or nobody waits for it.
+ * Waits until a key is the oldest of its name. If the caller cancels or is rejected, its key is deleted so that it
+ * blocks nobody, unless an earlier call created the key. When the member stops, keys are kept, and clients resume their
+ * wait at another member.
+ * @returns the header of the last read, or undefined if the key's lease ended or the wait was aborted.
  */
 export async function waitForTurn(
   client: OwnClient,
@@ -87,12 +86,12 @@ export async function waitForTurn(
   }
 }
 
-/** Deletes one key inside a transaction. */
+/** The transaction operation that deletes one key. */
 export function deletion(key: Uint8Array): RequestOp["request"] {
   return { kind: "requestDeleteRange", value: { key, rangeEnd: new Uint8Array(0), prevKv: false } };
 }
 
-/** The condition that a key was made at a revision; 0: that there is none. */
+/** The condition that a key has this create revision. With 0, it requires that the key does not exist. */
 export function madeAt(key: Uint8Array, revision: bigint): Compare {
   return Compare.create({
     result: CompareResult.EQUAL,
@@ -102,7 +101,7 @@ export function madeAt(key: Uint8Array, revision: bigint): Compare {
   });
 }
 
-/** Does something with a key if it is still the one that was made at `revision`. */
+/** Runs an operation only if the key still has the create revision `revision`. */
 export async function ifStill(
   client: OwnClient,
   { key, revision }: Pick<OwnerKey, "key" | "revision">,
@@ -113,8 +112,8 @@ export async function ifStill(
 }
 
 /**
- * Waits until no key of the name is older than `revision`. Each waits for the one before it, so
- * that the end of one wakes one.
+ * Waits until no key of the name is older than `revision`. Each waiter watches only its predecessor, so a deletion
+ * wakes one.
  */
 async function waitForOlder(
   client: OwnClient,
@@ -153,7 +152,7 @@ export function everyKey(name: Uint8Array): { key: Uint8Array; rangeEnd: Uint8Ar
   return { key: prefixOf(name), rangeEnd: Buffer.concat([name, Buffer.from("0")]) }; // "0" follows "/"
 }
 
-/** Ends also when the watch does, for whatever reason: who waits looks again. */
+/** Also returns when the watch ends for any other reason, so the caller has to read again. */
 async function untilDeleted(
   client: OwnClient,
   { key, after }: { key: Uint8Array; after: bigint },
@@ -166,7 +165,7 @@ async function untilDeleted(
   await endOf(watch, signal);
 }
 
-/** Waits until a watch has ended, and ends it when the signal says so. */
+/** Waits until a watch has ended, and closes it when the signal aborts. */
 export async function endOf(watch: OwnWatch, signal: AbortSignal): Promise<void> {
   if (signal.aborted) watch.close();
   signal.addEventListener("abort", watch.close, { once: true });

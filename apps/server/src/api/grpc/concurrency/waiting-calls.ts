@@ -8,24 +8,21 @@ import { registerLease } from "../lease-service.js";
 import { registerWatch } from "../watch-service.js";
 import { OwnClient, RefusedError } from "./own-client.js";
 
-/** Calls that may wait for their turn at once, without the reserve. Each costs a watcher. */
+/** The default limit on waiting calls, not counting the reserve of `FairShare`. Each costs a watcher. */
 const waitingMaxDefault = 10_000;
-/** What a waiting call takes, with its watcher and its key. */
+/** The memory of one waiting call, including its watcher and its key. */
 const waitingBytes = 16_000;
 
-/** Why a call does not wait any more. */
+/** Why a wait is aborted: the client has cancelled, or the member is stopping. */
 export type WaitEnd = "gone" | "stopped";
 
-/**
- * What answers one call. `signal` aborts with a `WaitEnd` as its reason. @returns the encoded
- * answer, or why there is none.
- */
+/** Handles one call, and returns the encoded response or an error. `signal` aborts with a `WaitEnd` as its reason. */
 export type Waiting = (client: OwnClient, signal: AbortSignal) => Promise<Uint8Array | Fault>;
 
 /**
- * Runs the calls of locks and elections, which take several steps and may wait for each other for
- * as long as their clients do. The steps are calls of the member's own services. They are
- * registered here once more, without the counts of what clients ask.
+ * Runs lock and election calls, which take several steps and may block for as long as their clients wait. The steps are
+ * in-process calls of the KV, Lease and Watch services. Those are registered here a second time, so that the steps do
+ * not count as client calls in the metrics.
  */
 export class WaitingCalls {
   readonly #front: Front;
@@ -55,17 +52,20 @@ export class WaitingCalls {
     this.#caller = new LocalCaller({ services, maxReceiveBytes: Number.POSITIVE_INFINITY }, { clock, logger });
   }
 
-  /** Calls that have begun and have no answer. */
+  /** The number of calls in progress. */
   get waiting(): number {
     return this.#waiting;
   }
 
-  /** Answers a call with one message. */
+  /** Serves a unary call that may block. */
   answer(call: UnaryCall, run: Waiting): void {
     this.#answer(call, this.#share, run);
   }
 
-  /** The same for a call that waits for no other. It has its own share, or waiters could keep an owner from unlocking. */
+  /**
+   * Serves a unary call that never waits for another. It has a separate limit, or waiters could keep an owner from
+   * unlocking.
+   */
   answerBrief(call: UnaryCall, run: Waiting): void {
     this.#answer(call, this.#briefShare, run);
   }
@@ -79,7 +79,7 @@ export class WaitingCalls {
     });
   }
 
-  /** Lets `run` answer a call with a stream. It ends when `run` does. */
+  /** Serves a server-streaming call, which ends when `run` does. */
   stream(call: StreamCall, run: (client: OwnClient, signal: AbortSignal) => Promise<void>): void {
     this.#serve(call, this.#share, async (client, signal) => {
       await run(client, signal);
@@ -109,8 +109,7 @@ export class WaitingCalls {
     run(new OwnClient(this.#caller, call, this.#front.recorder.recordSteps(call), this.#clock), controller.signal)
       .catch((error: unknown) => {
         if (!(error instanceof RefusedError)) throw error;
-        // etcd's services are clients of their own server and pass its errors on without their
-        // codes.
+        // In etcd these services are clients of their own server, and forward its error messages without their codes.
         if (!call.isOver) call.fail({ code: Code.Unknown, message: error.status.message });
       })
       .finally(() => {

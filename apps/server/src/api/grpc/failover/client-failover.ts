@@ -7,8 +7,9 @@ import { requiresLeader, retryHabitOf } from "./retry-habit.js";
 import { StreamFailover } from "./stream-failover.js";
 
 /**
- * Carries out the member's service level. It refuses only clients that have asked for that, or that are known to try
- * again, and those for a bounded time. Every other client is treated as by etcd.
+ * Sends clients to other members while this member is faulty, by rejecting their calls with a retryable error. The core
+ * decides the *service level*, which says how impaired the member is, and this class enforces it. It rejects only
+ * clients that have opted in, and, for a bounded time, clients that are known to retry. All others wait, as on etcd.
  * @see docs/decisions/0067-fault-masking.md
  */
 export class ClientFailover {
@@ -25,12 +26,14 @@ export class ClientFailover {
     return this.#refusals.service.level === ServiceLevel.serving;
   }
 
-  /** A degraded member stays ready: a health check would take it away from clients that have no other. */
+  /**
+   * A degraded member still reports ready, because a failed health check would hide it from clients that have no other.
+   */
   get canServe(): boolean {
     return this.#refusals.service.level < ServiceLevel.unavailable;
   }
 
-  /** Refuses a request that has had no effect, unless its client is better off waiting. @returns true if refused. */
+  /** Rejects a request that has had no effect, unless its client is better off waiting. @returns true if rejected. */
   refuse(call: RefusableCall, message: Uint8Array, { addsData }: Readonly<{ addsData: boolean }>): boolean {
     return this.#shouldRefuse(call, message, addsData) && this.#refusals.fail(call);
   }
@@ -43,7 +46,9 @@ export class ClientFailover {
     if (this.#refusals.mayMove(call)) this.#refusals.fail(call);
   }
 
-  /** Refuses the check with which Quorate's client and proxies decide whether their watches stay at this member. */
+  /**
+   * Rejects the `MemberList` call by which Quorate's client and proxies check whether their watches should stay here.
+   */
   refuseCheck(call: RefusableCall): boolean {
     const isCheck = requiresLeader(call) && retryHabitOf(call) === "moves";
     return isCheck && this.#refusals.service.level >= ServiceLevel.movingWatches && this.#refusals.fail(call);
@@ -64,8 +69,10 @@ export class ClientFailover {
     const isNewConnection = this.#refusals.isNewConnection(call);
     const connection = this.#refusals.connectionOf(call);
     if (connection.isPinned(nowMs)) return false;
-    // A degraded member may respond faster than a refused client returns. On a slow link, only a connection that lasts
-    // pays for the refusals, and only once. On a full disk, only a request that would fail does.
+    // A degraded member may respond faster than a rejected client can retry. On a slow link, a rejection pays off only
+    // for
+    // a long-lived connection that was never pinned. On a full disk, it pays off only for a request that would fail
+    // here.
     const { prospect, service, hasDiskSpace } = this.#refusals;
     const isSpared = service.cause === "disk-full" || isNewConnection || connection.wasPinned;
     if (prospect === "degraded" && isSpared && (hasDiskSpace || !addsData)) return false;

@@ -31,7 +31,7 @@ export function refusableRoutes(services: Routes, failover: ClientFailover, txnO
   };
 }
 
-/** A request that needs disk space needs a quorum too. */
+/** The resource that a request depends on. "space" means free disk space, and implies a quorum. */
 function needOf(path: string, message: Uint8Array, txnOperationsMax: number): "nothing" | "quorum" | "space" {
   try {
     switch (path) {

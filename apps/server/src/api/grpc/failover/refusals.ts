@@ -16,7 +16,10 @@ const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-lead
 export type RefusableCall = CallInfo & Pick<StreamCall, "isOver" | "fail">;
 export type FailoverPorts = Readonly<{ clock: Clock; observe?: Pick<CoreObserver, "refused"> }>;
 
-/** Sends refusals, and remembers those of each connection. Requests and streams share that memory. */
+/**
+ * Rejects calls so that their clients fail over, and keeps each connection's rejection history for unary calls and
+ * streams.
+ */
 export class Refusals {
   readonly #front: Readonly<{ state: FrontState }>;
   readonly #ports: FailoverPorts;

@@ -2,12 +2,15 @@ import { thresholds } from "../../../core/contract/thresholds.js";
 import type { Verdict } from "./refused-requests.js";
 
 const { memoryMs, streamRefusals } = thresholds.client;
-/** How long a connection whose requests came back is served without a test. */
+/** How long a connection stays pinned, which means that its requests are served without further rejections. */
 const pinnedMs = 3 * memoryMs;
 
-/** The refusals of one connection of a Go client. They can only lead to fewer refusals, never to more. */
+/**
+ * The recent rejections of one connection of etcd's Go client. If most rejected requests come back, the client has no
+ * other endpoint, and the connection is *pinned* to this member. The history only ever reduces rejections.
+ */
 export class RefusedConnection {
-  /** Requests that were refused, and those of them that have returned. Both fade with time. */
+  /** Counts of rejected requests and of those that came back. Both decay exponentially. */
   #refused = 0;
   #returned = 0;
   #countedAtMs = 0;

@@ -1,7 +1,7 @@
 import { thresholds } from "../../../core/contract/thresholds.js";
 
 const { returnMs, degradedReturnMs, deadlineStepMs, retryGapMs, memoryMs, refusalsInRow } = thresholds.client;
-/** With more refused requests to remember, further ones are accepted. */
+/** The limit on tracked requests. Beyond it, requests are accepted instead of rejected. */
 const requestsMax = 16_384;
 
 /** One attempt of a Go client's request. `content` is a checksum of its method and message. */
@@ -12,10 +12,13 @@ export type Attempt = Readonly<{
   isNewConnection?: boolean;
 }>;
 
-/** How well the member could serve it: a little late, very late, or not before its outage ends. */
+/** How well the member could serve a request: a little late, very late, or not before its outage ends. */
 export type Prospect = "degraded" | "late" | "none";
 
-/** "returned" is accepted because it has come back for so long that its client has no other endpoint. */
+/**
+ * "returned" also accepts the request: it has been retried here for so long that its client must have no other
+ * endpoint.
+ */
 export type Verdict = "accepted" | "returned" | "refused" | "refused-again";
 
 type Series = { readonly firstMs: number; lastMs: number; count: number };
@@ -23,17 +26,18 @@ type Series = { readonly firstMs: number; lastMs: number; count: number };
 /**
  * Bounds how often a request of the Go client is refused. That client repeats a refused request, but does not say whether
  * it has another endpoint. Its attempts are recognized by their content, because a proxy may give each one a new
- * connection. Two requests that are taken for one are accepted sooner, which is what etcd would do at once.
+ * connection. If two requests are mistaken for one, they are only accepted sooner, and etcd would accept them at once.
  */
 export class RefusedRequests {
-  /** By content and deadline, and by content alone. The series that was used last comes last. */
+  /** Keyed by checksum and deadline, and also by checksum alone. Ordered from least to most recently used. */
   readonly #series = new Map<string, Series>();
 
   judge({ content, deadlineMs, nowMs, isNewConnection }: Attempt, prospect: Prospect): Verdict {
     const canComplete = prospect !== "none";
-    // The refusals must leave time for the request: any time if it has to wait anyway, and else most of it.
+    // Rejections must leave time to serve the request: any time if it has to wait anyway, and otherwise most of it.
     if (deadlineMs !== undefined && deadlineMs - nowMs < (canComplete ? 5 : 1) * returnMs) return "accepted";
-    // Without a deadline, only the pause tells a retry from a poll. That matters only if the poll would fail here.
+    // Without a deadline, only the gap distinguishes a retry from polling. That matters only if the poll would fail
+    // here.
     const gapMs = deadlineMs === undefined && !canComplete ? retryGapMs : Number.POSITIVE_INFINITY;
     const request = this.#continue(`${content} ${Math.floor((deadlineMs ?? 0) / deadlineStepMs)}`, nowMs, gapMs);
     if (request === undefined) return "accepted";

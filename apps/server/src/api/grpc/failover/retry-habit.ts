@@ -4,8 +4,8 @@ export const failoverHeader = "quorate-failover";
 
 /**
  * What a client does when a member refuses a request as `server/try-another-member`.
- * - `moves`: it has said that it has another endpoint to go to.
- * - `stays`: it has said that it has none.
+ * - `moves`: its `quorate-failover` header declares that it has another endpoint.
+ * - `stays`: that header declares that it has none.
  * - `retries`: etcd's Go client. It tries its next endpoint up to 100 times, which may be this one again.
  * - `unknown`: the application may get the error.
  */

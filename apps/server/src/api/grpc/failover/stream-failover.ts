@@ -9,12 +9,17 @@ import { RefusedConnection } from "./refused-connection.js";
 import { hasToken, mayBeRefused, requiresLeader, retryHabitOf } from "./retry-habit.js";
 
 const watchPath = "/etcdserverpb.Watch/Watch";
-/** The level from which streams of a method are moved. Others, such as snapshots, stay. */
+/**
+ * The service level from which a method's streams are moved to other members. Other streams, such as snapshots, stay.
+ */
 const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   ["/etcdserverpb.Lease/LeaseKeepAlive", ServiceLevel.movingKeepAlives],
   [watchPath, ServiceLevel.movingWatches],
 ]);
-/** Renewals need neither this member's disk nor its log, only a way to the leader. */
+/**
+ * The outages that affect lease renewals, which need only a connection to the leader and neither the local disk nor the
+ * log.
+ */
 const renewalCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "slow-link"]);
 const sweepMs = 1000;
 /** Keep-alive streams are sent away for `lastsMs`, which is two retries of the Go client, and at most once in `restMs`. */
@@ -25,13 +30,18 @@ const addressesMax = 4096;
 
 type Stream = {
   readonly call: RefusableCall;
-  /** It was opened during this outage and accepted, so its client has no better member. */
+  /**
+   * The outage during which the stream was opened and accepted. Its client has no better member until that one ends.
+   */
   staysIn: number | undefined;
   end(fault: Fault): void;
   readonly askToMove: (() => void) | undefined;
 };
 
-/** Moves watch and keep-alive streams to other members, and ends streams that require a leader. */
+/**
+ * Moves watch and keep-alive streams to other members during an outage, by ending them with a retryable error. It also
+ * ends the streams that require a leader when there is none.
+ */
 export class StreamFailover {
   readonly #refusals: Refusals;
   readonly #clock: Clock;
@@ -39,7 +49,7 @@ export class StreamFailover {
   readonly #addresses = new Map<string, RefusedConnection>();
   #hasMovedLeaderStream = false;
   #leaderLostAtMs = Number.NEGATIVE_INFINITY;
-  /** When the keep-alive streams of a connection were last sent away, and those of any. */
+  /** When keep-alive streams were last moved: for each connection, and for the member as a whole. */
   readonly #keepAliveMoves = new WeakMap<PeerInfo, typeof noMove>();
   #keepAliveMove = noMove;
   #outage = 0;
@@ -56,16 +66,16 @@ export class StreamFailover {
     return (call.path !== watchPath || retryHabitOf(call) === "moves") && this.#refuse(call);
   }
 
-  /** The same for a watch stream whose first watch asks for progress notifications. */
+  /** Like `refuse`, for a watch stream whose first watch asks for progress notifications. */
   refuseWatch(call: RefusableCall): boolean {
     return this.#refuse(call);
   }
 
   /**
-   * Whether a stream that requires a leader is accepted although this member shows none, because etcd would serve it:
-   * - It may be one that this member has ended, and on etcd that would have lasted until `endsLeaderStreams`.
-   * - The leader has just ended, which etcd would not have noticed yet.
-   * - The member only hides its leader, because its disk is stalled.
+   * Whether a stream that requires a leader is accepted although this member reports none, because etcd would serve it:
+   * - It may reopen a stream that this member has moved, which on etcd would have lasted until `endsLeaderStreams`.
+   * - The leader has only just gone, which etcd would not have noticed yet.
+   * - The member has a leader, but reports none because its disk is stalled.
    */
   readmits(call: CallInfo): boolean {
     const { nowMs, service, isImpaired } = this.#refusals;
@@ -75,9 +85,9 @@ export class StreamFailover {
   }
 
   /**
-   * A stream has begun.
-   * @param end ends it, and what belongs to it.
-   * @param askToMove is for a watch stream, of which only the core knows whether it moves. Its owner then calls `moved`.
+   * Starts tracking a new stream.
+   * @param end ends the stream and releases its resources.
+   * @param askToMove for a watch stream, asks the core whether it can move. If so, the stream's owner calls `moved`.
    */
   join(call: RefusableCall, end: (fault: Fault) => void, askToMove?: () => void): void {
     if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;

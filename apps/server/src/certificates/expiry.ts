@@ -21,8 +21,8 @@ export type CertificateExpiry = Readonly<{
 }>;
 
 /**
- * From this time on a certificate is overdue for renewal: 30 days before it expires, or in the last tenth of a shorter
- * lifetime. Automatic issuers renew earlier than that, so their certificates raise nothing however short they live.
+ * The time from which a certificate is overdue for renewal: 30 days before it expires, or the last tenth of a shorter
+ * lifetime. Automatic issuers renew earlier than that, so even their short-lived certificates cause no warning.
  */
 export function warningTimeMs({ notBeforeMs, notAfterMs }: CertificateExpiry): number {
   return notAfterMs - Math.min(30 * dayMs, Math.max(0, notAfterMs - notBeforeMs) / 10);

@@ -13,7 +13,7 @@ import {
   X509CertificateGenerator,
 } from "@peculiar/x509";
 
-/** What a certificate says. */
+/** The contents of a certificate to create. */
 export type CertificateWish = Readonly<{
   /** Common name; left out when empty. */
   commonName: string;
@@ -23,7 +23,7 @@ export type CertificateWish = Readonly<{
   /** Milliseconds since the Unix epoch. */
   notBeforeMs: number;
   notAfterMs: number;
-  /** It may sign others. */
+  /** Whether it is a CA certificate. */
   isAuthority: boolean;
   /** A positive number in big-endian bytes. */
   serial: Uint8Array;
@@ -32,7 +32,7 @@ export type CertificateWish = Readonly<{
 /** A certificate and its key, as PEM. */
 export type MadeCertificate = Readonly<{ cert: string; key: string }>;
 
-/** Who signs: a certificate made here, and what it was made from. */
+/** The CA that signs: a certificate from `makeCertificate`, and its specification. */
 export type Issuer = Readonly<{ made: MadeCertificate; wish: CertificateWish }>;
 
 const curve = { name: "ECDSA", namedCurve: "P-256" } as const;

@@ -5,7 +5,7 @@ import { type CertificateExpiry, dayMs, warningTimeMs } from "./expiry.js";
 export const recentClientsMax = 128;
 /** How often a connection that stays open is reported again. */
 export const stillConnectedEveryMs = 60_000;
-/** A nightly job stays listed from one run to the next. */
+/** A little more than a day, so that a nightly job stays listed from one run to the next. */
 const keptMs = dayMs + 3_600_000;
 
 /** Evidence that a client uses a certificate. */

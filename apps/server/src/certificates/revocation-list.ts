@@ -4,11 +4,11 @@ const pemBlock = /-----BEGIN (X509 )?CRL-----([\s\S]*?)-----END \1?CRL-----/g;
 const Tag = { integer: 0x02, utcTime: 0x17, generalizedTime: 0x18, sequence: 0x30 } as const;
 
 /**
- * Reads the serial numbers of a revocation list, binary or as PEM, in which several may follow each other. When a list was to be renewed does not matter, as in
- * etcd: what it revokes stays revoked.
+ * Reads the revoked serial numbers from a CRL in DER, or from any number of CRLs in PEM. As in etcd, the time of the
+ * next update is ignored, so an expired list still revokes.
  *
- * The lists are walked by hand. A library for ASN.1 makes an object of every element, which takes seconds for a list of a hundred thousand certificates, and the
- * member would miss its heartbeats.
+ * The DER is parsed directly. An ASN.1 library creates an object for every element, which takes seconds for a hundred
+ * thousand certificates, and the member would miss its heartbeats.
  * @returns the numbers as `serialOf` writes them.
  * @throws Error when the bytes hold no list.
  * @see RFC 5280 section 5.1.

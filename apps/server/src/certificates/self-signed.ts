@@ -3,13 +3,13 @@ import { dirname, join } from "node:path";
 import type { Clock, Logger, Random } from "@quorate/common";
 import { inheritOwner } from "@quorate/common/internal";
 
-/** A certificate that a member makes for itself, and where it is kept. */
+/** A certificate that a member generates for `--auto-tls` or `--peer-auto-tls`, and its directory. */
 export type OwnCertificate = Readonly<{ directory: string; hosts: readonly string[]; validYears: number }>;
 
 const yearMs = 365 * 24 * 3600 * 1000;
 const serialBytes = 16;
 
-/** The files of a certificate of its own. */
+/** The paths of a generated certificate and its key. */
 export function ownCertificateFiles(directory: string): { readonly certFile: string; readonly keyFile: string } {
   return { certFile: join(directory, "cert.pem"), keyFile: join(directory, "key.pem") };
 }

@@ -52,7 +52,7 @@ export function s3Settings(settings: Settings): S3Settings {
 }
 
 export function findBackupProblem(settings: Settings): string | undefined {
-  // Without any of these settings, version 0.5.0 has accepted any value.
+  // The addressing is checked only if S3 is configured, because release 0.5.0 accepted any value otherwise.
   const witnessEndpoint = settings["witness-s3-endpoint"];
   const isUsed = settings["backup-url"] !== "" || settings["backup-s3-endpoint"] !== "" || witnessEndpoint !== "";
   if (isUsed && !["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) {

@@ -14,11 +14,11 @@ import { planTokens, type TokenPlan } from "./token-plan.js";
 import { divideMemory } from "./memory-budget.js";
 
 const progressMinMs = 100;
-/** Shorter times between members are raised to this. */
+/** Shorter peer timeouts are raised to this. */
 export const peerTimeoutMinMs = 5000;
 const requestTimeoutBaseMs = 5000;
 
-/** Puts checked settings into the form in which the member takes them. `availableBytes` caps the memory limit. */
+/** Converts validated settings to a `Config`. `availableBytes` caps the memory limit. */
 export function buildConfig(settings: Settings, log: LogSettings, availableBytes = Number.MAX_SAFE_INTEGER): Config {
   const gates = gateStates(settings["feature-gates"]);
   const isGateOn = (name: FeatureGate): boolean => gates.some((gate) => gate.name === name && gate.isOn);
@@ -184,7 +184,7 @@ function tracingConfig(settings: Settings): Config["tracing"] {
   };
 }
 
-/** Metrics and traces name their source alike. An empty name leaves the choice to the OTEL_* variables. */
+/** The service names that metrics and traces share. An empty name leaves the choice to the OTEL_* variables. */
 function serviceNames(settings: Settings): { serviceName: string; instanceId: string; defaultInstanceId: string } {
   const serviceName = settings["distributed-tracing-service-name"];
   return {

@@ -7,7 +7,10 @@ import { readPlainValue } from "./plain-value.js";
 /** Reads a whole file. @throws the system's error, with its `code`. */
 export type ReadFile = (path: string) => Uint8Array;
 
-/** What a file says. `plain` mistakes are written to stderr as they are, the others become log lines. */
+/**
+ * A parsed file, or its error. As in etcd, "plain" goes to stderr unformatted, "invalid" is logged, and "panic" exits
+ * with 2.
+ */
 export type ParsedFile =
   | { kind: "file"; given: Given; unknownKeys: readonly string[]; isEmpty: boolean }
   | { kind: "invalid"; error: string }
@@ -26,7 +29,10 @@ const textSettings: ReadonlySet<AcceptedName> = new Set<AcceptedName>([
   "feature-gates",
 ]);
 
-/** Reads a configuration file, YAML or JSON. Keys that mean nothing are passed over; the last of two equal keys counts. */
+/**
+ * Reads a YAML or JSON configuration file. Unknown keys are reported but not fatal, and the last of two equal keys
+ * wins.
+ */
 export function parseConfigFile(path: string, readFile: ReadFile): ParsedFile {
   let bytes: Uint8Array;
   try {
@@ -58,7 +64,7 @@ export function parseConfigFile(path: string, readFile: ReadFile): ParsedFile {
   return readSettings(root as Readonly<Record<string, unknown>>, asWritten(document));
 }
 
-/** The document with each number, date and truth value as the text that the file has for it. */
+/** The document with each number, date and boolean as its original text. */
 function asWritten(document: Document): unknown {
   const copy = document.clone();
   visit(copy, {
@@ -83,11 +89,11 @@ function readSettings(root: Readonly<Record<string, unknown>>, writtenRoot: unkn
       return wrongType(typeOf(found.json), `${fieldOf(name, found.key)} of type ${structOf(found.key)}`);
     let parsed = file.read(found.json);
     if (parsed === undefined) {
-      // Templates write an empty text where they have no value.
+      // Templates write an empty string for an unset value.
       if (found.json === "") continue;
       const written = at(writtenRoot, key.split("."));
       const plain = written.kind === "found" ? readPlainValue(setting, written.json) : undefined;
-      // The mistake in a list is in one of its parts. Any other value is refused for its type.
+      // For a list, report the error in its element. Any other value is rejected for its type.
       if (plain?.kind === "value" || file.parts !== undefined) parsed = plain;
     }
     if (parsed === undefined) return wrongValue(found.json, fieldOf(name, key), file.type);
@@ -119,7 +125,7 @@ function unknownKeys(object: Readonly<Record<string, unknown>>, parent: string):
 
 type Found = { kind: "absent" } | { kind: "found"; json: unknown } | { kind: "wrong"; json: unknown; key: string };
 
-/** Walks down nested objects. Keys match whatever their case, as in etcd. An empty value stands for the default. */
+/** Looks up a nested key, case-insensitively as in etcd. An empty value means the default. */
 function at(root: unknown, keys: readonly string[]): Found {
   let json = root;
   for (const [depth, key] of keys.entries()) {
@@ -130,7 +136,7 @@ function at(root: unknown, keys: readonly string[]): Found {
   return { kind: "found", json };
 }
 
-/** Of several spellings the last in the order of their characters counts, and that is the one in small letters. */
+/** If a key appears in several spellings, the last in sort order wins, which is the lowercase one if present. */
 function memberOf(object: Readonly<Record<string, unknown>>, key: string): unknown {
   if (Object.hasOwn(object, key)) return object[key];
   const spelling = Object.keys(object)
@@ -145,7 +151,10 @@ function wrongType(found: string, place: string): ParsedFile {
   return { kind: "invalid", error: `error unmarshaling JSON: while decoding JSON: ${reason}` };
 }
 
-/** A wrong element of a list is named in place of the list. Numbers that have the right type and do not fit are shown. */
+/**
+ * Go's error for a value of the wrong type. For a list it names the wrong element, and for a number that does not fit,
+ * its value.
+ */
 function wrongValue(json: unknown, field: string, type: string): ParsedFile {
   if (type === "[]string" && Array.isArray(json)) {
     const wrong: unknown = json.find((element) => typeof element !== "string");
@@ -177,7 +186,7 @@ function structOf(key: string): string {
   return key.startsWith("socket-options") ? "transport.SocketOpts" : "v3discovery.DiscoveryConfig";
 }
 
-/** etcd calls the one by the name of the other in this message. */
+/** etcd's message mistakenly says "advertise-peer-urls" for the client URLs, and this reproduces it. */
 function urlsTitle(name: AcceptedName): string {
   return name === "advertise-client-urls" ? "advertise-peer-urls" : name;
 }
@@ -189,8 +198,8 @@ function typeOf(json: unknown): string {
 }
 
 /**
- * The words of etcd's YAML parser for the mistakes that people make most; others in those of ours. Its scanner counts lines from one, its parser from zero,
- * and neither names the first.
+ * Translates the most common YAML errors to the messages of etcd's parser. Its scanner counts lines from one and its
+ * parser from zero, and neither names the first line. Other errors keep our parser's message.
  */
 function yamlReason(mistake: YAMLParseError): string {
   const line = mistake.linePos?.[0].line ?? 1;

@@ -19,14 +19,14 @@ import type { TlsVersion } from "./tls-settings.js";
 import type { TokenPlan } from "./token-plan.js";
 import type { MemoryBudget } from "./memory-budget.js";
 
-/** A socket that a member opens for clients. URLs with one address share one. */
+/** A socket on which a member listens. URLs with the same address share one. */
 export type ListenerPlan = Readonly<{
   address: { readonly host: string; readonly port: number; readonly sharesPort?: boolean } | { readonly path: string };
   /** URLs as they were given, for log lines. */
   urls: readonly string[];
-  /** What is served there: both, or one of them when `--listen-client-http-urls` splits them. */
+  /** The protocols that it serves. gRPC and HTTP are separated only by `--listen-client-http-urls`. */
   accepts: "combined" | "grpcOnly" | "httpOnly";
-  /** True when connections without TLS are taken, or with it. Both may be. */
+  /** Whether it accepts connections without TLS, and with TLS. Both can be true. */
   takesPlain: boolean;
   takesTls: boolean;
 }>;
@@ -37,41 +37,41 @@ export type TlsSettings = Readonly<{
   keyFile: string;
   trustedCaFile: string | undefined;
   requiresClientCertificate: boolean;
-  /** A client's certificate must have one of these common names, or one of these names of a host. Empty: any will do. */
+  /** A client's certificate must have one of these common names, or one of these host names. Empty allows any. */
   allowedCommonNames: readonly string[];
   allowedHostnames: readonly string[];
-  /** The addresses and names in a client's certificate, if it has any, must be those of where it comes from. */
+  /** If a client's certificate lists addresses or host names, one of them must match the client's address. */
   checksClientAddress: boolean;
-  /** A list of certificates that do not count any more. */
+  /** The path of a certificate revocation list. */
   revocationFile: string | undefined;
   minVersion: TlsVersion | undefined;
   maxVersion: TlsVersion | undefined;
-  /** OpenSSL's names with colons between. */
+  /** OpenSSL's names, separated by colons. */
   ciphers: string;
-  /** The files are the member's own, made at its start. */
+  /** Set if the member generates the files at its start, as with `--auto-tls`. */
   ownCertificate: OwnCertificate | undefined;
 }>;
 
 /**
- * TLS between members: of the peer listeners, and of the connections that this member makes. With certificates of their own members do not verify each other, and
- * the connections are secret, not authentic.
+ * TLS between members, for the peer listeners and for outgoing connections. With generated certificates, members do not
+ * verify each other, so connections are encrypted but not authenticated.
  */
 export type PeerTlsSettings = TlsSettings &
   Readonly<{
-    /** What this member shows when it connects: of its own, or those of its listeners. */
+    /** The certificate for outgoing connections. It defaults to that of the listeners. */
     clientCertFile: string;
     clientKeyFile: string;
   }>;
 
-/** The etcd in which the founders of a cluster find each other. */
+/** The v3 discovery service: an etcd cluster through which the initial members find each other. */
 export type RegistrySettings = Readonly<{
-  /** Names the cluster there, and enters the ids of its members. */
+  /** Identifies the cluster there, and is an input of its member IDs. */
   token: string;
   endpoints: readonly string[];
   dialTimeoutMs: number;
   requestTimeoutMs: number;
   keepAlive: Readonly<{ everyMs: number; timeoutMs: number }>;
-  /** Undefined: as the endpoints say, by the machine's authorities. */
+  /** Undefined: the endpoints' schemes decide, and the system's CAs are trusted. */
   tls:
     | Readonly<{
         ca?: { readonly file: string };
@@ -93,9 +93,9 @@ export type Config = Readonly<{
   migrateFromEtcd: boolean;
   bootstrap: Readonly<{
     initialCluster: string;
-    /** The founders are written down in the domain name system instead. */
+    /** Discovers the initial members from DNS SRV records instead. */
     srv: Readonly<{ domain: string; suffix: string }> | undefined;
-    /** Or in another etcd. */
+    /** Discovers the initial members through a discovery service instead. */
     registry: RegistrySettings | undefined;
     /** A member without data joins this cluster, whatever the other settings here say. */
     join?: JoinSettings | undefined;
@@ -116,17 +116,17 @@ export type Config = Readonly<{
       electionMs: number;
       advancesFirstElection: boolean;
       snapshotsKept: number;
-      /** A connection between members that is silent for this long is cut: by the one that was connected to, and by the one that connected. */
+      /** The timeouts for a silent peer connection: on the accepting side, and on the dialing side. */
       readTimeoutMs: number;
       writeTimeoutMs: number;
     }>;
   store: StoreOptions &
     Readonly<{
-      /** As it was given: 0 for the default, negative for no bound. */
+      /** The value of the flag: 0 for the default, and negative for no quota. */
       quotaGiven: number;
       batchIntervalMs: number;
       defragmentMegabytes: number;
-      /** The system must not drop the database file from its memory. */
+      /** `--memory-mlock`: the database file is locked in RAM. */
       staysInMemory: boolean;
     }>;
   limits: Limits & Readonly<{ concurrentStreamsMax: number; slowRequestMs: number }>;
@@ -146,15 +146,15 @@ export type Config = Readonly<{
     /** `["*"]` for all. */
     hostWhitelist: readonly string[];
     isPprofOn: boolean;
-    /** The web console: served, served without what changes anything, or not served. */
+    /** Whether the web console is served, and whether it offers actions that change anything. */
     console: "on" | "read-only" | "off";
-    /** With the pages that etcd has at log level debug. */
+    /** Whether the log level is debug, at which etcd also logs every request. */
     isDebug: boolean;
   }>;
   auth: Readonly<{
     tokens: TokenPlan;
     bcryptCost: number;
-    /** A client without a token is the user whom its verified certificate names. */
+    /** A client without a token is authenticated by the common name of its verified certificate. */
     takesCertificateNames: boolean;
   }>;
   log: LogSettings;
@@ -162,7 +162,7 @@ export type Config = Readonly<{
     isExtensive: boolean;
     /** Prefixes of keys with metrics of their own. */
     prefixes: readonly string[];
-    /** Where metrics are sent to; undefined: they are only read. */
+    /** The collector to which metrics are pushed. Undefined: they are only scraped. */
     export: Omit<MetricsExportOptions, "metrics" | "wallMs"> | undefined;
   }>;
   tracing: (TracingOptions & Readonly<{ isVerbose: boolean }>) | undefined;

@@ -8,11 +8,14 @@ import { withoutSecret, withoutUserInfo } from "./secrets.js";
 /** Variables of a process, in their order. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** What the variables say. `conflict` names the one that is also given as a flag; `errors` are values that cannot be read. */
+/**
+ * The settings from the environment. `conflict`: a variable is also given as a flag. `errors` are for unparsable
+ * values.
+ */
 export type ParsedEnvironment = Readonly<{
   given: Given;
   logs: readonly LogLine[];
-  /** The first is the one that etcd names. */
+  /** etcd reports only the first of these. */
   errors: readonly string[];
   conflict: boolean;
 }>;
@@ -25,7 +28,9 @@ export function variableOf(name: AcceptedName): string {
   return `${prefix}${name.toUpperCase().replaceAll("-", "_")}`;
 }
 
-/** Takes settings from variables that are not given as flags. Variables that begin with `ETCD_` and mean nothing are only warned of. */
+/**
+ * Reads the settings that are not given as flags from the environment. Unknown `ETCD_` variables cause only a warning.
+ */
 export function parseEnvironment(environment: Environment, flags: Given): ParsedEnvironment {
   const logs: LogLine[] = [];
   const given = new Map<AcceptedName, unknown>();
@@ -57,7 +62,7 @@ export function parseEnvironment(environment: Environment, flags: Given): Parsed
   return { given, logs: [...logs, ...lines], errors, conflict };
 }
 
-/** Variables that were not used: one that a flag shadows is a mistake, the others are only named. */
+/** Reports the unused variables. One that a flag shadows is an error, and the others are only logged. */
 function reportRest(
   environment: Environment,
   used: ReadonlySet<string>,

@@ -4,9 +4,8 @@ import type { Parsed, Setting } from "./setting.js";
 type Stage = "ALPHA" | "BETA";
 
 /**
- * Every gate of etcd 3.7.1, with its stage and what it is by default: as in etcd, but for
- * CompactHashCheck. It compares hashes that are there anyway, so it costs nothing. FaultMasking is
- * Quorate's own.
+ * Every feature gate of etcd 3.7.1, with its stage and default. The defaults are etcd's, except for CompactHashCheck,
+ * which costs nothing here because the hashes exist anyway. FaultMasking is Quorate's own.
  */
 const gates = {
   AllAlpha: { stage: "ALPHA", isOn: false },
@@ -24,14 +23,14 @@ const gates = {
 } as const satisfies Record<string, { stage: Stage; isOn: boolean }>;
 
 export type FeatureGate = keyof typeof gates;
-/** What was said of each gate, by name. */
+/** The gates that were set explicitly. */
 export type GateSettings = ReadonlyMap<FeatureGate, boolean>;
 /** A gate as the metric `etcd_server_feature_enabled` shows it. */
 export type GateState = Readonly<{
   name: FeatureGate;
   stage: Stage;
   isOn: boolean;
-  /** Something was said of it, or of its whole stage. */
+  /** The gate, or its whole stage, was set explicitly. */
   isSet: boolean;
 }>;
 
@@ -68,7 +67,7 @@ function parseGates(text: string): Parsed<GateSettings> {
   return { kind: "value", value: said as Map<FeatureGate, boolean> };
 }
 
-/** The state of every gate: what was said of it, else what was said of its stage, else its default. */
+/** The state of every gate: its own setting, or else that of its stage, or else its default. */
 export function gateStates(said: GateSettings): readonly GateState[] {
   return names.map((name) => {
     const { stage, isOn } = gates[name];

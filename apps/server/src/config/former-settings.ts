@@ -17,7 +17,7 @@ export type FormerSetting =
 export type Refusal = Readonly<{
   /** On the command line, where etcd 3.7 refuses it too. */
   asFlag: boolean;
-  /** For a member without data and without another way to find its cluster, which would bootstrap one of its own. */
+  /** When a member without data has no other way to find its cluster, and would bootstrap a new one by mistake. */
   asOnlyBootstrap: boolean;
 }>;
 

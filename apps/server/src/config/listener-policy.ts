@@ -63,7 +63,7 @@ export function takesCertificateNames(settings: Settings): boolean {
   return settings["client-cert-auth"];
 }
 
-/** 0 means no limit. Like etcd, it announces no number that a client could read as negative. */
+/** 0 means no limit. As in etcd, the limit is capped so that no client can read it as a negative number. */
 export function streamLimit(given: number): number {
   return Math.min(given || Number.POSITIVE_INFINITY, 2 ** 31 - 1);
 }
@@ -124,7 +124,7 @@ function tlsConfig(settings: Settings): TlsSettings | undefined {
   if (!isAnyGiven(files)) return undefined;
   return {
     ...files,
-    // A member with a certificate of its own asks for none, as etcd.
+    // As in etcd, a listener with a generated certificate does not ask for client certificates.
     trustedCaFile: own === undefined ? orUndefined(settings["trusted-ca-file"]) : undefined,
     // A CA to check against makes etcd ask for certificates even when the flag is not set.
     requiresClientCertificate:
@@ -158,7 +158,7 @@ function peerTlsConfig(settings: Settings): PeerTlsSettings | undefined {
   };
 }
 
-/** Files that were given count more than the wish for a certificate of one's own. */
+/** Configured files take precedence over generating a certificate. */
 function isAnyGiven({ certFile, keyFile }: { certFile: string; keyFile: string }): boolean {
   return certFile !== "" || keyFile !== "";
 }
@@ -221,7 +221,7 @@ function planListeners(
   return [...plans.values()];
 }
 
-/** Whether the listener of one URL serves another too, which then could not be bound beside it. */
+/** Whether the listener of one URL also covers another URL, which then could not be bound separately. */
 function alsoServes(listener: MemberUrl, url: MemberUrl): boolean {
   if (listener.scheme !== url.scheme || listener.port !== url.port || url.scheme.startsWith("unix")) return false;
   if (listener.host === "0.0.0.0") return url.host.includes(":") || url.host === "localhost";

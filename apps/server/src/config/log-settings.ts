@@ -12,10 +12,10 @@ export type LogSettings = Readonly<{
   rotation?: LogRotation;
 }>;
 
-/** How it logs until its settings are known. */
+/** The log settings that apply until the configuration has been read. */
 export const defaultLogSettings: LogSettings = { level: "info", format: "json", outputs: ["default"] };
 
-/** The log settings, or what is wrong with them. A wrong level ends etcd by a panic. */
+/** The log settings, or their error. As in etcd, an unknown level is a panic. */
 export type ParsedLogSettings =
   | { kind: "log"; log: LogSettings }
   | { kind: "invalid"; error: string }
@@ -51,7 +51,7 @@ function parseLevel(name: string): LogLevel | undefined {
   return logLevels.find((level) => level === lower);
 }
 
-/** @returns the reason when it is not possible. */
+/** @returns an error message if the rotation settings are invalid. */
 function readRotation(settings: Settings): LogRotation | string {
   const outputs = settings["log-outputs"];
   const files = outputs.filter((output) => !streams.includes(output));

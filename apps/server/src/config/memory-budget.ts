@@ -4,7 +4,7 @@ const mebibyte = 1024 * 1024;
 
 /** The runtime, its threads and the smallest useful buffers need this much. */
 const limitBytesMin = 128 * mebibyte;
-/** A front thread has a heap and buffers of its own. */
+/** An API thread has its own heap and buffers. */
 const frontThreadBytes = 48 * mebibyte;
 
 /** The smallest `--memory-limit` with which a member runs. */
@@ -38,13 +38,16 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     conversionCacheBytes: share(32, 32),
     blockCacheBytes: cacheShare(32, 32),
     blockIndexBytes: share(64, 32),
-    /** No smaller than the write buffer, or writes have to search that for their keys. */
+    /**
+     * The cache of recently written keys. If it were smaller than the write buffer, writes would have to search that
+     * buffer.
+     */
     recentKeysBytes: cacheShare(32, 32),
     /** The checksums with which a compaction's hash skips unchanged records. */
     compactionHashBytes: share(64, 32),
     writerPageCacheBytes: share(128, 4),
     readerPageCacheBytes: share(128, 4),
-    /** The read replica of each front thread. */
+    /** The cache of each API thread's read replica. */
     replicaCacheBytes: Math.floor(share(16, 64 * Math.max(frontThreads, 1)) / Math.max(frontThreads, 1)),
     writeBufferBytes: cacheShare(32, 24),
     /** SQLite's log is checkpointed at this size, which bounds what a restart replays. */
@@ -72,7 +75,7 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     responseBytes: responseShare(5, "responseBytes"),
     /** One response that is kept in memory. A larger one is read twice: to be measured, and to be sent. */
     rangeBytes: responseShare(12, "rangeBytes"),
-    /** What is read or sent at a time. */
+    /** The size of one chunk of a large read or response. */
     pieceBytes: responseBoundsMax.pieceBytes,
     /** Sorts in progress. A larger result takes several passes over its range. */
     sortBytes: responseShare(12, "sortBytes"),
@@ -81,11 +84,14 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     /** Applied entries that wait for the backup target. Beyond this they are read from the WAL. */
     backupBytes: share(32, 16),
     watchBytes: responseShare(32, "watchBytes"),
-    /** The events of one revision. More of them are read from the history for each watcher, in pieces. */
+    /** The events of one revision. A larger revision is read from the history for each watcher, in chunks. */
     watchRevisionBytes: responseShare(64, "watchRevisionBytes"),
-    /** Watchers and leases live in the V8 heap; beyond this they are taken only while memory is plentiful. */
+    /** The V8 heap for watchers and leases. Beyond it, new ones are accepted only while there is no memory pressure. */
     heapBytes: Math.floor(shared / 3),
-    /** Client connections may take what the runtime leaves below the guard's last stage; caches yield to them. */
+    /**
+     * Client connections may use what the runtime leaves below the memory guard's last threshold. Caches shrink for
+     * them.
+     */
     connectionBytes: Math.floor(Math.max(0.71 * shared - 84 * mebibyte, shared / 6)),
     /** V8's young generation in each worker thread. */
     workerYoungBytes: share(64, 12),

@@ -1,7 +1,7 @@
-/** More typing mistakes than this, and another name is meant. */
+/** A name at a larger edit distance is not suggested. */
 const mistakesMax = 2;
 
-/** The name that somebody most likely meant who typed one that does not exist; undefined when none is near. */
+/** Suggests the known name that is closest to a mistyped one. Undefined if none is close. */
 export function nearestName<Name extends string>(typed: string, names: readonly Name[]): Name | undefined {
   const plain = typed.toLowerCase().replaceAll("_", "-");
   let best: { name: Name; mistakes: number } | undefined;
@@ -13,7 +13,7 @@ export function nearestName<Name extends string>(typed: string, names: readonly 
 }
 
 /**
- * Characters that have to be inserted, removed or exchanged to make one word the other.
+ * The number of insertions, deletions and substitutions that turn one string into the other.
  * @see V. Levenshtein, Binary codes capable of correcting deletions, insertions and reversals, 1966.
  */
 function mistakesBetween(a: string, b: string): number {

@@ -7,15 +7,18 @@ import { withoutUserInfo } from "./secrets.js";
 /** Values that were given, by setting. */
 export type Given = ReadonlyMap<AcceptedName, unknown>;
 
-/** What the words of a command line say. `usage` is a mistake that is answered with the usage text; `more` are hints and further mistakes. */
+/**
+ * A parsed command line. "usage" is an error that is printed with the usage text, and `more` has hints and further
+ * errors.
+ */
 export type ParsedFlags =
   | { kind: "flags"; given: Given; positional: readonly string[] }
   | { kind: "help" }
   | { kind: "usage"; message: string; more: readonly string[] };
 
 /**
- * Reads flags as Go's `flag` package does: one dash or two, the value after `=` or as the next word, truth values only after `=`. The first word that is no flag
- * ends them, and so does `--`.
+ * Parses flags as Go's `flag` package does: with one dash or two, and the value after `=` or as the next argument. A
+ * boolean takes a value only after `=`. Parsing ends at `--` or at the first argument that is not a flag.
  */
 export function parseFlags(argv: readonly string[]): ParsedFlags {
   const given = new Map<AcceptedName, unknown>();
@@ -40,7 +43,7 @@ export function parseFlags(argv: readonly string[]): ParsedFlags {
       mistakes.push(`flag provided but not defined: -${name}`);
       const nearest = nearestName(name, acceptedNames);
       if (nearest !== undefined) hints.push(`-${name}: did you mean --${nearest}?`);
-      // The word behind it may be its value, and is no reason to stop looking for mistakes.
+      // Skip the next argument, which may be the unknown flag's value, and continue to look for errors.
       if (attached === undefined && rest[0]?.startsWith("-") === false) rest.shift();
       continue;
     }
@@ -56,7 +59,7 @@ function isAccepted(name: string): name is AcceptedName {
   return Object.hasOwn(settings, name) || isFormerName(name);
 }
 
-/** Takes one flag's value, the next word where it has none attached. @returns what is wrong with it, if anything. */
+/** Parses one flag's value, which is the next argument unless it follows `=`. @returns an error message, if any. */
 function take(
   given: Map<AcceptedName, unknown>,
   name: AcceptedName,

@@ -1,8 +1,8 @@
 import type { Parsed, Setting } from "./setting.js";
 
 /**
- * Reads a value of a configuration file that does not have the type which etcd demands, but has one
- * meaning only: it is read like the same text behind the setting's flag.
+ * Accepts a value in a configuration file that has a different type than etcd requires but is unambiguous, by parsing
+ * its text like the value of the setting's flag.
  * @param written the value with each scalar as it is spelled in the file, so that `007`, `off` and
  * `2031-03-09` are not changed by YAML's conversions.
  * @returns undefined when the value has no such text.

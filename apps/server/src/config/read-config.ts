@@ -1,3 +1,5 @@
+// Reads the configuration from flags, environment variables or a file, with etcd's precedence, messages and exit codes.
+// It neither logs nor exits, but returns the lines to log, because the logger depends on the result.
 import { findPathFlagProblem } from "@quorate/common/internal";
 import { hideUrlPasswords } from "@quorate/telemetry/internal";
 import { clusterOfOne, type MemberUrl, parseUrls } from "@quorate/datadir/internal";
@@ -17,9 +19,9 @@ import { flagsText, type Runtime, usageText, versionText } from "./usage.js";
 import { unsetAdvertiseError, validate, warningsOf } from "./validate.js";
 import { warnWithoutEffect } from "./without-effect.js";
 
-/** All that the configuration is made of. */
+/** All inputs of the configuration. */
 export type ConfigInput = Readonly<{
-  /** Words after the program's name. */
+  /** The arguments after the program's name. */
   argv: readonly string[];
   environment: Environment;
   readFile: ReadFile;
@@ -30,7 +32,7 @@ export type ConfigInput = Readonly<{
   memoryBytes?: number | undefined;
 }>;
 
-/** The program is to end: these lines to be logged, texts to be written, and the status. */
+/** The program must exit instead of starting a member, after it has written these log lines and this output. */
 export type ConfigExit = Readonly<{
   kind: "exit";
   exitCode: number;
@@ -50,7 +52,10 @@ type Sources = {
   lines: readonly LogLine[];
 };
 
-/** Turns words, variables and a file into one configuration, or says how the program ends instead. Pure but for `readFile`. */
+/**
+ * Builds the configuration from arguments, variables and a file, or says how to exit instead. Its only I/O is
+ * `readFile`.
+ */
 export function readConfig(input: ConfigInput): ConfigRun | ConfigExit {
   const flags = parseFlags(input.argv);
   if (flags.kind === "help") return end({ exitCode: 0, stderr: `${usageText}\n`, stdout: flagsText() });
@@ -119,7 +124,10 @@ function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
   return { given, isFromFile: true, sourceOf: () => "file", lines };
 }
 
-/** Without such a setting an archive is missing, unencrypted or kept for a shorter time. */
+/**
+ * Warns of backup settings that a configuration file overrides. The backup would be missing, unencrypted or kept too
+ * briefly.
+ */
 function ignoredBackupLines(environment: Environment, flags: Given): LogLine[] {
   const variables = Object.keys(environment).filter((name) => name.startsWith("ETCD_BACKUP_") && environment[name]);
   const ignored = [
@@ -132,7 +140,7 @@ function ignoredBackupLines(environment: Environment, flags: Given): LogLine[] {
 
 const emptyFileMessage = "the configuration file is empty; all settings have their defaults";
 
-/** Names the key that was probably meant. That of many flags is nested, and some flags have none. */
+/** Warns of an unknown key and suggests the intended one. Many flags have a nested key, and some have none. */
 function unknownKeyLine(key: string): LogLine {
   const nearest = nearestName(key, acceptedNames);
   const meant = nearest === undefined ? undefined : (syntaxOf(nearest).fileKey ?? nearest);
@@ -150,7 +158,7 @@ function gatherEnvironment(environment: Environment, flags: Given): Sources | Co
   return { given: new Map([...flags, ...variables.given]), isFromFile: false, sourceOf, lines: variables.logs };
 }
 
-/** The usage text behind the first mistake, as etcd has it, and then what else there is to say. */
+/** The first error and the usage text, as etcd prints them, followed by further errors and hints. */
 function usageOf({ message, more }: Extract<ParsedFlags, { kind: "usage" }>): string {
   const rest = more.length === 0 ? "" : `\n${more.join("\n")}\n`;
   return `${message}\n${usageText}${rest}`;
@@ -161,7 +169,7 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   const { given, ...former } = translateFormer(sources.given, sources.sourceOf);
   const isGiven = (name: SettingName): boolean => given.has(name);
   const settings = withDefaults(given, isFromFile);
-  // This comes first, because the log's own file could be among them.
+  // Paths are checked first, because the log file could be one of the bad ones.
   const pathProblem = findPathFlagProblem(Object.entries(settings));
   if (pathProblem !== undefined) return refused(pathProblem, sources.lines, defaultLogSettings);
   const parsedLog = parseLogSettings(settings);
@@ -178,7 +186,7 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   const lines = [...sources.lines, ...former.lines];
   if (parsedLog.kind === "log") lines.push(...warningsOf(settings, isGiven), ...warnWithoutEffect(settings, isGiven));
   if (broken.length === 0) lines.push(...start.lines);
-  // etcd names one mistake at a time. Its line comes last, as it does there.
+  // etcd reports only the first error. The others are logged before it, so that the last line is etcd's.
   lines.push(...others.map((other): LogLine => wrongToo(other)));
   if (error === undefined && parsedLog.kind === "log") {
     const completed = complete(settings, input.defaultHost);
@@ -201,7 +209,7 @@ function wrongToo(error: string): LogLine {
   return { level: "warn", message: "another setting is wrong, too", fields: { error } };
 }
 
-/** What was given over the defaults, and the two defaults that depend on what was given. */
+/** Merges the given settings over the defaults, and adjusts the two defaults that depend on other settings. */
 function withDefaults(given: Given, isFromFile: boolean): Settings {
   const settings: Settings = { ...defaultSettings(), ...Object.fromEntries(given) };
   const hasNoAdvertised = !isFromFile && given.has("listen-client-urls") && !given.has("advertise-client-urls");

@@ -8,7 +8,7 @@ import {
 import { type MemberUrl, parseUrls } from "@quorate/datadir/internal";
 import { withoutUserInfo } from "./secrets.js";
 
-/** A value, or why the text is none. */
+/** A parsed value, or the reason why the text is invalid. */
 export type Parsed<Value> = { kind: "value"; value: Value } | { kind: "invalid"; reason: string };
 
 /** One setting: how it is written as a flag or variable, and in a configuration file. */
@@ -18,7 +18,10 @@ export type Setting<Value> = Readonly<{
   /** Flags of this kind take a value only after `=`. */
   isBoolean: boolean;
   parse: (text: string) => Parsed<Value>;
-  /** Where it stands in a configuration file, with dots between nested keys; undefined: as the flag is called; "" for not at all. */
+  /**
+   * Its key in a configuration file, with dots between nested keys. Undefined: the flag's name. "": not allowed in a
+   * file.
+   */
   fileKey?: string;
   file: FileForm<Value>;
 }>;
@@ -28,9 +31,11 @@ export type FileForm<Value> = Readonly<{
   type: string;
   /** The value, or undefined when `json` has another type. */
   read: (json: unknown) => Parsed<Value> | undefined;
-  /** True for values whose form is checked on its own, with the message `unexpected error setting up`. */
+  /** True for URL lists, whose errors etcd reports separately as `unexpected error setting up`. */
   isUrls?: boolean;
-  /** What the flag's value has between its commas. A file may have a list instead, or a mapping for `name=value` pairs. */
+  /**
+   * The kind of items in a comma-separated value. A file may have a list instead, or a mapping for `name=value` pairs.
+   */
   parts?: "words" | "pairs";
 }>;
 
@@ -53,8 +58,8 @@ export function text(
 }
 
 /**
- * One of a few words, or with `isList` some of them between commas. A file may hold any word, which is
- * looked at later; an empty one stands for the default there.
+ * One of the `allowed` values, or with `isList` a comma-separated list of them. A value from a file is validated later,
+ * and an empty one there means the default.
  */
 export function choice(
   fallback: string,
@@ -74,7 +79,7 @@ export function choice(
   return { ...plain, parse, file: { type: "string", read } };
 }
 
-/** A truth value. */
+/** A boolean. */
 export function flag(fallback: boolean, help: string, common: Common = {}): Setting<boolean> {
   const parse = (given: string): Parsed<boolean> => {
     const parsed = parseGoBool(given);
@@ -95,8 +100,7 @@ const wideTypes: Readonly<Record<IntegerType, GoIntegerType>> = {
 };
 
 /**
- * A whole number; past 2^53 it loses its last digits. The messages of 32-bit ones are those of the parser below Go's
- * flags.
+ * An integer, which loses precision beyond 2^53. As in etcd, errors for `uint32` have the messages of Go's `strconv`.
  */
 export function integer(fallback: number, type: IntegerType, help: string, common: Common = {}): Setting<number> {
   const parse = (given: string): Parsed<number> => {
@@ -112,7 +116,7 @@ export function integer(fallback: number, type: IntegerType, help: string, commo
   return { default: fallback, help, isBoolean: false, parse, file: { type, read }, ...common };
 }
 
-/** A time in milliseconds. Nanoseconds in a file. */
+/** A duration in milliseconds. A number in a file means nanoseconds, as in etcd. */
 export function duration(fallbackMs: number, help: string, common: Common = {}): Setting<number> {
   const parse = (given: string): Parsed<number> => {
     const parsed = parseGoDuration(given);
@@ -124,8 +128,8 @@ export function duration(fallbackMs: number, help: string, common: Common = {}):
 }
 
 /**
- * A time that is no setting of etcd. In a file, a number without a unit is nanoseconds here too, but
- * one of less than a minute was surely meant as hours, seconds or milliseconds.
+ * A duration that only Quorate has. A number in a file means nanoseconds here too, but one below a minute is rejected,
+ * because it was surely meant in another unit.
  */
 export function durationWithUnit(name: string, fallbackMs: number, help: string): Setting<number> {
   const plain = duration(fallbackMs, help);
@@ -139,15 +143,15 @@ export function durationWithUnit(name: string, fallbackMs: number, help: string)
 
 type WordsOptions = Common &
   Readonly<{
-    /** A file has them between commas, too. */
+    /** A file has a comma-separated string too, instead of a list. */
     isTextInFile?: boolean;
-    /** Whoever gives such a list wants to leave somebody out, so one that names nobody is a mistake, and not the default. */
+    /** The list is an allowlist, so one with only empty items is an error instead of the default. */
     isRestriction?: boolean;
-    /** Empty words stay in the list, for a later check to refuse them. */
+    /** Empty items are kept, so that a later check can reject them. */
     keepsEmpty?: boolean;
   }>;
 
-/** Words between commas; a list in a file. Spaces around them do not count, and neither do empty ones. */
+/** A comma-separated list of strings, or a list in a file. Items are trimmed, and empty ones are dropped. */
 export function words(
   fallback: readonly string[],
   help: string,

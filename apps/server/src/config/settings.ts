@@ -417,7 +417,7 @@ export function settingOf(name: SettingName): Setting<unknown> {
   return settings[name] as Setting<unknown>;
 }
 
-/** What every setting is when nothing is said. */
+/** The default value of every setting. */
 export function defaultSettings(): Settings {
   return Object.fromEntries(settingNames.map((name) => [name, settingOf(name).default])) as unknown as Settings;
 }

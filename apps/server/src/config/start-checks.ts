@@ -9,7 +9,7 @@ import { loadRevocations, loadTlsFiles, type TlsPaths } from "./tls-paths.js";
 import { openSslSuite } from "./tls-settings.js";
 import { findKeyProblem, planTokens, type TokenProblem, unknownJwtOptions } from "./token-plan.js";
 
-/** Lines that were said on the way, and the text of what stops the start. */
+/** The lines that a check logs, and the error with which it stops the start, if any. */
 type StartCheck = Readonly<{ lines: readonly LogLine[]; error: string | undefined }>;
 
 const fine: StartCheck = { lines: [], error: undefined };
@@ -19,8 +19,8 @@ const authOptionsError = "auth: invalid auth options";
 type Check = (settings: Settings, readFile: ReadFile) => StartCheck;
 
 /**
- * Checks that etcd makes when it starts, after its settings have been taken.
- * @returns the texts of all that fail, and the lines of those up to the first of them, where etcd stops.
+ * Runs the checks that etcd makes at its start, after it has validated the settings.
+ * @returns the errors of all failed checks, and the log lines up to the first failure, where etcd stops.
  */
 export function checkStart(
   settings: Settings,
@@ -95,7 +95,7 @@ function isGiven(certFile: string, keyFile: string): boolean {
   return certFile !== "" || keyFile !== "";
 }
 
-/** Clients can speak TLS: with files that were given, or that this member makes. */
+/** Whether the client listeners have a certificate, either configured or generated. */
 function hasClientFiles(settings: Settings): boolean {
   return isGiven(settings["cert-file"], settings["key-file"]) || settings["auto-tls"];
 }
@@ -138,7 +138,7 @@ function addressOf(url: MemberUrl): string {
   return `${url.scheme.startsWith("unix") ? "unix" : "tcp"} ${url.host}:${url.port}${url.path}`;
 }
 
-/** What compaction keeps: milliseconds when periodic, revisions else; 0 keeps all. */
+/** Parses the auto-compaction retention: milliseconds in periodic mode, and otherwise revisions. 0 keeps everything. */
 export function parseRetention(mode: string, text: string): number | { reason: string } {
   const retention = text === "" ? "0" : text;
   if (/^\+?\d+$/.test(retention)) return Number(retention) * (mode === "revision" ? 1 : 3_600_000);
@@ -196,7 +196,7 @@ function checkValidity(settings: Settings): StartCheck {
   return failed("selfSignedCertValidity is invalid,it should be greater than 0");
 }
 
-/** The certificates that clients are shown are read only when some URL needs them. */
+/** The certificate for client listeners is read only if some URL needs it. */
 function checkClientFiles(settings: Settings, readFile: ReadFile): StartCheck {
   const certFile = settings["cert-file"];
   const keyFile = settings["key-file"];
@@ -229,7 +229,7 @@ function checkClientFiles(settings: Settings, readFile: ReadFile): StartCheck {
 
 type AllPaths = Required<TlsPaths> & Readonly<Record<"clientCertFile" | "clientKeyFile" | "revocationFile", string>>;
 
-/** Why a member cannot speak TLS with these files. Paths that are empty are not looked at. */
+/** Why these TLS files cannot be used, or undefined. Empty paths are skipped. */
 function whyUnusable(paths: AllPaths, readFile: ReadFile): string | undefined {
   const { certFile, keyFile, trustedCaFile, clientCertFile, clientKeyFile, revocationFile } = paths;
   if ((certFile === "") !== (keyFile === "")) {
@@ -240,7 +240,7 @@ function whyUnusable(paths: AllPaths, readFile: ReadFile): string | undefined {
     return `ClientKeyFile and ClientCertFile must both be present or both absent: ${files}]`;
   }
   try {
-    // A context without files takes as long to make as one with them, and proves nothing.
+    // Skip the context if there are no files: it would be just as slow to create, and prove nothing.
     if (certFile + trustedCaFile !== "") createSecureContext(readTlsFiles(loadTlsFiles(paths, readFile)));
     if (clientCertFile !== "") {
       const ownFiles = { certFile: clientCertFile, keyFile: clientKeyFile };

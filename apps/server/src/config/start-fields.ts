@@ -7,10 +7,10 @@ import { withoutSecret } from "./secrets.js";
 import type { Settings } from "./settings.js";
 import { parseRetention } from "./start-checks.js";
 
-/** The only stage there is: whatever was asked for, this one is in force, as in etcd. */
+/** As in etcd, this stage of `--v2-deprecation` applies whatever was configured. */
 const v2Deprecation = "write-only";
 
-/** What the line "starting an etcd server" says of the settings, under etcd's names and in its forms. */
+/** The settings as fields of the log line "starting an etcd server", with etcd's names and formats. */
 export function startFields(settings: Settings): LogFields {
   const urls = (name: "listen-peer-urls" | "listen-client-urls" | "listen-metrics-urls"): readonly string[] =>
     settings[name].map((url) => url.text);

@@ -9,8 +9,9 @@ const names: Readonly<Record<string, string>> = {
 };
 
 /**
- * Names the character at the start or the end of a value that people do not see: environment files and shells leave spaces and quotes in place.
- * @returns a remark to put behind the reason of a refusal; empty when there is no such character.
+ * Points out an easily overlooked character at either end of a value. Environment files and shells often leave spaces
+ * and quotes.
+ * @returns a remark to append to an error message, or an empty string.
  */
 export function strayCharacter(text: string): string {
   const first = names[text.at(0) ?? ""];
@@ -19,7 +20,7 @@ export function strayCharacter(text: string): string {
   return last === undefined ? "" : ` (the value ends with ${last})`;
 }
 
-/** True when a value stands in quotes that belong to it. */
+/** Whether a value includes surrounding quotes. */
 export function isQuoted(text: string): boolean {
   return /^(["']).*\1$/s.test(text);
 }

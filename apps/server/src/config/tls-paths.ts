@@ -11,7 +11,7 @@ export type TlsPaths = Readonly<{
 }>;
 
 /**
- * Reads the files as they are; `readTlsFiles` looks into them. An empty path stands for no file.
+ * Reads the files without parsing them, which `readTlsFiles` does. An empty path means no file.
  * @throws an error that names the file and what the system says.
  */
 export function loadTlsFiles({ certFile, keyFile, trustedCaFile = "" }: TlsPaths, readFile: ReadFile): TlsFiles {

@@ -35,8 +35,8 @@ export function openSslSuite(name: string): string | undefined {
 }
 
 /**
- * What is offered when no suites are chosen: those of Go, and so of etcd. Node would also take suites without forward secrecy, with which a stolen key opens
- * recordings of old connections.
+ * The default cipher suites, which are Go's and therefore etcd's. Node's defaults include suites without forward
+ * secrecy, with which a stolen key decrypts recorded connections.
  */
 export const usualSuites: readonly string[] = [
   "ECDHE-ECDSA-AES128-GCM-SHA256",

@@ -3,22 +3,22 @@ import { type JwtMethod, jwtMethods } from "@quorate/auth/internal";
 import { parseGoDuration } from "@quorate/common/internal";
 import { fileError, type ReadFile } from "./config-file.js";
 
-/** How logins are turned into tokens. */
+/** The parsed `--auth-token`: the kind of authentication tokens and its options. */
 export type TokenPlan =
   | { readonly kind: "none" }
   | { readonly kind: "simple"; readonly ttlMs: number }
   | ({ readonly kind: "jwt"; readonly keyFiles: JwtKeyPaths } & JwtTokensOptions);
 
-/** Paths; the empty text for a file that is not named. */
+/** The paths of the key files. An empty string means no file. */
 export type JwtKeyPaths = Readonly<{ publicKey: string; privateKey: string }>;
 
-/** What is wrong with `--auth-token`, in the words of etcd where it has some. */
+/** An error in `--auth-token`, with etcd's message where it has one. */
 export type TokenProblem =
   | { readonly kind: "unknown-type"; readonly type: string }
   | { readonly kind: "invalid-option"; readonly option: string }
   | { readonly kind: "jwt"; readonly reason: string };
 
-/** What an option of `jwt` may be called. */
+/** The known options of `jwt`. */
 const jwtOptions: ReadonlySet<string> = new Set(["sign-method", "pub-key", "priv-key", "ttl"]);
 
 /** Reads `--auth-token`: `simple`, nothing, or `jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m`. */
@@ -38,7 +38,7 @@ export function planTokens(text: string, simpleTtlSeconds: number): TokenPlan | 
   return type === "jwt" ? planJwt(options) : { problem: { kind: "unknown-type", type } };
 }
 
-/** Options of `jwt` that mean nothing. */
+/** The unknown options of `jwt` in a value of `--auth-token`. */
 export function unknownJwtOptions(text: string): readonly string[] {
   const [type, ...pairs] = text.split(",");
   const names = pairs.map((pair) => pair.split("=")[0] ?? "");
@@ -66,7 +66,7 @@ export function readKeyFiles({ publicKey, privateKey }: JwtKeyPaths, readFile: R
   };
 }
 
-/** Why the keys of a plan cannot be used, or undefined. */
+/** Why the configured JWT keys cannot be used, or undefined. */
 export function findKeyProblem(plan: TokenPlan, readFile: ReadFile): string | undefined {
   if (plan.kind !== "jwt") return undefined;
   for (const path of [plan.keyFiles.publicKey, plan.keyFiles.privateKey]) {

@@ -73,10 +73,10 @@ function defaultText(name: SettingName, value: unknown, type: string): string {
   return `'${derivedDefaults[name] ?? String(value)}'`;
 }
 
-/** What the program runs on: Node's version, system and machine as Node names them, and how many processors there are. */
+/** Node's version, the platform and the architecture as Node names them, and the number of processors. */
 export type Runtime = Readonly<{ version: string; platform: string; architecture: string; processors?: number }>;
 
-/** A machine as Go names it. */
+/** The architecture as Go names it. */
 export function goArchitecture({ architecture }: Runtime): string {
   return architecture === "x64" ? "amd64" : architecture;
 }
@@ -92,5 +92,5 @@ export function versionText(runtime: Runtime): string {
   ].join("\n");
 }
 
-/** Programs that are chosen by the first word. They are no members, and have flags of their own. */
+/** The subcommands that run a proxy instead of a member. They have their own flags. */
 export const otherPrograms = ["gateway", "grpc-proxy"] as const;

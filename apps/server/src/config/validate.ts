@@ -11,11 +11,11 @@ import { memoryLimitMin } from "./memory-budget.js";
 
 const electionMaxMs = 50_000;
 const exportMinMs = 1000;
-/** Each prefix is looked for in the key of every change. */
+/** Limited, because the key of every change is compared with each prefix. */
 const prefixesMax = 32;
-/** More than the main thread can answer. */
+/** The main thread could not keep up with more API threads. */
 const frontThreadsMax = 64;
-/** Said a second time in words of its own. */
+/** Exported because, as in etcd, this error also causes a second log line. */
 export const unsetAdvertiseError = "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
 type Rule = (settings: Settings, isGiven: (name: SettingName) => boolean) => string | undefined;

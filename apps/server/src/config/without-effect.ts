@@ -3,8 +3,8 @@ import type { LogLine } from "./log-line.js";
 import type { SettingName, Settings } from "./settings.js";
 
 /**
- * Settings of etcd that are about something this server does not have. They are taken, so that
- * existing set-ups start, and their owner is told why nothing changes.
+ * etcd settings for mechanisms that this server does not have. They are accepted, so that existing deployments start,
+ * and a warning gives the reason why they have no effect.
  */
 const settingsWithoutEffect: Readonly<Partial<Record<SettingName, string>>> = {
   "backend-batch-limit": "the write buffer is flushed by size, not by operation count",

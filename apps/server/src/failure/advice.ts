@@ -1,10 +1,11 @@
+// Builds the sentences that tell an operator how to recover from a failed start. Nothing here acts on them.
 import type { Config } from "../config/config.js";
 
-/** What advice names of a member's settings. */
+/** The settings that advice refers to. */
 export type AdvisedMember = Pick<Config, "name" | "dataDir" | "walDir"> &
   Readonly<{ bootstrap: Pick<Config["bootstrap"], "advertisedPeerUrls" | "join"> & { forcesNewCluster?: boolean } }>;
 
-/** A log that is left in its own directory would bring the old member back. */
+/** Includes `--wal-dir`, because a WAL that is left there would bring the old member back. */
 export function emptyDirectories({ dataDir, walDir }: AdvisedMember): string {
   return `move the contents of ${dataDir}${walDir === undefined ? "" : ` and ${walDir}`} away`;
 }
@@ -25,12 +26,12 @@ export function replaceMember(member: AdvisedMember): string {
   return `replace member ${member.name}: ${remove}, ${emptyDirectories(member)}, ${addMember(member)}`;
 }
 
-/** The ways out of lost data. @param condition when they apply, if something else is to be tried first. */
+/** The options after data loss. @param condition when they apply, if something else should be tried first. */
 export function replaceOrRestore(member: AdvisedMember, condition?: string): string {
   return `${replaceOrForce(member, condition)} If no member has intact data, restore the latest snapshot into a new data directory with "quorateutl snapshot restore".`;
 }
 
-/** The same for a database that is sound while its log is not. */
+/** Like `replaceOrRestore`, for a member whose database is intact while its WAL is not. */
 export function replaceOrSalvage(member: AdvisedMember, database: string, condition?: string): string {
   return `${replaceOrForce(member, condition)} If no member has intact data, run "quorateutl snapshot restore ${database} --skip-hash-check" with a new --data-dir; the latest writes may be missing from it.`;
 }

@@ -4,7 +4,7 @@ import type { LogLine } from "../config/log-line.js";
 import { discoveryFailed, type StartFailure, withAdvice } from "./start-failure.js";
 import { codeOf, reasonOf } from "./system-error.js";
 
-/** What a listener that cannot be bound means for the start. Peers are told of twice, as in etcd. */
+/** The start failure for a listener that cannot be bound. As in etcd, the error of a peer listener is logged twice. */
 export function listenFailed(
   kind: "peer" | "client" | "metrics",
   address: ListenerPlan["address"],

@@ -1,6 +1,6 @@
 import type { LogLine } from "../config/log-line.js";
 
-/** A start that cannot go on: what to log and to write, and the status to end with. */
+/** A failed start: the lines to log, the text for stderr, and the exit code. */
 export type StartFailure = Readonly<{ kind: "failure"; exitCode: number; stderr: string; lines: readonly LogLine[] }>;
 
 /** Carries a failure out of a step that can only throw. */
@@ -13,24 +13,27 @@ export class FailedStart extends Error {
   }
 }
 
-/** Statuses of the daemon. A death by signal is not among them: the signal is raised again. */
+/** The daemon's exit codes. After a signal there is none, because the signal is raised again. */
 export const exitCodes = {
   /** Done, or removed from the cluster. */
   ok: 0,
-  /** The configuration, a directory, a listener or the founding of the cluster. */
+  /** A problem with the configuration, a directory, a listener or the bootstrap. */
   start: 1,
   /** A mistake in a flag, or a broken invariant. */
   panic: 2,
 } as const;
 
-/** Adds the next step to the last line of a failure. Its message and its error stay etcd's. */
+/** Adds advice for the operator to the last line of a failure. The line's message and error remain etcd's. */
 export function withAdvice(failure: StartFailure, advice: string): StartFailure {
   const last = failure.lines.length - 1;
   const lines = failure.lines.map((line, at) => (at === last ? { ...line, fields: { ...line.fields, advice } } : line));
   return { ...failure, lines };
 }
 
-/** A failure that ends with a fatal line. Whatever the cause, etcd's message is the same, and programs look for it. */
+/**
+ * A failure that ends with etcd's fatal line "discovery failed". etcd logs that for any cause, and programs look for
+ * it.
+ */
 export function discoveryFailed(error: string, before: readonly LogLine[] = []): StartFailure {
   const last: LogLine = { level: "fatal", message: "discovery failed", fields: { error } };
   return { kind: "failure", exitCode: exitCodes.start, stderr: "", lines: [...before, last] };
@@ -41,7 +44,7 @@ export function bootstrapFailed(error: string, before: readonly LogLine[] = []):
   return discoveryFailed(error, [...before, { level: "error", message: "bootstrap failed", fields: { error } }]);
 }
 
-/** A discovery service has no cluster for this member. etcd says so in these words whatever the cause, which is in `error`. */
+/** A failure of v3 discovery. etcd logs these messages for any cause, and the real one is in `error`. */
 export function registryFailed(error: string, where: LogLine["fields"]): StartFailure {
   const lines: readonly LogLine[] = [
     { level: "error", message: "discovery failed to join cluster", fields: { ...where, error } },
@@ -59,7 +62,7 @@ export function fatal(message: string, fields?: LogLine["fields"], before: reado
   return { kind: "failure", exitCode: exitCodes.start, stderr: "", lines: [...before, line] };
 }
 
-/** A failure that etcd answers with a panic. */
+/** A failure for which etcd panics. */
 export function panic(message: string, fields?: LogLine["fields"], before: readonly LogLine[] = []): StartFailure {
   const line: LogLine = fields === undefined ? { level: "panic", message } : { level: "panic", message, fields };
   return { kind: "failure", exitCode: exitCodes.panic, stderr: `panic: ${message}\n`, lines: [...before, line] };

@@ -22,12 +22,12 @@ const reasons: Readonly<Record<string, string>> = {
   ETIMEOUT: "i/o timeout",
 };
 
-/** The code of a failure of the system: "ENOENT", ... */
+/** The code of a system error, such as "ENOENT". */
 export function codeOf(error: unknown): string | undefined {
   return error instanceof Error ? systemCodeOf(error) : undefined;
 }
 
-/** A failure of the system in the words that etcd has for it. */
+/** The message that Go, and therefore etcd, has for a system error. */
 export function reasonOf(error: unknown): string {
   const code = codeOf(error);
   return (code === undefined ? undefined : reasons[code]) ?? code ?? String(error);

@@ -9,10 +9,10 @@ export interface ConsoleFiles {
   read(name: string): Promise<Uint8Array>;
 }
 
-/** Where the build puts them. The bundle and the compiled modules lie equally deep, so that both find the same place. */
+/** The build's output directory. The relative path is the same from the bundle and from the compiled modules. */
 export const consoleDirectory = join(import.meta.dirname, "../../../console/dist/site/");
 
-/** The files as they were at the start of the bundle. Without a bundle they are read from the disk. */
+/** The console's files as they were when the process started. Without a bundle they are read from the disk. */
 export const realConsoleFiles: ConsoleFiles = {
   names: async () =>
     [...(installedFiles()?.keys() ?? filesBelow(consoleDirectory))]

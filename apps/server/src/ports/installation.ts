@@ -6,13 +6,20 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 /** The contents of files by their absolute paths. */
 export type InstalledFiles = Pick<ReadonlyMap<string, Uint8Array>, "get" | "has" | "keys">;
 
-/** Where any thread finds a file: in shared memory, behind an open descriptor, or under its key in the single executable. */
+/**
+ * Where a file's content is kept: in shared memory, behind an open descriptor, or under a key in the single executable.
+ */
 type Source = Uint8Array | Readonly<{ descriptor: number; bytes: number }> | string;
 
 const key = "quorate/installed-files";
-/** A file of this size is worth a descriptor. About fifteen are, and they have most of the bytes. */
+/**
+ * Files of this size are kept open instead of in memory. That applies to about fifteen, which have most of the bytes.
+ */
 const openFromBytes = 128 * 1024;
-/** Such a name has a hash of the content, so an upgrade cannot write other code into the open file. */
+/**
+ * A name with a content hash. Only such a script may be kept open, since an upgrade cannot write different code into
+ * it.
+ */
 const hashedName = /-[\w-]{8}\.js(\.places\.json)?$/;
 
 /**

@@ -3,14 +3,15 @@ import type { JournalSocket } from "@quorate/telemetry/internal";
 import { loadSystemCalls, type SystemCalls } from "./system-calls.js";
 import { hasUnixDatagrams, openDatagramSocket, sendFlags, unixAddressOf } from "./unix-datagram.js";
 
-// Linux, as its headers have them.
+// Constants from Linux's headers.
 const [memoryCloseOnExec, mayBeSealed] = [1, 2];
 const [addSeals, allSeals] = [1033, 15];
 const [socketLevel, passesDescriptors] = [1, 1];
 const tooLarge: readonly unknown[] = ["EMSGSIZE", "ENOBUFS"];
 
 /**
- * Connects with the systemd journal. An entry is with the journal when `send` returns; one that is too large for a datagram goes as a file in memory.
+ * Connects to the systemd journal. `send` is synchronous, and passes an entry that is too large for a datagram as a
+ * memfd.
  * @throws when there is no journal at `path`.
  * @see systemd, Native Journal Protocol.
  */
@@ -20,7 +21,8 @@ export function openJournalSocket(path = "/run/systemd/journal/socket"): Journal
   const address = unixAddressOf(path);
   const socket = openDatagramSocket(system);
   try {
-    // Says whether somebody is there. Entries name the address all the same, since a journal that was started again has another socket.
+    // `connect` only checks that a journal listens. Each entry still names the address, since a restarted journal has a
+    // new socket.
     const probe = system.call("int connect(int socket, const void *address, uint32_t length)");
     probe(socket, address, address.length);
   } catch (error) {
@@ -47,7 +49,10 @@ export function openJournalSocket(path = "/run/systemd/journal/socket"): Journal
   };
 }
 
-/** Sends bytes, or a descriptor in their place. Does not wait: a journal that stands still must not stop a member. */
+/**
+ * Returns a function that sends bytes or a descriptor. It never blocks, so that a stalled journal cannot stall the
+ * member.
+ */
 function senderOf(
   system: SystemCalls,
   { socket, address }: Readonly<{ socket: number; address: Buffer }>,
@@ -75,7 +80,7 @@ function senderOf(
   };
 }
 
-/** `struct iovec` and `struct msghdr` are nothing but numbers of eight bytes, on machines of 64 bits. */
+/** On 64-bit machines, `struct iovec` and `struct msghdr` consist only of eight-byte fields. */
 function pointersOf(values: readonly bigint[]): Buffer {
   const bytes = Buffer.alloc(values.length * 8);
   for (const [index, value] of values.entries()) bytes.writeBigUInt64LE(value, index * 8);
@@ -92,7 +97,7 @@ function controlOf(descriptor: number): Buffer {
   return bytes;
 }
 
-/** Puts bytes into a file that has no name and that nobody can change any more: the journal reads no other. */
+/** Returns a function that writes bytes to a sealed memfd. The journal accepts only a sealed one. */
 function fileMaker(system: SystemCalls): (bytes: Uint8Array) => number {
   const create = system.call("int memfd_create(const char *name, unsigned int flags)");
   const control = system.call("int fcntl(int descriptor, int command, ...)");

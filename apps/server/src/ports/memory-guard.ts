@@ -3,13 +3,13 @@ import type { Clock, Logger, Timer } from "@quorate/common";
 /** `high`: large reads run one at a time. `critical`: requests that need more memory are refused. */
 export type MemoryPressure = "none" | "high" | "critical";
 
-/** The memory of a process, as the guard needs it. */
+/** The measurements of a process's memory, and the ways to reduce it. */
 export type GuardedMemory = Readonly<{
   /** Memory that the kernel cannot reclaim. */
   usedBytes(): number;
-  /** What the rest of its container leaves for a process that uses so much. */
+  /** The memory that the other processes of the container leave for this one, given its own use. */
   roomBytes(usedBytes: number): number;
-  /** The system does not report that figure. No request is refused because of an estimate. */
+  /** `usedBytes` is an estimate, because the system does not report it. An estimate never causes rejections. */
   isEstimated: boolean;
   /** The total time in which the main thread was not waiting for events. */
   activeMs(): number;
@@ -28,8 +28,8 @@ export type GuardedMemory = Readonly<{
 const mebibyte = 1024 * 1024;
 
 /**
- * Where each stage begins. The rest of the limit is for the program's code, the page cache and sockets.
- * The runtime takes most of a small limit and cannot give that back, so the stages begin later there.
+ * The memory use at which reclaiming and each pressure level begin. The rest of the limit is for code, the page cache
+ * and sockets. The runtime takes most of a small limit and cannot release it, so the thresholds have a minimum.
  */
 function stagesOf(limitBytes: number, roomBytes: number): Record<"limit" | "reclaim" | "high" | "critical", number> {
   const limit = Math.min(limitBytes, Math.max(roomBytes, 128 * mebibyte));
@@ -39,7 +39,7 @@ function stagesOf(limitBytes: number, roomBytes: number): Record<"limit" | "recl
   return { limit, reclaim: from(0.62, 104), high: from(0.7, 108), critical: from(0.8, 114) };
 }
 
-/** The fastest growth that is expected; it sets how often the guard looks. */
+/** The fastest expected growth, which determines how often the guard checks. */
 const growthBytesPerMs = 2 * 1024 * 1024;
 const intervalMsMin = 5;
 const intervalMsMax = 1000;
@@ -54,7 +54,7 @@ const repeatMs = 2000;
 const shrinkShareMax = 0.05;
 /** Reported allocations of this fraction of the limit cause a check. */
 const checkAfter = 0.01;
-/** What the thread of a snapshot takes, with its buffers. */
+/** The memory of a snapshot thread, including its buffers. */
 const threadBytes = 30 * mebibyte;
 const warnEveryMs = 10_000;
 
@@ -75,7 +75,7 @@ export class MemoryGuard {
   #timer: Timer | undefined;
   #reclaimed = { repeatAtMs: 0, usedBytes: 0 };
   #shrinkFromMs = Number.NEGATIVE_INFINITY;
-  /** The buffers that were still in use after the last pause. */
+  /** The buffer bytes that were still in use after the last blocking collection. */
   #neededBufferBytes = 0;
   #allocatedBytes = 0;
   #checked = { atMs: 0, activeMs: 0 };
@@ -106,7 +106,7 @@ export class MemoryGuard {
     if (this.#allocatedBytes >= this.#limitBytes * checkAfter) this.#check();
   }
 
-  /** Makes room for a thread that is starting. It allocates faster than the stages could react. */
+  /** Frees memory for a thread that is starting, which allocates faster than the periodic checks could react. */
   readonly threadStarts = (): void => {
     const used = this.#memory.usedBytes();
     this.#updateStages(used);
@@ -123,7 +123,7 @@ export class MemoryGuard {
 
   #updateStages(usedBytes: number): void {
     const stages = stagesOf(this.#limitBytes, this.#memory.roomBytes(usedBytes));
-    // Memory that is taken away counts like growth.
+    // A lower threshold counts like growth of the same size.
     if (this.#reclaimed.usedBytes > 0) this.#reclaimed.usedBytes += stages.reclaim - this.#stages.reclaim;
     this.#stages = stages;
   }
@@ -148,7 +148,7 @@ export class MemoryGuard {
       this.reclaims++;
       const isCritical = used >= stages.critical && !this.#memory.isEstimated;
       this.pressure = isCritical ? "critical" : used >= stages.high ? "high" : "none";
-      // What has outlasted an eviction is in use, as by connections. Nothing is refused for it, so there is no hurry.
+      // Memory that has survived an eviction is in use, as by connections. "high" rejects nothing, so wait longer.
       const waitMs = before === "high" && this.pressure === "high" ? 5 * repeatMs : repeatMs;
       this.#reclaimed = { repeatAtMs: clock.monotonicMs() + waitMs, usedBytes: used };
       if (this.pressure === "critical") this.#warn(used);
@@ -156,7 +156,7 @@ export class MemoryGuard {
     this.#schedule(Math.max((stages.reclaim - used) / growthBytesPerMs, intervalMsMin));
   }
 
-  /** @param safeMs how long a busy member needs to reach the first stage. */
+  /** @param safeMs how long a busy member needs to reach the first threshold. */
   #schedule(safeMs: number): void {
     const { clock } = this.#ports;
     const last = this.#checked;
@@ -169,7 +169,7 @@ export class MemoryGuard {
     this.#timer = isNear && !isLight ? clock.after(safeMs, check) : clock.after(intervalMsMax, check, "coarse");
   }
 
-  /** @returns the bytes in use after the first step, unless a pause is needed. */
+  /** @returns the bytes in use after the first incremental step, or undefined if a blocking collection is needed. */
   #reclaimInSteps(): number | undefined {
     const memory = this.#memory;
     if (!this.#collectsInSteps) return undefined;

@@ -2,20 +2,20 @@ import { appendFileSync, existsSync, readFileSync, renameSync, statSync } from "
 import { appendFile, rename } from "node:fs/promises";
 import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal";
 
-/** A file for notes that nothing depends on. All of it may fail. */
+/** An append-only file of bounded size, for metadata that the member can do without. Every method may throw. */
 export interface NoteFile {
-  /** Adds a block without holding up the thread. The oldest ones make room for it. One at a time. */
+  /** Appends a block asynchronously. Old blocks are dropped by rotation. Calls must not overlap. */
   append(block: Uint8Array): Promise<void>;
-  /** The same for the last one before the end. */
+  /** Appends a block synchronously, for the last one before the member stops. */
   appendNow(block: Uint8Array): void;
-  /** What is there, the oldest first, in pieces that begin with a block. */
+  /** Returns the contents of the rotated file and then of the current one. Each begins at a block boundary. */
   read(): readonly Uint8Array[];
 }
 
-/** With more, the file takes the place of the one before it. Both are read, so between one and two of these are kept. */
+/** At this size the file is renamed to `.old`, replacing the previous one. So between 4 and 8 MiB are retained. */
 const bytesMax = 4_194_304;
 
-/** Notes in a file of the data directory. They are not synced: a loss of power may take the last ones. */
+/** Opens the file at `path`. It is never synced, so a power failure may lose the last blocks. */
 export function openNoteFile(path: string): NoteFile {
   const before = `${path}.old`;
   let bytes = existsSync(path) ? statSync(path).size : 0;
@@ -23,7 +23,7 @@ export function openNoteFile(path: string): NoteFile {
   return {
     async append(block) {
       if (isFull(block)) {
-        bytes = 0; // also when it fails, as it does for a file that somebody has removed
+        bytes = 0; // Reset first, in case the rename fails because the file was removed.
         await rename(path, before);
       }
       bytes += block.length;

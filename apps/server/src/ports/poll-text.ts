@@ -1,9 +1,9 @@
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import { type ReadText, readText } from "@quorate/common/internal";
 
-/** The kernel writes these anew for each read from their start. It does not do that for `cgroup.procs`. */
+/** The files of /proc and cgroups that the kernel regenerates for each read at offset 0. `cgroup.procs` is not one. */
 const polledName = /\/(schedstat|status|cpu\.(max|stat|cfs_\w+)|memory\.(max|high|stat|limit_in_bytes))$/;
-/** Further files are opened for each read. */
+/** The limit on open descriptors. Beyond it, files are opened for each read. */
 export const keptFilesMax = 16;
 const textBytesMax = 4096;
 
@@ -31,5 +31,5 @@ export function createPoller(): ReadText {
   };
 }
 
-/** Each thread has its own. */
+/** Each thread has its own poller and descriptors. */
 export const pollText = createPoller();

@@ -4,16 +4,17 @@ import { loadSystemCalls, type SystemCalls } from "./system-calls.js";
 
 // POSIX, with the values that Linux, macOS and the BSDs share.
 const [readable, shared] = [1, 1];
-/** What a file is mapped in. Only the last piece is mapped again when the file grows. */
+/** The file is mapped in parts of this size, so that only the last one is mapped again when it grows. */
 const pieceBytes = 67_108_864;
-/** How often the file is looked at: it grows, and another one may take its place. */
+/** How often the file is checked for growth or replacement. */
 const everyMs = 1000;
 
 type Piece = { address: number; bytes: number };
 
 /**
- * Keeps a file in the memory of the system, so that whoever reads it never waits for a disk. Pages that some process has locked stay, whoever reads them; so the file is
- * mapped here, and the map is locked. Locking all memory of the process instead would end it: V8 gives pages back in a way that fails for locked ones.
+ * Implements `--memory-mlock`: keeps a file in the page cache, so that reads never wait for the disk. Locked pages stay
+ * resident for every reader, so it is enough to map the file here and lock the mapping. `mlockall` would crash the
+ * process, because V8 releases pages in a way that fails for locked ones.
  */
 export class ResidentFile {
   readonly #path: string;
@@ -22,7 +23,9 @@ export class ResidentFile {
   readonly #unmap: ReturnType<SystemCalls["call"]>;
   readonly #lockAside: ReturnType<SystemCalls["callAside"]>;
   readonly #lockHere: ReturnType<SystemCalls["call"]>;
-  /** Stays open as long as the file has readers here: closing any descriptor of a file gives up all locks that this process has on it, SQLite's among them. */
+  /**
+   * Stays open while this process reads the file: closing any descriptor drops all its POSIX locks, including SQLite's.
+   */
   #descriptor: number;
   #pieces: Piece[] = [];
   #timer: Timer | undefined;
@@ -60,7 +63,7 @@ export class ResidentFile {
     return this.#pieces.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Lets the file go. Call it when nobody in this process reads it any more. */
+  /** Unlocks and closes the file. Call it only after SQLite has closed the file. */
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -89,7 +92,7 @@ export class ResidentFile {
       if (this.#isShort) this.#ports.logger.info("the whole database is kept in memory again", fields);
       this.#isShort = false;
     } catch (error) {
-      // It still serves, only slower. Said once, until it is over.
+      // The member still serves, only more slowly. Warn once until the file is fully locked again.
       if (!this.#isShort)
         this.#ports.logger.warn("not all of the database can be kept in memory", { ...fields, error });
       this.#isShort = true;
@@ -97,7 +100,7 @@ export class ResidentFile {
     if (!this.#isStopped) this.#lookLater();
   }
 
-  /** Maps and locks what is not yet, piece by piece, and lets go what the file has lost at its end. */
+  /** Maps and locks the new parts of the file, and unmaps those beyond its end. */
   async #cover(): Promise<void> {
     const { size } = fstatSync(this.#descriptor);
     const count = Math.ceil(size / pieceBytes);
@@ -119,7 +122,9 @@ export class ResidentFile {
     }
   }
 
-  /** Reads the piece, on another thread. That one does not tell why it has failed: asked here, the system says so at once. */
+  /**
+   * Locks on another thread, because that reads from disk. Its errno is lost, so a failure is repeated here to get it.
+   */
   async #lock(address: number, bytes: number): Promise<void> {
     await this.#lockAside(address, bytes).catch(() => void this.#lockHere(address, bytes));
   }

@@ -2,11 +2,11 @@ import { randomFillSync } from "node:crypto";
 import { rm, stat, statfs, writeFile } from "node:fs/promises";
 import { freeBytesOf, inheritOwnerInBackground, isNoSpace } from "@quorate/common/internal";
 
-/** What finding and reserving free space needs of the file system. Nothing blocks the thread, and nothing rejects. */
+/** The file operations for measuring and reserving free space. None of them blocks the thread or rejects. */
 export interface SpaceFiles {
-  /** The file system's own figure; undefined when it gives none. */
+  /** The free space that the file system reports, if it does. */
   freeBytes(directory: string): Promise<number | undefined>;
-  /** Makes a file of this size. What was written stays after a failure. */
+  /** Creates a file of this size. After a failure, the partial file remains. */
   write(path: string, bytes: number, options: { isSynced: boolean }): Promise<"written" | "no-space" | "failed">;
   /** Undefined when there is no such file. */
   size(path: string): Promise<number | undefined>;
@@ -36,7 +36,9 @@ export const realSpaceFiles: SpaceFiles = {
   remove: (path) => rm(path, { force: true }).catch(() => {}),
 };
 
-/** Random, since some file systems compress or deduplicate. In pieces, so that no large buffer is needed. */
+/**
+ * The data is random, since some file systems compress or deduplicate, and is made in chunks to avoid a large buffer.
+ */
 function* randomPieces(bytes: number): Generator<Uint8Array> {
   const piece = new Uint8Array(pieceBytes);
   for (let at = 0; at < bytes; at += pieceBytes) yield randomFillSync(piece).subarray(0, bytes - at);

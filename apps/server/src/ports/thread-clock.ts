@@ -1,15 +1,12 @@
 import process from "node:process";
 import { type Clock, RealClock, type Timer } from "@quorate/common";
 
-/**
- * Where the monotonic clock of this thread begins, on the one that all threads share, in
- * milliseconds.
- */
+/** The origin of this thread's monotonic clock, in milliseconds on the `hrtime` clock that all threads share. */
 export function clockOriginMs(): number {
   return Number(process.hrtime.bigint()) / 1e6 - performance.now();
 }
 
-/** The clock of another thread, whose monotonic times mean the same there and here. */
+/** A clock whose monotonic times are comparable with those of another thread. */
 export class ThreadClock implements Clock {
   readonly #clock = new RealClock();
   readonly #aheadMs: number;

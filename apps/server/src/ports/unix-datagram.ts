@@ -2,7 +2,7 @@ import { closeSync } from "node:fs";
 import { endianness, platform } from "node:os";
 import type { SystemCalls } from "./system-calls.js";
 
-// Linux, as its headers have them.
+// Constants from Linux's headers.
 const [unixFamily, datagram, closeOnExec] = [1, 2, 0o2000000];
 const [withoutWaiting, withoutSignal] = [0x40, 0x4000];
 

@@ -1,6 +1,6 @@
 import process from "node:process";
 
-/** Takes the elapsed time of work that has ended at `nowMs`, and returns the part in which the thread could run. */
+/** Given the elapsed time of work that ended at `nowMs`, returns the part in which the thread was able to run. */
 export type WorkTime = (elapsedMs: number, nowMs: number) => number;
 
 /** The CPU time of the calling thread, and the blocks that the process has read from disk. */
@@ -8,7 +8,7 @@ type Usage = Readonly<{ cpuMs: number; blocksRead: number }>;
 
 /** Reading the usage takes two system calls, so it is done only after this much work, or after this long. */
 const readAfter = { workMs: 4, elapsedMs: 250 };
-/** Work that was this short has not been interrupted. */
+/** Work of up to this duration is assumed not to have been interrupted. */
 const trustedMs = 1;
 
 /**

@@ -3,20 +3,22 @@ import type { MemberRecord } from "@quorate/datadir";
 import { type ClusterView, JoinDelayed, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
 import { pause, retryEndpoints } from "./retry-endpoints.js";
 
-/** What a member's old files say about its cluster: the log has its ID, the database only its members. */
+/**
+ * The cluster that a member's old files belong to. The WAL records the cluster's ID, and the database only its members.
+ */
 export type FormerCluster = Readonly<{ cluster?: ClusterId; members?: readonly MemberId[] }>;
 
 type Addresses = Readonly<{ urls: readonly string[]; peerUrls: readonly string[] }>;
 type Joiner = Addresses & Readonly<{ learnersMax: number; former: FormerCluster }>;
 
-/** A new learner, and the cluster that has it. */
+/** The ID of the new learner, and its cluster. */
 export type Enrollment = ClusterView & Readonly<{ member: MemberId; hasFormat2: boolean }>;
 
-/** A removed member asks so often whether it was replaced. An election may be going on. */
+/** How often a removed member asks whether it was replaced. It retries because an election may be in progress. */
 const successorRounds = { count: 3, pauseMs: 1000 };
 
 /**
- * Gets a new ID for a member without a usable log. The caller creates the log afterwards.
+ * Adds a member without a usable WAL to the cluster as a learner with a new ID. The caller creates the WAL afterwards.
  *
  * It never takes over a listed ID, not even one that it added before it was killed: without a log,
  * it cannot know what that ID has acknowledged or voted for. So every attempt starts from the member
@@ -30,7 +32,7 @@ export async function enroll(joiner: Joiner, ports: JoinPorts): Promise<Enrollme
     "cluster-id": enrollment.cluster.toString(16),
     "local-member-id": enrollment.member.toString(16),
   });
-  // Only now: until a quorum has accepted this member, the old files may be the last copy.
+  // The old files are moved only now, because until a quorum had accepted this member they may have been the last copy.
   const directories = ports.files.setMemberAside(ports.clock.wallMs());
   if (directories.length > 0) {
     const advice = "Delete these directories when the member is healthy.";
@@ -47,7 +49,8 @@ async function addSelf(joiner: Joiner, endpoint: JoinEndpoint, ports: JoinPorts)
   const { members } = view;
   const former = members.filter(({ peerURLs }) => peerURLs.some((url) => peerUrls.includes(url)));
   const others = members.filter((member) => !former.includes(member));
-  // First, because etcd cannot tell whether a member is gone. If there are no others, the former member has just answered.
+  // Check the peers first, because etcd members cannot report whether a member is gone. If there are no others, the
+  // former member itself has just responded.
   const { hasFormat2 } = others.length > 0 ? await ports.checkPeers(others) : { hasFormat2: false };
   for (const member of former) await checkGone(member, endpoint, ports);
   if (former.some(({ isLearner }) => !isLearner)) checkLearners(others, joiner.learnersMax);
@@ -62,7 +65,9 @@ async function addSelf(joiner: Joiner, endpoint: JoinEndpoint, ports: JoinPorts)
   return { ...(await endpoint.addLearner(peerUrls)), hasFormat2 };
 }
 
-/** A wrong --join goes unnoticed while the member has its log. Its clients must not get another cluster's data. */
+/**
+ * Rejects a --join that points to another cluster. That mistake goes unnoticed for as long as the member has its WAL.
+ */
 function checkCluster({ cluster, members }: ClusterView, former: FormerCluster): void {
   const known = former.members ?? [];
   const sharesMember = known.length === 0 || members.some(({ id }) => known.includes(id));
@@ -74,7 +79,7 @@ function checkCluster({ cluster, members }: ClusterView, former: FormerCluster):
   );
 }
 
-/** The old voter stays until the new member has a place: with its volume back, it could still return. */
+/** Checks the learner limit before the old voter is removed. Until then, that voter could return with its volume. */
 function checkLearners(others: readonly MemberRecord[], learnersMax: number): void {
   const learners = others.filter(({ isLearner }) => isLearner).map(({ id }) => id.toString(16));
   if (learners.length < learnersMax) return;

@@ -21,7 +21,7 @@ export interface JoinEndpoint {
   close(): void;
 }
 
-/** Who accepts connections at a peer URL. */
+/** The process that accepts connections at a peer URL. */
 export type Occupant = "this-process" | "another-process" | "nobody";
 
 /** How a joining member reaches the cluster. */
@@ -29,11 +29,11 @@ export type JoinAccess = Readonly<{
   /** @throws JoinRefused for credentials that cannot be read. */
   connect(url: string): JoinEndpoint;
   occupantOf(peerUrl: string): Promise<Occupant>;
-  /** Checks that this member could replicate with these. @throws JoinDelayed, JoinRefused. */
+  /** Checks that this member could replicate with the other members. @throws JoinDelayed, JoinRefused. */
   checkPeers(others: readonly MemberRecord[]): Promise<Readonly<{ hasFormat2: boolean }>>;
 }>;
 
-/** What both phases of a join need. */
+/** The dependencies of both phases of a join: adding the learner, and promoting it. */
 export type JoinPorts = JoinAccess &
   Readonly<{ clock: Clock; random: Random; logger: Logger; files: Pick<MemberFiles, "setMemberAside" | "write"> }>;
 
@@ -47,8 +47,8 @@ class JoinObstacle extends Error {
   }
 }
 
-/** An obstacle that can pass without a change to this member's settings. */
+/** A failure that may go away without a change to this member's settings, so the join is retried. */
 export class JoinDelayed extends JoinObstacle {}
 
-/** An obstacle that needs other settings. */
+/** A failure that only different settings can fix. */
 export class JoinRefused extends JoinObstacle {}

@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { JoinDelayed, type JoinEndpoint, type JoinPorts } from "./join-ports.js";
 import { pause, retryEndpoints } from "./retry-endpoints.js";
 
-/** How often the member looks whether it has applied its promotion. */
+/** How often the member checks whether it has applied its promotion. */
 const pollMs = 50;
 
 type Learner = Readonly<{
@@ -15,7 +15,8 @@ type Learner = Readonly<{
 }>;
 
 /**
- * Has a learner promoted that has caught up. It resolves when the member has applied its promotion, or stops.
+ * Asks the cluster to promote this learner once it has caught up. Resolves when the promotion is applied locally, or
+ * the member stops.
  * Refusals are logged and retried: the learner does no harm, and its credential files can be corrected meanwhile.
  */
 export async function promoteSelf({ id, urls, isVoter, signal }: Learner, ports: JoinPorts): Promise<void> {
@@ -32,7 +33,10 @@ export async function promoteSelf({ id, urls, isVoter, signal }: Learner, ports:
   ports.logger.info("joined the cluster as a voting member", { "local-member-id": id.toString(16) });
 }
 
-/** A learner also catches up over the connections that it has opened itself. Two such voters could not reach each other. */
+/**
+ * Promotes the learner only if all running voters can dial it. A learner can also catch up over connections that it has
+ * opened itself, but two such members could not reach each other as voters.
+ */
 async function promoteIfReached(id: MemberId, endpoint: JoinEndpoint): Promise<void> {
   const names = await endpoint.notReaching(id);
   if (names.length === 0) return endpoint.promote(id);

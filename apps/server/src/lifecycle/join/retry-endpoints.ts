@@ -10,7 +10,7 @@ const repeatMs = 30_000;
 type Retry = Readonly<{
   /** Not empty. */
   urls: readonly string[];
-  /** The message of the line that says why an attempt failed. */
+  /** The message that is logged when an attempt fails. */
   waiting: string;
   /** Whether `JoinRefused` ends the attempts. */
   givesUp: boolean;
@@ -18,8 +18,8 @@ type Retry = Readonly<{
 }>;
 
 /**
- * Runs an attempt against the endpoints that serve, or all if none does, until it succeeds. An outage can last any
- * time, so only the rate of attempts is limited.
+ * Retries an attempt on the healthy endpoints, or on all if none is healthy, until it succeeds. An outage can last
+ * arbitrarily long, so only the rate of attempts is limited.
  * @throws JoinRefused; the signal's reason.
  */
 export async function retryEndpoints<Result>(
@@ -44,7 +44,7 @@ export async function retryEndpoints<Result>(
   }
 }
 
-/** If no endpoint serves, the attempts report why. */
+/** Checks an endpoint's health. It logs nothing, because the attempts report the errors. */
 async function probe(url: string, ports: JoinPorts, signal: AbortSignal): Promise<EndpointFault | undefined> {
   try {
     await attemptAt(ports.connect(url), (endpoint) => endpoint.list(), signal);
@@ -99,7 +99,7 @@ async function attemptAt<Result>(
   }
 }
 
-/** Waits for that time, or until the signal. */
+/** Waits for `ms`, or until the signal aborts. */
 export function pause(clock: Clock, ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

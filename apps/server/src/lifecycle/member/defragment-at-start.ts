@@ -11,7 +11,7 @@ type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 /**
  * Defragments the database before the member serves, if that frees enough. Neither a lack of space
  * nor a file that is a mount point keeps the member from starting.
- * @param megabytes what has to be free at least, in MiB; 0 never defragments.
+ * @param megabytes the minimum of unused space, in MiB, that is worth a defragmentation; 0 disables it.
  */
 export async function defragmentAtStart(mvcc: Store, megabytes: number, ports: Ports): Promise<void> {
   if (megabytes === 0) return;

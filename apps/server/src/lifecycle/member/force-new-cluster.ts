@@ -27,21 +27,23 @@ import { readOutdated } from "./outdated-log.js";
 import type { MemberPorts } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
 
-/** The content of `forced` while the flag has been set ever since the directory was empty, which shows no intent to recover. */
+/**
+ * The content of the marker file `forced` if --force-new-cluster was already set when the directory was empty. Such a
+ * flag is stale, and shows no intent to recover.
+ */
 export const leftOverMark = "left over\n";
 
-/** What the disk of a member has. */
+/** A member's opened WAL and database. `mark` is the WAL's snapshot record. */
 type Remains = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; mark: LogMark | undefined }>;
 type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
 
 /**
- * Makes a cluster of one from what one member of a lost cluster has: its whole log, and behind it the
- * removal of all others and its own new peer URLs, committed. Each entry is applied as any other, so
- * that a later start needs nothing special.
+ * Implements --force-new-cluster: turns one survivor of a lost cluster into a single-member cluster. It appends entries
+ * that remove all other members and update the survivor's peer URLs, and marks the whole log as committed. Those
+ * entries are applied like any others, so later starts need no special case.
  *
- * Nobody can tell any more which of the last entries were committed. Those that clients were told of
- * may be among them, so all stay, as they would if this member had been elected. etcd drops what it
- * does not know to be committed.
+ * It is no longer known which of the last entries were committed. They may include acknowledged writes, so all are
+ * kept, as they would be if this member had been elected. etcd drops the entries that it does not know to be committed.
  * @throws RecoverError "recover/not-a-member", before anything is written.
  */
 export async function forceNewCluster(
@@ -53,7 +55,8 @@ export async function forceNewCluster(
   const { member, cluster } = survivor;
   const state = recovered.state === undefined ? undefined : decodeHardState(recovered.state);
   const term = state?.term ?? mark?.term;
-  // A peer's call can stop a new member before its first write. The operator has answered that, so it bootstraps on purpose.
+  // A peer's call has stopped this member before its first write, because it belongs to another cluster. By setting
+  // the flag afterwards, the operator confirms that a new cluster is intended.
   if (term === undefined && readOutdated(ports.files)?.isSecondStore === true) {
     await ports.confirmForce?.({ cluster, others: [] });
     await writeMarkers([markRecovered], ports);
@@ -106,8 +109,8 @@ export async function forceNewCluster(
 }
 
 /**
- * The members that committed, unapplied entries remove until this one is alone. They are read
- * from the log, because a crash may come before the database has stored a forced start's removals.
+ * Finds the members that committed but unapplied entries remove, up to the point where this member is alone. They are
+ * read from the log, because a crash may come before the database has stored the removals of a forced start.
  */
 export function findExpelled(
   { entries, commit }: Readonly<{ entries: readonly Entry[]; commit: number }>,
@@ -131,7 +134,10 @@ export function findExpelled(
   return expelled;
 }
 
-/** Who may be a member after these entries, judged without the database. Only a committed removal is certain. */
+/**
+ * The IDs that may be members after these entries, without consulting the database. Only a committed removal is
+ * certain.
+ */
 export function possibleMembers(
   before: readonly MemberId[],
   { entries, commit }: Readonly<{ entries: readonly Entry[]; commit: number }>,
@@ -179,7 +185,7 @@ function changesToBeAlone(
 ): readonly MemberChange[] {
   const changes: MemberChange[] = [];
   if (membership.witness !== undefined) changes.push({ kind: "witness", witness: undefined });
-  // There has to be a voter at each step.
+  // Promote first, because the cluster must have a voter after each change.
   if (self.isLearner) changes.push({ kind: "promote", id: self.id });
   for (const { id } of membership.list()) if (id !== self.id) changes.push({ kind: "remove", id });
   // Last, because the new URL may be that of a removed member.

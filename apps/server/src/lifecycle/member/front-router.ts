@@ -3,7 +3,9 @@ import type { RequestIds } from "../../core/wire/request-ids.js";
 
 type Receive = (message: FromCore) => void;
 
-/** Brings each answer of the core to the front that has asked, and news of the member's state to all. */
+/**
+ * Routes each response of the core to the thread whose API layer sent the request, and state updates to all threads.
+ */
 export class FrontRouter {
   readonly #ids: RequestIds;
   readonly #fronts: (Receive | undefined)[] = [];
@@ -13,7 +15,7 @@ export class FrontRouter {
     this.#ids = ids;
   }
 
-  /** @param front its place among the fronts, which its request ids tell. */
+  /** @param front 0 for the main thread, or the number of an API thread. Each request ID encodes it. */
   join(front: number, receive: Receive): void {
     this.#fronts[front] = receive;
     if (this.#state !== undefined) receive(this.#state);

@@ -16,7 +16,7 @@ import { registerMaintenance } from "../../api/grpc/maintenance-service.js";
 import { registerRpcs } from "../../api/grpc/register-rpcs.js";
 import { registerWatch } from "../../api/grpc/watch-service.js";
 
-/** All services that clients call, answered by way of one front. */
+/** Registers all gRPC services for clients on one API layer. */
 export class FrontServices {
   readonly #front: Front;
   readonly #ports: { clock: Clock; logger: Logger };
@@ -55,7 +55,7 @@ export class FrontServices {
     this.#health.report(readiness === "ready" && canRead && !state.isLearner && state.hasRoom);
   }
 
-  /** Ends all streams, and says on the health service that calls are not taken any more. Unary calls go on. */
+  /** Ends all streams, and makes the health service report NOT_SERVING. Unary calls continue. */
   endStreams(): void {
     this.#health.stop();
     this.#front.endStreams();

@@ -1,4 +1,5 @@
-// Reads a data directory for `origin/machine.ts`, and carries out the writes that it asks for during a start.
+// A member's *origin* identifies the bootstrap, restore or forced start that its data descends from. This file reads
+// the data directory for `origin/machine.ts`, which decides it, and writes the marker files that it asks for.
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
 import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type MemberFiles } from "@quorate/datadir";
@@ -49,7 +50,7 @@ function fingerprintAt(path: string, mark: LogMark): Fingerprint | undefined {
     database = new OwnDatabase(path);
     return readMeta(database).appliedIndex === mark.index ? fingerprintOf(database) : undefined;
   } catch (error) {
-    // The store's own error has the advice that fits: a file that cannot be opened is not damaged.
+    // Prefer the store's own error, whose advice fits: a file that cannot be opened is not corrupt.
     throw error instanceof DatadirError ? (error.cause ?? error) : error;
   } finally {
     database?.close();

@@ -15,8 +15,8 @@ type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; orig
  */
 export function canServeLocally(parts: Parts, { cause }: Service, recoveredIndex: LogIndex): boolean {
   const { state, raft, log } = parts;
-  // Over a faulty link, a member can hear a leader with which it cannot catch up.
-  // A long backlog delays the leader's reports and so looks the same, but then its first entries have arrived.
+  // Over a faulty link, a member can know a leader and yet be unable to catch up. A long backlog also delays the
+  // leader's reports and looks the same, but in that case the first entries have arrived.
   const isCutOff = cause === "no-quorum" && log.lastIndex === recoveredIndex;
   if (raft.leader !== undefined && !isCutOff) return false;
   // Imported data is not served before it has been compared with that of a quorum.

@@ -22,27 +22,27 @@ import type { ThreadUsage } from "../../ports/thread-usage.js";
 import type { WorkTime } from "../../ports/work-time.js";
 import type { NoteFile } from "../../ports/note-file.js";
 
-/** A founding member of a cluster. */
+/** A member of the initial configuration, with which a cluster is bootstrapped. */
 export type InitialMember = Readonly<{ id: MemberId; name: string; peerURLs: readonly string[] }>;
 
-/** All a member needs to know. Paths are absolute; times are milliseconds, sizes bytes. */
+/** The settings of a member. Paths are absolute, times are milliseconds, and sizes are bytes. */
 export type MemberSettings = CoreOptions &
   Readonly<{
-    /** Used when the log is new; an old log says who it belongs to. */
+    /** Used only for a new WAL. An existing WAL records its own IDs. */
     identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
     initialMembers: readonly InitialMember[];
-    /** Joins a cluster that exists: begins with nothing and waits for its leader. */
+    /** The member joins an existing cluster: it starts with an empty log and waits for the leader. */
     isJoining?: boolean | undefined;
-    /** The members as far as they are known before the log tells. */
+    /** The members that are known before the log has provided a configuration. */
     knownMembers?: readonly MemberRecord[] | undefined;
-    /** Where this member says that it is reached. A forced new cluster lists it there. Absent: where it is listed. */
+    /** The advertised peer URLs, which a forced new cluster records. Absent: the member list keeps its URLs. */
     peerURLs?: readonly string[] | undefined;
     walDirectory: string;
-    /** Log and store have threads of their own, or work in this one (simulation, embedding). */
+    /** Whether the WAL is written on its own thread. If not, it runs on the caller's, as in a simulation. */
     hasLogThread: boolean;
-    /** Fronts in threads of their own, beside the one in this thread. Absent: none. */
+    /** The number of API threads, in addition to the API layer on the main thread. Absent: none. */
     frontThreads?: number | undefined;
-    /** Absent: certificates name nobody. */
+    /** Absent: client certificates do not authenticate users. */
     auth?: CallerOptions | undefined;
   }>;
 
@@ -56,7 +56,7 @@ export type ConfirmMove = (
   found: MemberSettings["identity"] & Readonly<{ peerURLs: readonly string[]; others: readonly InitialMember[] }>,
 ) => Promise<boolean>;
 
-/** The world of a member. */
+/** The injected dependencies of a member, such as time, randomness, disk and network. A simulation replaces them. */
 export type MemberPorts = Readonly<{
   clock: Clock;
   random: Random;
@@ -69,13 +69,13 @@ export type MemberPorts = Readonly<{
   verboseTracer?: Tracer | undefined;
   /** The tracer for the spans of a package, by its name. Absent: `tracer` for all. */
   tracerOf?: ((scope: string) => Tracer) | undefined;
-  /** Makes and knows the tokens of logins; simple ones with etcd's defaults when absent. */
+  /** Issues and verifies authentication tokens. Absent: simple tokens with etcd's defaults. */
   tokens?: TokenProvider | undefined;
   /** Hashes and compares passwords; bcrypt with etcd's cost when absent. */
   passwords?: PasswordWork | undefined;
-  /** The way to the other members. Absent: a member that is alone for ever. */
+  /** The peer network. Absent, with `connect`: the member can never have peers. */
   network?: PeerNetwork | undefined;
-  /** Makes that way when it is known who this member is. */
+  /** Creates the peer network once the member's IDs are known. */
   connect?: ((self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState) => PeerNetwork) | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
@@ -84,11 +84,11 @@ export type MemberPorts = Readonly<{
   openWitness?: CorePorts["openWitness"];
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;
-  /** Absent: only the member's own data says where it is listed. */
+  /** Absent: peers are not asked whether the member's peer URLs were updated. */
   confirmMove?: ConfirmMove | undefined;
-  /** Set by `startMember`, for the log and the store. */
+  /** Set by `startMember`. It paces background work for the WAL and the store. */
   pacing?: Pacing | undefined;
-  /** Set by `startMember`: takes the failure of the store, in the place of `fatal`. */
+  /** Set by `startMember`. It receives errors of the store instead of `fatal`. */
   storeFailed?: ((error: Error) => void) | undefined;
   /** Needed when the log has no thread of its own. */
   disk?: Disk | undefined;
@@ -102,18 +102,18 @@ export type MemberPorts = Readonly<{
   workTime?: WorkTime | undefined;
   /** Absent: only late ticks show a shortage of CPU time. */
   threadUsage?: (() => ThreadUsage) | undefined;
-  /** Keeps notes about changes over a restart. Absent: they are forgotten. */
+  /** Persists the time and user of revisions across restarts. Absent: they are kept only in memory. */
   noteFile?: NoteFile | undefined;
-  /** Whether the disk has room for what clients write. Absent: always. */
+  /** Whether the disk has enough free space for writes. Absent: always. */
   hasRoom?: (() => boolean) | undefined;
   /** Free space on the disk of the database, if it is known. */
   freeDiskBytes?: (() => number | undefined) | undefined;
   /** Measures that space now. Absent: there is enough for every copy of the database. */
   measureFreeBytes?: (() => Promise<number | undefined>) | undefined;
-  /** Absent: corruption that the member cannot live with ends it, and only its next start repairs it. */
+  /** Absent: severe corruption ends the member, and is repaired only at its next start. */
   restart?: Restart | undefined;
   /** Absent: a member that applies no entries answers its clients with errors. */
   divertClients?: DivertClients | undefined;
-  /** A promise cannot be kept any more: the process has to end, now. */
+  /** Called when the member can no longer keep its guarantees. The process must end immediately. */
   fatal: (error: Error) => void;
 }>;

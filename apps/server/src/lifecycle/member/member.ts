@@ -1,3 +1,5 @@
+// Assembles a member: it recovers the WAL and the database, builds the state machine, the kernel and the features on
+// them, and connects an API layer. It opens no sockets, so the daemon, embedding and the simulation all share it.
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, Disk, MemberId } from "@quorate/common";
 import { Pacing } from "@quorate/common/internal";
@@ -29,21 +31,21 @@ import { canServeLocally } from "./local-service.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { recoverMember, type RecoveredMember } from "./recover.js";
 
-/** Bytes of history that watchers are given in one piece. */
+/** The most bytes of history that are read in one step for watchers that catch up. */
 const historyBytesMax = 8_388_608;
 
-/** A running member without its ports: log, database, core and one front. */
+/** A running member without its listeners: the WAL, the database, the core and one API layer. */
 export type Member = Readonly<{
   id: MemberId;
   cluster: ClusterId;
   state: MemberState;
   files: MemberFiles;
   core: MemberCore & FeatureAccess;
-  /** The front in this thread. */
+  /** The API layer on the main thread. */
   front: Front;
-  /** When this member was started, in milliseconds since the Unix epoch. Request ids begin with it. */
+  /** When this member was started, in milliseconds since the Unix epoch. It seeds the request IDs. */
   startMs: number;
-  /** Says who takes the answers for a front in another thread. Its questions go to `core`. */
+  /** Registers the receiver of the responses for an API thread, which sends its requests to `core`. */
   joinFront(place: number, receive: (message: FromCore) => void): void;
   hub: WatchHub<Watch>;
   /** Resolves when clients may be served. */
@@ -54,19 +56,16 @@ export type Member = Readonly<{
   reportReadiness(readiness: Readiness): void;
   /** Registers the services that clients call. */
   register(services: GrpcServices): void;
-  /**
-   * Ends all streams and says on the health service that calls are not taken any more. Unary calls
-   * go on.
-   */
+  /** Ends all streams, and makes the health service report NOT_SERVING. Unary calls continue. */
   endStreams(): void;
   /**
-   * Lets another voter lead, if this member does. To be called first when a member is to stop;
-   * takes no longer than a request may.
+   * Transfers leadership if this member is the leader. Call it first when stopping. It takes at most the request
+   * timeout.
    */
   handOver(): Promise<void>;
-  /** Takes an error that nobody has caught. Corruption may lead to a repair; anything else is fatal. */
+  /** Handles an uncaught error. Corruption may lead to a repair; anything else is fatal. */
   fail(error: Error): void;
-  /** Answers what waits, writes down what a restart should not forget, and closes all files. */
+  /** Fails pending requests, persists the state that a restart needs, and closes all files. */
   stop(): Promise<void>;
 }>;
 
@@ -166,7 +165,7 @@ export async function startMember(
   };
 }
 
-/** Opens log and database, and reads what is kept in memory of them. */
+/** Opens the WAL and the database, and loads the in-memory state from them. */
 async function recoverState(
   settings: MemberSettings,
   ports: OpeningPorts,
@@ -182,7 +181,9 @@ async function recoverState(
   }
 }
 
-/** Reports a request that has met corruption. Its error names keys only while all clients may read all keys. */
+/**
+ * Reports corruption that a request has hit. With authentication enabled, it hides the details, which may name keys.
+ */
 function screenDamage(message: FromCore, state: MemberState, ports: { damaged(error: Error): void }): FromCore {
   if (message.kind !== "fail" || message.fault.code !== "mvcc/corrupt") return message;
   ports.damaged(new MvccError(message.fault));

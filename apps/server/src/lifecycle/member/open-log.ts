@@ -15,7 +15,10 @@ export function uncommittedBytesMax(settings: MemberSettings): number {
   return settings.raft.uncommittedBytesMax ?? 268_435_456;
 }
 
-/** @param isWhole all entries are wanted. If old segments are gone, those after the snapshot are given. */
+/**
+ * @param isWhole read the log from its first entry. If old segments are gone, only the entries after the snapshot are
+ * returned.
+ */
 export function openLog(
   settings: MemberSettings,
   ports: LogPorts,

@@ -4,16 +4,18 @@ import { equalBytes } from "@quorate/common/internal";
 import type { ReadFile } from "../../config/config-file.js";
 import { type JwtKeyPaths, readKeyFiles, type TokenPlan } from "../../config/token-plan.js";
 
-/** How often key files are looked at, at most. */
+/** The minimum interval between checks of the key files. */
 const lookMs = 1000;
-/** A simple token takes a quarter of this, so tokens get a quarter of what leases get. */
+/**
+ * The heap budget per simple token. A token really takes a quarter of it, so tokens get a quarter of what leases get.
+ */
 const heapBytesPerToken = 1024;
 const tokensMax = 1_000_000;
 
 type KeyFiles = ReturnType<typeof readKeyFiles>;
 
 /**
- * Makes what the settings ask for.
+ * Creates the token provider that `--auth-token` selects.
  * @throws AuthError "auth/invalid-key", and what `readFile` throws.
  */
 export function openTokens(
@@ -42,7 +44,10 @@ export function openTokens(
   }
 }
 
-/** Goes on with new keys when their files change. When they have gone bad, that is logged once and the last good ones stay in use. */
+/**
+ * Reloads the keys when their files change. If the files become unusable, it logs that once and keeps the last good
+ * keys.
+ */
 function refreshed(
   tokens: JwtTokens,
   first: { files: KeyFiles; paths: JwtKeyPaths },

@@ -1,8 +1,10 @@
-// The file `log-outdated`: the error that ended a run, and below it the time.
+// The marker file `log-outdated` records that this member's WAL lacks entries or votes that its cluster has seen, so
+// that no later start votes with it. The first line is the error that ended the run, and the second is the time.
 import type { MemberFiles } from "@quorate/datadir";
 
 export type OutdatedLog = Readonly<{
   reason: string;
+  /** The member has run as a single-member cluster, although it belongs to a larger one. */
   isSecondStore?: boolean;
   /** The entry that a leader knew this member to have acknowledged, if that was the evidence. */
   acknowledged: number | undefined;

@@ -4,23 +4,23 @@ import { receivedPath } from "../../core/snapshot/received-file.js";
 /** Why a data directory cannot be used. */
 export type RecoverFault =
   /**
-   * The log has dropped what the database has not seen, and there is no received snapshot at
-   * `snapshot` to begin from.
+   * The WAL has discarded entries that the database has not applied, and no received snapshot at `snapshot` fills the
+   * gap.
    */
   | { code: "recover/database-behind-log"; applied: number; firstKept: number; snapshot: string; reason: string }
   /** `lastKept` is 0 when there is no log at all. */
   | { code: "recover/log-behind-database"; applied: number; lastKept: number }
-  /** The cluster knows more of this member than its log does. */
+  /** The cluster has seen entries or votes of this member that its WAL lacks. */
   | { code: "recover/log-lost"; reason: string }
   /** The member is the only voter by its own log, but belongs to a larger cluster. */
   | { code: "recover/second-store"; reason: string }
   /** The entry that the database applied last has another term in the log. */
   | { code: "recover/log-of-other-database"; applied: number; appliedTerm: number; logTerm: number }
-  /** The database is damaged, and the log does not begin early enough to build it again. */
+  /** The database is corrupt, and the WAL no longer has all entries to rebuild it. */
   | { code: "recover/database-damaged"; path: string; reason: string }
-  /** The member needs another repair after so many within `days`, which the file `history` lists. */
+  /** The member needs another repair after `repairs` of them within `days`. The file `history` lists them. */
   | { code: "recover/repeated-repairs"; repairs: number; days: number; history: string; reason: string }
-  /** The log was made for another member than the settings found, and has nothing in it yet. */
+  /** The WAL is still empty, and was created for a member that is not in the initial cluster. */
   | { code: "recover/not-a-founder"; member: MemberId }
   /** The data belongs to this member, whose name and peer URLs are not those of the settings. The ID is hexadecimal. */
   | { code: "recover/other-member"; member: string; name: string; peerURLs: string }

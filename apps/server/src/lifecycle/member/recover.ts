@@ -1,3 +1,6 @@
+// Crash recovery. The WAL is authoritative, and the database is a snapshot of it at the database's applied index. So
+// the applied index must lie between the WAL's snapshot record (`mark`) and its last entry, with a matching term. Raft
+// then delivers the committed entries after that index again, and they are applied as usual.
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
 import { decodeMark } from "@quorate/datadir/internal";
@@ -29,26 +32,27 @@ import { databaseBehindLog, RecoverError } from "./recover-error.js";
 import { refuseCopy } from "./refuse-copy.js";
 import { raftMemoryOf, storeMemoryOf } from "./memory-shares.js";
 
-/** A member's parts as its disk left them. */
+/** A member's WAL, store and Raft node, as recovered from its disk. */
 export type RecoveredMember = Readonly<{
   wal: Wal;
   mvcc: Mvcc;
   raft: RaftNode;
   log: MemoryLog;
   identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
-  /** The last snapshot that the log knows of; 0 when there is none. */
+  /** The index of the WAL's last snapshot record, or 0. */
   markedIndex: LogIndex;
   origin: OriginRecord;
   /** Members that a forced start has removed, in entries that are not applied yet. */
   expelled: readonly MemberId[];
 }>;
 
-/** Checksums make small records larger. Converting them must not raise the NOSPACE alarm. */
+/**
+ * The fraction of the quota that a format conversion may fill. It adds checksums, and must not raise the NOSPACE alarm.
+ */
 const conversionQuotaShare = 0.9;
 
 /**
- * Opens log and database and brings the consensus core to where it was. Entries the database has
- * not seen come out of the core again, committed, to be applied.
+ * Opens the WAL and the database, and restores the Raft node from them.
  * @throws WalError, MvccError, RecoverError; what was opened is closed again.
  */
 export async function recoverMember(
@@ -68,7 +72,8 @@ export async function recoverMember(
         lock: false, // The member holds the lock on its directory.
         checks: false,
         storeThread: settings.hasStoreThread,
-        // In format 1, which does not compress, the data of a cluster that has agreed on 2 may exceed the quota.
+        // Format 1 does not compress, so the data of a cluster that has agreed on format 2 could exceed the quota in
+        // it.
         format: ports.files.has("format") && settings.store.dataFormatMax !== 1 ? 2 : 1,
         conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * conversionQuotaShare,
         quotaBytes: settings.store.quotaBytes,
@@ -86,7 +91,7 @@ export async function recoverMember(
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);
       const parts = { wal, mvcc, recovered, mark, origin };
       if (settings.bootstrap.forcesNewCluster === true) {
-        // Nothing is appended to a log that does not fit its database.
+        // Check first, so that nothing is appended to a WAL that does not match its database.
         checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
         const survivor = { ...identityOf(recovered), peerURLs: settings.peerURLs };
         parts.recovered = await forceNewCluster(parts, survivor, ports);
@@ -112,8 +117,8 @@ function identityOf(recovered: Recovered): RecoveredMember["identity"] {
 }
 
 /**
- * A log without a state and a snapshot is of a member that promised nobody anything yet, whatever
- * founding entries it holds: it begins again.
+ * A WAL without a hard state and without a snapshot belongs to a member that has never voted or acknowledged an entry.
+ * Its bootstrap entries, if any, are discarded, and the member bootstraps again.
  */
 function isUnborn({ recovered, mark }: FoundLog): boolean {
   return recovered.state === undefined && mark === undefined;
@@ -138,7 +143,7 @@ function assemble(
   checkTogether(mvcc, { mark, entries, databasePath: settings.databasePath });
   const hardState =
     recovered.state === undefined ? undefined : raisedTo(decodeHardState(recovered.state), mvcc.applied.index);
-  // A member on a disk that its host provides keeps no mark.
+  // The setting counts too, because a member on an injected disk keeps no marker file.
   const isForced = isRecovered(ports.files) || settings.bootstrap.forcesNewCluster === true;
   const expelled = isForced ? findExpelled({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity) : [];
   const start = isUnborn(parts) ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
@@ -163,8 +168,8 @@ function assemble(
 }
 
 /**
- * Begins a cluster.
- * @throws RecoverError when the log was made for another member than the settings found.
+ * The initial Raft state of a member that bootstraps or joins a cluster.
+ * @throws RecoverError if the WAL was created for a member that is not in the initial cluster.
  */
 function foundingOf(settings: MemberSettings, member: MemberId): RaftStart {
   if (settings.isJoining === true) return { kind: "restart", hardState: undefined, confState: noMembers };
@@ -187,8 +192,8 @@ function restartOf(mvcc: Mvcc, found: { mark: LogMark | undefined; hardState: Ha
 const noMembers: ConfState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 /**
- * The commit index is not synced by itself. What the database has applied was committed, whatever
- * the log says.
+ * A change of the commit index alone is not synced, so it can lag behind the applied index, which was certainly
+ * committed.
  */
 function raisedTo(hardState: HardState, applied: LogIndex): HardState {
   return applied > hardState.commit ? { ...hardState, commit: applied } : hardState;
@@ -201,9 +206,7 @@ function snapshotOf(mvcc: Mvcc, raft: RaftNode): Snapshot | undefined {
 
 const noData = new Uint8Array(0);
 
-/**
- * The database must have seen all that the log has dropped, and nothing that the log does not have.
- */
+/** The database must have applied all entries that the WAL has discarded, and none that the WAL lacks. */
 function checkTogether(
   mvcc: Mvcc,
   found: { mark: LogMark | undefined; entries: readonly Entry[]; databasePath: string },

@@ -38,7 +38,8 @@ let calls: ReturnType<typeof declareCalls> | undefined;
 
 function setPolicies(): void {
   try {
-    calls ??= declareCalls(); // Also without such threads: other uses of the addon may come when its files are gone.
+    // Load the addon even if there are no such threads: an upgrade may remove its files before another use.
+    calls ??= declareCalls();
     for (const thread of readdirSync("/proc/self/task").map(Number)) {
       if (!backgroundName.test(readText(`/proc/self/task/${thread}/comm`) ?? "")) continue;
       // A policy that the operator has chosen stays.

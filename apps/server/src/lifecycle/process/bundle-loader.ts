@@ -1,3 +1,5 @@
+// The server ships as a bundle of scripts. It runs them from memory, so that an upgrade that replaces the installed
+// files cannot affect code or threads that a running member loads later.
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -21,8 +23,9 @@ const embeddedRequireFile = "embedded-require.js";
  * Prepares the calling thread to run the bundle from memory. Nothing that it or a thread of it
  * loads later comes from the bundle's directory.
  * @param directory of the bundle.
- * @param isEarly this thread was started by `EarlyThreads`.
- * @returns what runs its files, the `require` for what lies outside of it, and what starts threads ahead of their use.
+ * @param isEarly this thread was started ahead of its use by `EarlyThreads`.
+ * @returns the runner of the bundle's files, a `require` for modules outside the bundle, and the pool of prestarted
+ * threads.
  */
 export function openBundle(
   directory: string,
@@ -31,7 +34,7 @@ export function openBundle(
 ): Readonly<{ code: KeptCode; outside: (id: string) => unknown; early: EarlyThreads }> {
   const url = pathToFileURL(`${directory}/`).href;
   nameSources(url, (file) => readPlaces(files.get(join(directory, `${file}.places.json`))));
-  // Node has getters for these two, which V8 calls at each use. Values it compiles into the code.
+  // Node defines these two globals as getters, which V8 calls at each use. Plain values can be inlined.
   for (const name of ["Buffer", "performance"] as const) {
     Object.defineProperty(globalThis, name, { value: globalThis[name], writable: true });
   }
@@ -85,7 +88,7 @@ function threadsFromMemory(
   return { threads: { ...threads, Worker }, early };
 }
 
-/** A thread's file loads its modules before it reads `workerData`, so that is where an early thread waits. */
+/** Makes the first read of `workerData` block until the thread is taken. By then the thread has loaded its modules. */
 function deferData(threads: typeof WorkerThreads): void {
   const handover = threads.workerData as Handover;
   let data: unknown;

@@ -1,12 +1,13 @@
 import { fileURLToPath } from "node:url";
 
 /**
- * Where the lines of a bundled file come from, as the build writes it beside the file. A run is three numbers: its first line in the bundle, the
- * source, and the first line there; further lines of the run follow one by one. Source -1 is the bundler's own.
+ * Maps the lines of a bundled file to their sources. The build writes it beside the file. `runs` has three numbers for
+ * each run of consecutive lines: its first line in the bundle, an index into `sources`, and its first line there. Index
+ * -1 marks code that the bundler has generated.
  */
 export type BundlePlaces = Readonly<{ sources: readonly string[]; runs: readonly number[] }>;
 
-/** @param line from 1. @returns where that line was before it was bundled, undefined for a line of the bundler's. */
+/** @param line 1-based. @returns the source position of a bundled line, or undefined for generated code. */
 export function placeBefore(places: BundlePlaces, line: number): { source: string; line: number } | undefined {
   const { sources, runs } = places;
   let low = 0;
@@ -24,10 +25,10 @@ export function placeBefore(places: BundlePlaces, line: number): { source: strin
 const position = /^([^\s()/]+\.js):(\d+):(\d+)/;
 
 /**
- * Names in stack traces of bundled code the files that it was bundled from: in log lines, in errors, in whatever is printed. Node can do so
- * with source maps, for 0.2 s and 30 MB at each start; this reads a small table, and only when a stack is looked at.
- * @param directory of the bundle, as a URL with a slash at its end.
- * @param read gives the table of a bundled file, undefined when it has none.
+ * Makes stack traces show source files instead of bundled ones. Node's source maps would cost 0.2 s and 30 MB at each
+ * start, whereas this reads a small table, and only when a stack is formatted.
+ * @param directory the bundle's directory, as a URL with a trailing slash.
+ * @param read returns the line map of a bundled file, or undefined if it has none.
  */
 export function nameSources(directory: string, read: (file: string) => BundlePlaces | undefined): void {
   const tables = new Map<string, BundlePlaces | undefined>();
@@ -53,7 +54,7 @@ export function nameSources(directory: string, read: (file: string) => BundlePla
     [titleOf(error), ...sites.map((site) => `    at ${named(`${site}`)}`)].join("\n");
 }
 
-/** What V8 itself begins a stack with. It also stands for objects that only look like errors, and those may refuse. */
+/** The first line of a stack, as V8 formats it. The value may be any object, whose conversion can throw. */
 function titleOf(error: unknown): string {
   try {
     return Error.prototype.toString.call(error);

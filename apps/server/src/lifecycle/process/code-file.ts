@@ -1,12 +1,12 @@
-// The format of a file with V8's cached code. V8 itself checks neither the code nor more than the length of its source.
+// The file format of V8's code cache. It adds a checksum, because V8 verifies only the length of the source.
 import type * as Crc32 from "@node-rs/crc32";
 
 type Checksum = typeof Crc32.crc32c;
 
-/** A checksum of the source and the code, and room for V8 to find the code at an aligned address. */
+/** The header holds a checksum of the source and the code, padded so that the code is aligned for V8. */
 const headBytes = 8;
 
-/** The folder for the code of this Node, in a cache directory and below `code` in the bundle. */
+/** The subdirectory for this Node version, both in a cache directory and below `code` in the bundle. */
 export const codeFolder = `${process.version}-${process.arch}`;
 
 const opening = Buffer.from("(function (exports, require, module, __filename, __dirname) {");
@@ -21,7 +21,10 @@ export function scriptText(source: Uint8Array): string {
   return text;
 }
 
-/** Frees the memory of large bytes that nothing else uses. A start reads megabytes of them, and may end without a full collection. */
+/**
+ * Frees a large buffer immediately; nothing else may use it. A start reads megabytes, and may end without a full
+ * collection.
+ */
 export function discard({ buffer, length }: Uint8Array): void {
   // Short bytes may lie in Node's pool, which cannot be detached. In Node 26 it is larger than `poolSize`.
   if (buffer instanceof ArrayBuffer && length > Buffer.poolSize) buffer.transfer(0);

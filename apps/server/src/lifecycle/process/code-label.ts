@@ -1,5 +1,6 @@
-// V8 labels cached code with a hash of all its flags, and rejects it under any others. The flags of the runtime policy concern
-// only the collector and the optimizing compilers, not bytecode. So code is stored with the label that the process had at its launch.
+// V8 stamps cached code with a hash of all its flags, and rejects the code under any other flags. The flags that the
+// server sets at run time affect only the collector and the optimizing compilers, not the bytecode. So code is stored
+// with the hash that the process had at its launch, and is stamped with the current hash when it is loaded.
 import { Script } from "node:vm";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
@@ -9,14 +10,14 @@ const key = "quorate/code-label";
 
 const currentLabel = (): number => new Script("").createCachedData().readUInt32LE(labelOffset);
 
-/** The label before any flag was changed. The first call must precede that; threads inherit its result. */
+/** The hash before any flag was changed. The first call must precede such a change; threads inherit its result. */
 export function launchLabel(): number {
   const label = (getEnvironmentData(key) as number | undefined) ?? currentLabel();
   setEnvironmentData(key, label);
   return label;
 }
 
-/** Labels code that this process has just cached, in place, for the next process that is launched with the same flags. */
+/** Stamps freshly cached code in place, for the next process that is launched with the same flags. */
 export function labelForLaunch(code: Buffer): Buffer {
   code.writeUInt32LE(launchLabel(), labelOffset);
   return code;

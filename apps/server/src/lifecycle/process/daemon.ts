@@ -1,3 +1,5 @@
+// The life cycle of a member's process: it reads the settings, opens the logger, starts the member, and supervises it
+// until a signal or a failure. All access to the OS goes through `ProcessWorld`, so tests can simulate the process.
 import { type Clock, CodedError } from "@quorate/common";
 import type { Resolve } from "@quorate/datadir/internal";
 import {
@@ -31,7 +33,7 @@ import { endOnSignalsAsFirstProcess, type SignalPort, stopOnSignals } from "./si
 import { exitCodes, fatal, type StartFailure } from "../../failure/start-failure.js";
 import { reasonOf } from "../../failure/system-error.js";
 
-/** The process around a member, as real or as simulated as a test wants it. */
+/** The arguments, environment, signals, output and exit of the process, which a test can simulate. */
 export type ProcessWorld = ConfigInput &
   Readonly<{
     clock: Clock;
@@ -44,19 +46,22 @@ export type ProcessWorld = ConfigInput &
     /** Log files are written in the thread pool while the member serves, so that a stalled disk does not block it. */
     defersLog?: boolean | undefined;
     signals: SignalPort;
-    /** Tells the init system; absent when it did not ask. */
+    /** Notifies the init system. Absent if it has not asked for notifications. */
     notifyInit?: NotifyInit | undefined;
     writeOut: (text: string) => void;
     writeError: (text: string) => void;
-    /** Says what to do with an error that nobody caught. */
+    /** Registers the handler of uncaught errors. */
     onUncaught: (run: (error: Error) => void) => void;
     /** Gets the lines that say why the member is about to end, wherever its log goes. */
     onFailure?: (lines: readonly LogLine[]) => void;
     /** Ends a process in which nothing else runs yet. */
     exit: (code: number) => void;
-    /** Ends the process at once, whatever its threads do. */
+    /** Ends the process immediately, without waiting for its threads. */
     end: (code: number) => void;
-    /** Starts the member again from nothing but its settings and its files. Returns, without a call of `beforeEnd`, only if it cannot. */
+    /**
+     * Restarts the member from its settings and files alone. It returns, without calling `beforeEnd`, only if it
+     * cannot.
+     */
     restart?: ((beforeEnd: () => void) => void) | undefined;
   }>;
 
@@ -69,9 +74,9 @@ export type StartContext = Readonly<{
   metricsExport: MetricsExport | undefined;
   life: LifeLog;
   world: Pick<ProcessWorld, "clock" | "resolve" | "resolveService" | "openRegistry" | "askPeer" | "notifyInit">;
-  /** Makes the directories and waits for their lock. Call it when the sockets are open. */
+  /** Creates the directories and waits for their lock. Call it after the listeners are bound. */
   prepare: () => Promise<Prepared | StartFailure>;
-  /** Ends the process: a promise cannot be kept any more. */
+  /** Ends the process, because the member can no longer keep its guarantees. */
   crash: (error: Error) => void;
   /** Starts the member again, unless it is stopping. If that fails, it ends with `cause`. */
   restart: Restart;
@@ -81,18 +86,21 @@ export type StartContext = Readonly<{
 export interface RunningMember {
   /** Resolves when it has joined its cluster and serves all requests. Without a quorum it stays pending. */
   readonly ready: Promise<void>;
-  /** Resolves when it ends by itself: undefined when it was removed from its cluster, else why. */
+  /**
+   * Resolves when the member ends by itself: with undefined if it was removed from its cluster, or else with the
+   * failure.
+   */
   readonly ended: Promise<StartFailure | undefined>;
-  /** Lets what runs finish, then closes everything. */
+  /** Lets running requests finish, then closes everything. */
   stop(): Promise<void>;
-  /** Takes an error that nobody has caught. Absent: it ends the process. */
+  /** Handles an uncaught error. Absent: such an error ends the process. */
   fail?(error: Error): void;
 }
 
-/** Starts a member. What it throws is told as a failed bootstrap. */
+/** Starts a member. An exception is reported as a failed bootstrap. */
 export type StartMember = (context: StartContext) => Promise<RunningMember | StartFailure>;
 
-/** How long a stop may take over the time that one request has. */
+/** How much longer than the request timeout a graceful stop may take. */
 const stopMarginMs = 2000;
 
 /** Runs a member from its settings to its end. Returns when it serves, or has failed to. */
@@ -101,10 +109,10 @@ export async function runDaemon(world: ProcessWorld, start: StartMember): Promis
   return result.kind === "exit" ? leave(world, result) : runConfigured(world, result, start);
 }
 
-/** The same for settings that have been read. */
+/** Like `runDaemon`, for settings that have already been read. */
 export async function runConfigured(world: ProcessWorld, result: ConfigRun, start: StartMember): Promise<void> {
   const { config } = result;
-  // Around the start and the end of a member, a line must be written before the process goes on.
+  // While the member starts or ends, log lines are written synchronously.
   let isServing = (): boolean => false;
   const logger = openLogger(config.log, world, () => isServing());
   if (logger === undefined) return;
@@ -151,14 +159,14 @@ export async function runConfigured(world: ProcessWorld, result: ConfigRun, star
   }
   running = member;
   isOver = supervise(world, context, member);
-  // Only now, because Node discards a queued signal with its last listener.
+  // The temporary handlers are removed only now, because Node discards a queued signal with its last listener.
   restoreSignals();
   isServing = () => world.defersLog === true && !isOver();
   const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
   if (isReady && !isOver()) await noticeReady(world.notifyInit, { logger, isOver });
 }
 
-/** Logs and writes what an early end has to say, then ends. */
+/** Writes the output of a run that starts no member, such as `--help` or invalid settings, and exits. */
 function leave(world: ProcessWorld, exit: ConfigExit): void {
   if (exit.lines.length > 0) {
     const logger = openLogger(exit.log, world);
@@ -171,7 +179,7 @@ function leave(world: ProcessWorld, exit: ConfigExit): void {
   world.exit(exit.exitCode);
 }
 
-/** Opens the log. When it cannot be opened that is said on stderr, and the process ends. */
+/** Opens the logger. If that fails, it reports the error on stderr and exits. */
 function openLogger(log: LogSettings, world: ProcessWorld, isDeferred?: () => boolean): AppLogger | undefined {
   try {
     return createLogger(log, { clock: world.clock, journal: world.journal, isDeferred });
@@ -200,7 +208,7 @@ function fail(world: ProcessWorld, logger: AppLogger, failure: StartFailure): vo
 
 function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logger" | "config">, error: Error): void {
   const explanation = explainFailure(error, config);
-  // Lost data is no defect of the program: a stack would only hide the advice. The status is etcd's.
+  // These errors are not bugs, so a stack would only hide the advice. The exit code is etcd's.
   if (
     error instanceof CodedError &&
     ["raft/log-lost", "recover/log-lost", "recover/second-store", "migration/stopped", "migration/over-quota"].includes(
@@ -217,7 +225,10 @@ function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logg
   world.end(exitCodes.panic);
 }
 
-/** Waits for a signal, or for the member's own end. @returns whether one of them has come. */
+/**
+ * Stops the member on a signal, and exits when it ends by itself. @returns a function that tells whether either has
+ * happened.
+ */
 function supervise(world: ProcessWorld, context: StartContext, member: RunningMember): () => boolean {
   const { config, logger, life, tracing } = context;
   let stopped: Promise<void> | undefined;
@@ -238,7 +249,7 @@ function supervise(world: ProcessWorld, context: StartContext, member: RunningMe
   stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock: world.clock, logger, beforeEnd });
   const ended = async (): Promise<void> => {
     const failure = await member.ended;
-    if (stopped !== undefined) return; // the signal that asked for it ends the process
+    if (stopped !== undefined) return; // The signal handler that began the stop ends the process.
     if (failure === undefined) {
       await stop();
       beforeEnd();

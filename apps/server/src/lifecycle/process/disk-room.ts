@@ -2,31 +2,37 @@ import { join } from "node:path";
 import type { Clock, Logger } from "@quorate/common";
 import { realSpaceFiles, type SpaceFiles } from "../../ports/space-files.js";
 
-/** Kept on the disk for a start that finds it full: what opening a database and its first entries take. */
+/**
+ * The size of a ballast file, which a start deletes on a full disk. It covers opening the database and the first
+ * entries.
+ */
 const spareBytes = 4_194_304;
-/** With less than this writes of clients are refused. It is more than one request and what it costs in log and database. */
+/** With less free space, writes are rejected. It exceeds what one request needs in the WAL and the database. */
 const roomBytesMin = 8_388_608;
-/** A start needs this much at once. A quota or a lack of inodes shows in no figure, only in a write. */
+/** The size of the test write at a start. A quota or a lack of inodes does not show in `statfs`, only in a write. */
 const startBytes = 131_072;
 /** The disks are checked once a second, or less often while they have space for that many seconds of fast writes. */
 const look = { msMin: 1000, msMax: 10_000, bytesPerMs: 1_000_000 };
-/** How long the result of a test write counts while the figure stays low. A failed one takes the last space for a moment. */
+/**
+ * How long the result of a test write is reused while `statfs` stays low. A failed one briefly takes the last free
+ * space.
+ */
 const probeValidMs = { written: 60_000, full: 5000 };
 const spareName = "spare-room";
 const probeName = "space-probe";
 
 type RoomPorts = Readonly<{ clock: Clock; logger: Logger; spaceFiles?: SpaceFiles }>;
 
-/** A test write of `roomBytesMin`, and the figure that was the reason for it. */
+/** The result of a test write of `roomBytesMin`, and the reported free space that caused it. */
 type Probe = Readonly<{ isFull: boolean; freeBytes: number; validUntilMs: number }>;
 
 /**
- * Watches the free space on the disks of a member, so that clients are refused before the log or
- * the database meets the end of the disk, and deletions and compactions still have some.
+ * Monitors the free space on a member's disks, so that writes are rejected before the WAL or the database runs out of
+ * space, and deletions and compactions remain possible.
  *
- * The file system's figure is only a hint: FUSE, 9p and ramfs report zero, and root may use
- * reserved blocks. A low figure counts when a test write confirms it. A figure that is too high
- * does no harm, since the log and the database wait for space by themselves.
+ * The free space that the file system reports is only a hint: FUSE, 9p and ramfs report zero, and root may use reserved
+ * blocks. So a low value counts only when a test write confirms it. A value that is too high does no harm, since the
+ * WAL and the database wait for space by themselves.
  */
 export class DiskRoom {
   readonly #directories: readonly string[];
@@ -40,7 +46,9 @@ export class DiskRoom {
   #hasRoom = true;
   #freeBytes: number | undefined;
 
-  /** @param directories the database's first, where the spare file is, and the log's. They exist. */
+  /**
+   * @param directories existing directories: first the database's, which holds the ballast file, and then the WAL's.
+   */
   constructor(directories: readonly [string, ...string[]], ports: RoomPorts) {
     this.#directories = directories;
     this.#spare = join(directories[0], spareName);
@@ -48,7 +56,10 @@ export class DiskRoom {
     this.#files = ports.spaceFiles ?? realSpaceFiles;
   }
 
-  /** Before log and database are opened: removes the spare file if a disk is full, or makes it for later. */
+  /**
+   * Call it before the WAL and the database are opened. It deletes the ballast file if a disk is full, or else creates
+   * it.
+   */
   async start(): Promise<void> {
     await Promise.all(this.#directories.map((directory) => this.#files.remove(join(directory, probeName))));
     await this.look();
@@ -57,18 +68,18 @@ export class DiskRoom {
     else await this.#files.remove(this.#spare);
   }
 
-  /** The result of the last look. Starts the next one when it is due, and never waits for the disk. */
+  /** The result of the last check. It starts the next one when that is due, and never waits for the disk. */
   hasRoom(): boolean {
     if (this.#looking === undefined && this.#ports.clock.monotonicMs() >= this.#nextLookMs) void this.look();
     return this.#hasRoom;
   }
 
-  /** Free space on the database's disk at the last look. Undefined where the figure is missing or has proved wrong. */
+  /** Free space on the database's disk at the last check. Undefined if it is not reported, or has proved wrong. */
   freeBytes(): number | undefined {
     return this.#freeBytes;
   }
 
-  /** Looks at the disks now. One look runs at a time, however long a disk stalls. */
+  /** Checks the disks now. Only one check runs at a time, however long a disk stalls. */
   look(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = undefined;
@@ -106,7 +117,7 @@ export class DiskRoom {
     }
     const { clock } = this.#ports;
     const last = this.#probes.get(directory);
-    // A figure that has fallen since a successful write may be right by now.
+    // If the reported space has shrunk since a successful test write, the disk may really be full by now.
     const isValid = last !== undefined && (last.isFull || freeBytes > last.freeBytes - roomBytesMin / 8);
     if (isValid && clock.monotonicMs() < last.validUntilMs) return last.isFull;
     const isFull = !(await this.#fits(directory, roomBytesMin));
@@ -123,7 +134,7 @@ export class DiskRoom {
     return outcome !== "no-space";
   }
 
-  /** The spare file is a convenience: a member runs without it. */
+  /** Best effort: a member also runs without the ballast file. */
   async #keepSpare(): Promise<void> {
     if ((await this.#files.size(this.#spare)) === spareBytes) return;
     const outcome = await this.#files.write(this.#spare, spareBytes, { isSynced: false });

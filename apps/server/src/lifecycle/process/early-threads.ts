@@ -12,7 +12,7 @@ import {
 /** What must be known when a thread starts. */
 export type ThreadOptions = Pick<WorkerOptions, "name" | "resourceLimits">;
 
-/** The `workerData` of an early thread, through which it later gets the real one. */
+/** The `workerData` of a prestarted thread: the channel through which it later receives the real one. */
 export type Handover = Readonly<{ port: MessagePort; signal: Int32Array }>;
 
 type Waiting = Handover & Readonly<{ worker: Worker; options: ThreadOptions; forget(): void }>;

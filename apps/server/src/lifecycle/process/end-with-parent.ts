@@ -3,8 +3,8 @@ import process from "node:process";
 const lookMs = 500;
 
 /**
- * Asks this process to stop when the one that started it is gone, however that ended: nobody would be left who could stop it. For a member that runs below another program's
- * command, as `npm start`; one of its own right is meant to outlive its shell.
+ * Stops this process when its parent has exited, since nothing would be left to stop it. This is for a member that runs
+ * under a wrapper such as `npm start`. A standalone member is meant to outlive its shell.
  */
 export function endWithParent(): void {
   const parent = process.ppid;

@@ -1,12 +1,13 @@
 import process from "node:process";
 
 /**
- * Signals that do nothing to a Go program, and so nothing to etcd, while Node would end, or with SIGUSR1 let every user of the machine debug this process. The launcher
- * has switched the latter off as well, for the time until this runs.
+ * Signals that a Go program, and therefore etcd, ignores. Node would exit on them, or on SIGUSR1 open its debugger to
+ * every local user. The launcher also disables the debugger, for the time until this module runs.
  */
 const idleSignals = ["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGIO", "SIGPWR", "SIGXCPU"] as const;
 
-// It happens on loading: the rest of the program takes its time, and a signal does not wait for it.
+// The handlers are installed on import, because a signal can arrive while the rest of the program is still loading.
 for (const signal of idleSignals) process.on(signal, () => {});
-// Node undoes `nohup`, and a start may wait for long before the member has its own handler.
+// Node resets the SIGHUP disposition that `nohup` has set, and a start may wait long before it installs its own
+// handler.
 if (process.env.QUORATE_OUTLIVES_TERMINAL === "true") process.on("SIGHUP", () => {});

@@ -1,19 +1,19 @@
 import type { Logger } from "@quorate/common";
 
-/** What an init system is told. @see sd_notify(3). */
+/** A notification for the init system. @see sd_notify(3). */
 export type InitNotice = "READY=1" | "STOPPING=1" | `STATUS=${string}`;
 
-/** Tells the init system. Rejects, with what went wrong in words, when that cannot be done. */
+/** Notifies the init system. Rejects with a readable message if it cannot. */
 export type NotifyInit = ((notice: InitNotice) => Promise<void>) & {
   /** Why the init system may ignore a notice that was sent. */
   readonly caveat?: string;
 };
 
 /**
- * Tells the init system that clients are served. A unit of type `notify` is started when it hears that; without it the init system gives up after its own
- * time. A failure is logged and nothing else: the member serves.
- * @param notify absent when nobody asked to be told.
- * @param life `isOver` says that the member has ended meanwhile, and its log with it.
+ * Notifies the init system that the member serves clients. A unit of type `notify` waits for this, and otherwise times
+ * out. A failure is only logged.
+ * @param notify absent if the init system has not asked for notifications.
+ * @param life `isOver` tells whether the member has ended meanwhile, and closed its logger.
  */
 export async function noticeReady(
   notify: NotifyInit | undefined,
@@ -34,7 +34,7 @@ export async function noticeStopping(notify: NotifyInit | undefined, logger: Log
   if (error !== undefined) logger.warn("failed to notify systemd of the stop", { error });
 }
 
-/** @returns what went wrong, in words. */
+/** @returns the error message, or undefined on success. */
 async function failureOf(notice: Promise<void> | undefined): Promise<string | undefined> {
   try {
     await notice;

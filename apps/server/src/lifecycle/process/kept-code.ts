@@ -6,7 +6,7 @@ import type * as Crc32 from "@node-rs/crc32";
 import { codeFolder, discard, packCode, scriptText, uncheckedCode, unpackCode } from "./code-file.js";
 import { labelForLaunch, labelForNow, launchLabel } from "./code-label.js";
 
-/** So many builds keep their code in one directory. That of older ones goes. */
+/** The cache directory keeps the code of this many builds. */
 const buildsMax = 4;
 
 type Checksum = typeof Crc32.crc32c;
@@ -14,8 +14,8 @@ type Loaded = { exports: unknown };
 type Wrapped = (exports: unknown, require: unknown, module: Loaded, filename: string, directory: string) => void;
 
 /**
- * Runs the files of a bundle with what V8 has compiled of them in an earlier start, or else in the build, which has only
- * their top level. Node's own cache does not cover code that is run from memory.
+ * Runs the bundle's files with V8's cached bytecode, to shorten the start. It prefers the cache from an earlier run to
+ * that from the build, which covers only top-level code. Node's own cache does not apply to code run from memory.
  */
 export class KeptCode {
   readonly #directory: string;
@@ -29,11 +29,11 @@ export class KeptCode {
   readonly #fresh = new Map<string, Script>();
 
   /**
-   * @param options.directory of the bundle.
-   * @param options.read gives the text of one of its files, in shared memory or in a new buffer.
-   * @param options.embedded gives a file of the single executable, where the build's code is not on the disk.
-   * @param options.require finds what lies outside of the bundle.
-   * @param options.cache where compiled code is kept; without it nothing is.
+   * @param options.directory the bundle's directory.
+   * @param options.read returns the source of a bundled file, in shared memory or in a new buffer.
+   * @param options.embedded returns a file of the single executable, which contains the build's cached code.
+   * @param options.require loads modules outside the bundle.
+   * @param options.cache the cache directory. Without one, nothing is saved.
    */
   constructor(options: {
     directory: string;
@@ -64,7 +64,7 @@ export class KeptCode {
       ...(code === undefined ? {} : { cachedData: code }),
       importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
     });
-    // The bytes of the single executable are a part of its file.
+    // In the single executable these bytes are mapped from its file, and cannot be freed.
     if (this.#embedded === undefined) for (const bytes of [source, code]) if (bytes !== undefined) discard(bytes);
     if (this.#cache !== undefined && (kept === undefined || script.cachedDataRejected === true))
       this.#fresh.set(file, script);
@@ -73,7 +73,7 @@ export class KeptCode {
     return module.exports;
   }
 
-  /** Keeps what is compiled by now, for files of which nothing was kept. A directory that cannot be written to only makes starts slower. */
+  /** Saves the code compiled so far, for the files that had no usable cache. */
   async keep(): Promise<void> {
     if (this.#cache === undefined || this.#fresh.size === 0) return;
     const fresh = [...this.#fresh];
@@ -90,7 +90,7 @@ export class KeptCode {
       }
       await forgetOldBuilds(this.#cache);
     } catch {
-      // See above.
+      // An unwritable cache directory only makes starts slower.
     }
   }
 
@@ -111,18 +111,18 @@ export class KeptCode {
   }
 }
 
-/** Others may start at the same time, and find either nothing or all of it. */
+/** Writes atomically, because other processes may read the file at the same time. */
 async function writeCode(path: string, bytes: Buffer): Promise<void> {
   const own = `${path}.${process.pid}`;
   try {
     await writeFile(own, bytes, { mode: 0o600 });
     await rename(own, path);
   } finally {
-    await rm(own, { force: true }); // what a full disk took of it would stay there
+    await rm(own, { force: true }); // Remove the partial file that a full disk leaves behind.
   }
 }
 
-/** Of files whose names differ in nothing but the hash of their content, the newest ones stay. */
+/** Among files whose names differ only in the content hash, deletes all but the newest `buildsMax`. */
 async function forgetOldBuilds(directory: string): Promise<void> {
   const builds = new Map<string, string[]>();
   for (const name of await readdir(directory)) {

@@ -1,7 +1,10 @@
 import type { S3Settings } from "../../config/backup-settings.js";
 import type { WitnessStore } from "../../core/contract/witness-store.js";
 
-/** A store loads its code and checks its URL at its first call, so a member without a witness pays nothing. */
+/**
+ * Opens the witness, the object store that decides which of two voters may continue alone. Its code is loaded and its
+ * URL checked at the first call, so a member without a witness pays nothing.
+ */
 export function lazyWitnessStores({ witnessEndpoint, ...s3 }: S3Settings): (url: string) => WitnessStore {
   return (url) => lazyWitnessStore(url, { ...s3, endpoint: witnessEndpoint ?? s3.endpoint });
 }

@@ -4,7 +4,7 @@ import type { Config, ListenerPlan } from "../../config/config.js";
 import { goArchitecture, type Runtime, serverVersion } from "../../config/usage.js";
 import { buildVersion } from "../../ports/build-version.js";
 
-/** The lines of a member's life that other programs look for, as etcd writes them. */
+/** Writes the log lines about a member's start and stop exactly as etcd does, because other programs look for them. */
 export class LifeLog {
   readonly #config: Config;
   readonly #runtime: Runtime;
@@ -16,7 +16,7 @@ export class LifeLog {
     this.#logger = logger;
   }
 
-  /** Lists what the member will go by. */
+  /** Logs the effective settings. */
   starting(directories: Directories, isInitialised: boolean): void {
     const { name, walDir = "", shown } = this.#config;
     const { version, platform, processors } = this.#runtime;
@@ -35,12 +35,12 @@ export class LifeLog {
       "wal-dir-dedicated": walDir,
       "member-dir": directories.member,
       ...shown,
-      // A log says itself who the members are.
+      // With an existing WAL the bootstrap settings have no effect.
       ...(isInitialised ? { "initial-cluster": "", "initial-cluster-token": "" } : {}),
     });
   }
 
-  /** Entry points and monitors take the IDs from this line. */
+  /** Container entry points and monitoring parse the IDs from this line. */
   identified({ id, cluster }: Readonly<{ id: MemberId; cluster: ClusterId }>, isInitialised: boolean): void {
     const fields = { "local-member-id": id.toString(16), "cluster-id": cluster.toString(16) };
     this.#logger.info(isInitialised ? "restarting local member" : "starting local member", fields);
@@ -53,7 +53,7 @@ export class LifeLog {
     this.#logger.info("now serving peer/client/metrics", { "local-member-id": member, ...this.#urls() });
   }
 
-  /** One client socket serves from now on. Said once for each, when and only when it is true. */
+  /** Logged exactly once for each client listener, when it begins to serve. */
   servingClients(plan: ListenerPlan): void {
     const traffic = { combined: "grpc+http", grpcOnly: "grpc", httpOnly: "http" }[plan.accepts];
     const fields = { traffic, address: addressText(plan) };

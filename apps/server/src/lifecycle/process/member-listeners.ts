@@ -41,21 +41,21 @@ import { serveRepair } from "./serve-repair.js";
 
 export type ListenerWorld = Readonly<{ clock: Clock; random: Random; turn: Turn; wait: Wait; process: ProcessView }>;
 
-/** What the peer port serves, once the member is open. */
+/** The data that the peer port serves. It becomes available when the member is open. */
 type Served = Readonly<{
   member(): Member | undefined;
   etcdPages(): EtcdPages | undefined;
   history(): PeerHistory | undefined;
 }>;
 
-/** The peer, client and metrics ports of a member. They open before its directory does. */
+/** The peer, client and metrics listeners of a member. They are bound before its data directory is opened. */
 export class MemberListeners {
   readonly peerServices = new GrpcServices({ borrowsMessages: true });
   readonly clients: ClientSide;
   readonly threads: FrontThreads;
   readonly certificates: CertificateInventory;
   readonly view: LateView;
-  /** Names this process on its peer port. */
+  /** A random ID that the peer port reports, by which this process recognizes itself behind a URL. */
   readonly instance: string;
   readonly #context: StartContext;
   readonly #ports: ListenerWorld;
@@ -110,7 +110,7 @@ export class MemberListeners {
     if (failure !== undefined) throw new FailedStart(failure);
   }
 
-  /** Lends the ports to a repair, and opens them again afterwards. @throws FailedStart. */
+  /** Closes the listeners, runs a repair that uses their addresses, and opens them again. @throws FailedStart. */
   async serveRepair(
     repair: PeerRepair,
     connect: (onRemoved: (by: MemberId) => void) => GrpcPeerNetwork,
@@ -161,7 +161,8 @@ export class MemberListeners {
   async #listen(): Promise<StartFailure | undefined> {
     const { config, life } = this.#context;
     const ports = this.#listenerPorts();
-    this.certificates.list(); // It must know the files that the listeners load, in case they become unusable.
+    // Load the files now, so that the inventory keeps their last good state as the listeners do.
+    this.certificates.list();
     const { member, etcdPages } = this.#served;
     const health = this.#healthPorts();
     const peerPages = createPeerHandler({ ...health, instance: this.instance }, member, {
@@ -200,7 +201,7 @@ export class MemberListeners {
     return (await this.clients.listen(own)) ?? this.threads.listen(shared);
   }
 
-  /** What is served to clients beside the calls of methods. */
+  /** The handler for HTTP requests on client ports that are not RPCs. */
   #clientPages(): HttpHandler {
     const health = this.#healthPorts();
     const { process, wait } = this.#ports;

@@ -20,7 +20,10 @@ export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): 
   }
 }
 
-/** The budget as a member takes it. A block file in memory is no larger than the block cache. */
+/**
+ * The member's view of the memory budget. A block file on an in-memory file system is limited to the block cache's
+ * size.
+ */
 export function memoryOptionsOf({ memory, blockFile }: Config, memberDirectory: string): MemoryOptions {
   const bytesMax = isInMemory(blockFile.directory ?? memberDirectory) ? memory.blockCacheBytes : blockFile.bytesMax;
   const options = { ...memory, blockFile: { ...blockFile, bytesMax: Math.min(bytesMax, blockFile.bytesMax) } };

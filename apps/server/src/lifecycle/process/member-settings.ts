@@ -7,7 +7,7 @@ import { memoryOptionsOf } from "./member-memory.js";
 
 export const storageVersion = "3.7.0";
 
-/** The quota as people are shown it: what was given when that means that there is none. */
+/** The quota that status and metrics report. If the quota is disabled, it is the negative value that was configured. */
 export function shownQuota(config: Config): number {
   const { quotaBytes, quotaGiven } = config.store;
   return quotaBytes ?? quotaGiven;
@@ -15,13 +15,16 @@ export function shownQuota(config: Config): number {
 
 const defaultPeerUrl = "http://localhost:2380";
 
-/** The start derives the identity of a new member, and a log that exists says itself whose it is. */
+/** Replaced during the start, which derives the IDs of a new member or reads them from the WAL. */
 const unknown = { identity: { member: 0n as MemberId, cluster: 0n as ClusterId }, initialMembers: [] };
 
-/** Watchers and leases each take less than half of this, so that V8's heap keeps space for all else. */
+/**
+ * The heap that is reserved for each watcher or lease. One takes less than half of it, which leaves space for
+ * everything else.
+ */
 const heapBytesEach = 2048;
 
-/** Groups of settings go as they are to the parts of the member that declare them. */
+/** Converts the daemon's configuration to the settings of a member. Most groups are passed on unchanged. */
 export function memberSettings(
   config: Config,
   directories: Directories,

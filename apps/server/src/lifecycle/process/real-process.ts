@@ -16,7 +16,7 @@ import { endAtOnce } from "./end-at-once.js";
 import { afterPendingSignals, restartProcess } from "./restart-process.js";
 import { systemdNotify } from "./systemd-notify.js";
 
-/** The process that runs this program. */
+/** The `ProcessWorld` of the running Node process. */
 export function realProcess(): ProcessWorld {
   return {
     argv: process.argv.slice(2),
@@ -35,12 +35,13 @@ export function realProcess(): ProcessWorld {
     notifyInit: systemdNotify(process.env),
     onUncaught: (run) => {
       process.on("uncaughtException", run);
-      // The core also runs in callbacks of promises. No option of Node's may let it go on with a broken invariant.
+      // The core also runs in promise callbacks. It must never continue after a broken invariant, whatever Node's
+      // options say.
       process.on("unhandledRejection", (reason) => run(reason instanceof Error ? reason : new Error(String(reason))));
     },
     writeOut: (text) => process.stdout.write(text),
     writeError: (text) => {
-      // As the log: whether anybody reads it must not decide how the process ends.
+      // Written like the log, so that a closed or unread stderr cannot change how the process ends.
       const output = openLogOutputs(["stderr"]);
       output.write(text);
       output.close();
@@ -51,7 +52,7 @@ export function realProcess(): ProcessWorld {
   };
 }
 
-/** Files, clock and network: what is the same for a daemon and for an embedded member. */
+/** The files, clock and network of the host, which the daemon and an embedded member share. */
 export function realMachine(): Pick<
   ProcessWorld,
   | "readFile"
@@ -78,7 +79,7 @@ export function realMachine(): Pick<
     askPeer,
     resolve: lookUpAddresses,
     resolveService: lookUpService,
-    // Few members need it, and it takes as long to load as a tenth of a start.
+    // Loaded lazily: few members use a discovery service, and its client would add a tenth to the start time.
     openRegistry: async (settings) => (await import("../start/cluster/registry-client.js")).openRegistry(settings),
   };
 }
@@ -106,6 +107,6 @@ function findDefaultHost(): string | undefined {
   try {
     return defaultHostOf(readFileSync("/proc/net/route", "utf8"), networkInterfaces());
   } catch {
-    return undefined; // another system: nothing is advertised in place of 0.0.0.0
+    return undefined; // Not Linux: no address is advertised instead of 0.0.0.0.
   }
 }

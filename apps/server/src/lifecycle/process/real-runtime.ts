@@ -20,7 +20,10 @@ type Ports = Readonly<{
   resized(): void;
 }>;
 
-/** This process, for a member that has it to itself. The memory budget of `config` follows the container's limit. */
+/**
+ * The `RuntimeHost` of a process that runs only this member. The memory budget in `config` follows the container's
+ * limit.
+ */
 export function realRuntime(config: Config, { logger, cpuLimit, threads, resized }: Ports): RuntimeHost {
   const container = containerMemory(pollText);
   const millicoresMax = 1000 * availableParallelism();

@@ -9,15 +9,16 @@ const defaultAction = 0;
 const handlerMs = 10;
 
 /**
- * Node catches a signal at once, but handles it in a later turn, which never comes after `execve`. Removing the
- * listeners would drop such a signal too, so only the kernel is told to stop catching them.
+ * Runs `run` after the signals that were already caught have been handled. Node handles a signal in a later event loop
+ * iteration, which never comes after `execve`. Removing the listeners would drop such a signal too, so only the
+ * kernel's disposition is reset.
  */
 export function afterPendingSignals(run: () => void): void {
   try {
     const setAction = loadSystemCalls().call("intptr_t signal(int number, intptr_t action)");
     for (const signal of stopSignals) setAction(constants.signals[signal], defaultAction);
   } catch {
-    // Then only a signal in the very last turn is lost.
+    // Without the addon, only a signal in the very last iteration is lost.
   }
   setTimeout(() => setImmediate(run), handlerMs);
 }

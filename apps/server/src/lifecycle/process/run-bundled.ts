@@ -7,7 +7,7 @@ import { openBundle } from "./bundle-loader.js";
 import type { EarlyThreads } from "./early-threads.js";
 import { sqliteAddon } from "./native-addons.js";
 
-/** What the loader of the bundle does for the daemon. */
+/** The services of the bundle's loader: starting threads ahead of their use, and saving V8's code cache. */
 export type Loader = Readonly<{ early: Pick<EarlyThreads, "start">; keepCode(): Promise<void> }>;
 
 /**
@@ -22,12 +22,12 @@ export function runBundled(file: string, embedded?: ReadonlyMap<string, string>)
   );
   if (embedded === undefined) {
     checkPlatform(outside);
-    outside("@node-rs/crc32"); // before any thread needs it
+    outside("@node-rs/crc32"); // Load it on the main thread before any worker needs it.
   }
   try {
-    outside("@node-rs/bcrypt"); // Its first use may come when its files are gone.
+    outside("@node-rs/bcrypt"); // Load it now, because an upgrade may remove its files before its first use.
   } catch {
-    // A member runs without it, and what needs it reports the failure.
+    // A member runs without bcrypt. The operations that need it report the failure.
   }
   const { run } = code.run(file) as { run(loader: Loader): Promise<void> };
   void run({ early, keepCode: () => code.keep() });

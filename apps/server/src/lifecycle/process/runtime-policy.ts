@@ -1,10 +1,14 @@
-// Decides how V8 and the allocator are tuned. Decision 0061 gives the reasons, and bench/RESULTS.md the measurements.
+// Decides how V8 and the allocator are tuned, as a pure function of the resource limits and of periodic load samples. A
+// light load favors a small footprint, and a heavy one favors throughput. Decision 0061 gives the reasons, and
+// bench/RESULTS.md the measurements.
 
 const mebibyte = 1024 * 1024;
 
 export type RuntimeLimits = Readonly<{ memoryBytes: number; millicores: number }>;
 
-/** Entries and durations are totals since any fixed moment. */
+/**
+ * `entries` (applied log entries) and the durations are cumulative, so only their differences between samples matter.
+ */
 export type LoadSample = Readonly<{
   atMs: number;
   entries: number;
@@ -28,7 +32,10 @@ export type LoadSample = Readonly<{
 export type Phase = "opening" | "receiving-snapshot" | "running";
 
 export type RuntimeSettings = Readonly<{
-  /** These take effect only at the start: the calls after which a function is optimized, and the new buffers that start a minor collection. */
+  /**
+   * Set only at the start: the call counts at which a function is optimized, and the new buffer bytes that trigger a
+   * minor GC.
+   */
   fixed: Readonly<{ maglevCalls: number; turbofanCalls: number; youngBufferBytes: number }>;
   /** How far the heap and its buffers grow beyond what is live before a full collection. */
   heapGrowthPercent: number;
@@ -49,7 +56,7 @@ export type Decision = Readonly<{
 
 type History = Readonly<{
   last: LoadSample;
-  /** The work beyond the rates of a light load. */
+  /** A leaky bucket for each rate of `lightLoad`: the work that has exceeded it. */
   excess: Readonly<Record<keyof typeof lightLoad, number>>;
   heavyUntilMs: number;
   /** Consecutive samples in which the main thread has waited for a CPU. */
@@ -59,7 +66,7 @@ type History = Readonly<{
   collectAtMs: number;
   releaseAtMs: number;
   releaseUntilMs: number;
-  /** The lowest use since memory last grew, and the fewest buffers since the last collection. */
+  /** The lowest memory use since it last grew, and the lowest buffer use since the last collection. */
   restingBytes: number;
   neededBufferBytes: number;
 }>;
@@ -73,26 +80,26 @@ const lightLoad = {
 };
 const heavyLastsMs = 15_000;
 /**
- * TurboFan needs up to 40 MB in each of two threads.
- * It would take half of saturated CPUs, so while the main thread waits for one, it runs only after every so many samples.
+ * TurboFan needs up to 40 MB in each of two threads, and would take half of a saturated CPU. So while the main thread
+ * waits for a CPU, TurboFan is enabled only in one of `contendedEvery` samples.
  */
 const turbofan = { bytes: 96 * mebibyte, waitShareMax: 0.2, contendedEvery: 8 };
 /**
- * Between long pauses the compilers would take as much time as the requests, so they run only after every so many samples.
- * Functions that are called often still get their turn.
+ * If the process is paused repeatedly, the compilers would take as much time as the requests. They then run only in
+ * one of this many samples, which still optimizes the functions that are called often.
  */
 const pausedCompilesEvery = 15;
-/** A start leaves as much garbage as a heavy load. By then, clients have reconnected. */
+/** A start leaves as much garbage as a heavy load. It is collected after this time, when clients have reconnected. */
 const collectAfterStartMs = 60_000;
 const garbageBytesMin = 64 * mebibyte;
 /** Releasing is repeated, because V8 frees its part only at later collections. */
 const release = { grownBytesMin: 2 * mebibyte, everyMs: 5000, lastsMs: 40_000 };
 /** A smaller limit has no space for larger young generations. */
 const spareMemoryFromBytes = 192 * mebibyte;
-/** Garbage may take more memory up to this part of the limit, which is well below the guard's first stage. */
+/** Below this fraction of the limit, the heap may grow faster. It is well below the memory guard's first threshold. */
 const plentifulShare = 0.45;
 
-/** @param history that of the previous decision; undefined for the first one. */
+/** @param history the state that the previous decision returned, or undefined for the first. */
 export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, history?: History): Decision {
   const next = withLoad(history ?? firstHistory(sample), sample);
   const isHeavy = sample.atMs < next.heavyUntilMs;

@@ -9,7 +9,7 @@ import {
   type RuntimeSettings,
 } from "./runtime-policy.js";
 
-/** The process of a member. */
+/** The measurements and controls of the process that runtime tuning needs. */
 export type RuntimeHost = Omit<GuardedMemory, "evict"> &
   Readonly<{
     limits(): RuntimeLimits;
@@ -28,7 +28,10 @@ const sampleEveryMs = 500;
 /** Counting keys reads the database, so it is repeated only when the store's size has changed by this much. */
 const recountAfterBytes = 64 * 1024 * 1024;
 
-/** Carries out the runtime policy and guards the memory. Create it before the member's threads start. */
+/**
+ * Samples the load, applies `decideRuntime` to V8, and owns the memory guard. Create it before the member's threads
+ * start.
+ */
 export class Runtime {
   readonly guard: MemoryGuard;
   readonly #host: RuntimeHost;
@@ -54,7 +57,7 @@ export class Runtime {
     this.#decide();
   }
 
-  /** Holds until the next sample. */
+  /** Reports that a snapshot is being received. That holds until the next sample. */
   receivingSnapshot(): void {
     this.#isReceivingSnapshot = true;
   }

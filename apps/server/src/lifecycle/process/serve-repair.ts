@@ -29,7 +29,7 @@ type RepairWorld = Readonly<{
   random: Random;
   wait: Wait;
   process: ProcessView;
-  /** For connections of clients. */
+  /** The limit on client connections. */
   room: ConnectionRoom;
   connect(onRemoved: (by: MemberId) => void): GrpcPeerNetwork;
   peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions;

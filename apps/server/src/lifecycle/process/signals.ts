@@ -4,10 +4,10 @@ import { formatGoDuration } from "@quorate/common/internal";
 /** Signals that ask the daemon to stop. */
 export type StopSignal = "SIGTERM" | "SIGINT" | "SIGHUP";
 
-/** The process, as far as signals and its end go. */
+/** The signal handling and exit of a process. */
 export interface SignalPort {
   readonly pid: number;
-  /** Whoever started the process wants it to outlive its terminal, as `nohup` does. */
+  /** The process should outlive its terminal, as under `nohup`. */
   readonly outlivesTerminal: boolean;
   on(signal: StopSignal, run: () => void): void;
   off(signal: StopSignal, run: () => void): void;
@@ -15,7 +15,7 @@ export interface SignalPort {
   afterPending?(run: () => void): void;
   /** Sends a signal to this process. */
   raise(signal: StopSignal): void;
-  /** Ends the process at once, whatever its threads do. */
+  /** Ends the process immediately, without waiting for its threads. */
   end(code: number): void;
 }
 
@@ -27,9 +27,10 @@ const goNames: Readonly<Record<StopSignal, string>> = {
 };
 
 /**
- * Stops the member at the first signal, then lets the signal end the process, so that whoever waits for it sees that. A member that does not stop within
- * `deadlineMs` is left as it is: its data is safe, since whatever was acknowledged is on disk. Further signals change nothing.
- * @param stop answers what still runs and closes everything. What it throws is logged.
+ * Stops the member gracefully at the first signal, and then raises the signal again, so that the parent sees the cause
+ * of the exit. After `deadlineMs` the process ends anyway, which is safe because every acknowledged write is on disk.
+ * Further signals are ignored.
+ * @param stop finishes running requests and closes everything. Its errors are logged.
  */
 export function stopOnSignals(
   stop: () => Promise<void>,
@@ -62,7 +63,7 @@ export function stopOnSignals(
     isEnding = true;
     ports.beforeEnd?.();
     for (const handler of handlers) process.off(handler.signal, handler.run);
-    // The kernel does not deliver signals without a handler to the first process.
+    // The kernel does not deliver a signal without a handler to PID 1.
     if (process.pid === 1) process.end(0);
     else process.raise(signal);
   };
@@ -70,8 +71,8 @@ export function stopOnSignals(
 }
 
 /**
- * A start may wait for long: for a directory's lock, or for a discovery service. Signals end it by their default action, except in the first process of a
- * container, which needs a handler for that.
+ * Lets signals end a start that waits, for example for a directory's lock or a discovery service. Their default action
+ * does that, except in PID 1 of a container, which needs handlers.
  * @returns a function that removes the handlers.
  */
 export function endOnSignalsAsFirstProcess(process: SignalPort): () => void {

@@ -12,7 +12,7 @@ import { writeLines } from "../../config/log-line.js";
 import type { AskUrl } from "../start/cluster/remote-cluster.js";
 import { guardRepeatedForce } from "../start/cluster/repeated-force.js";
 
-/** Beside the election timeout: how long a peer may take to answer while the start waits for it. */
+/** A request to a peer during the start times out after this time plus the election timeout. */
 const askBaseMs = 1000;
 
 const neverAsk: AskUrl = () => Promise.reject(new Error("a member with a log asks nobody"));
@@ -20,13 +20,13 @@ const neverAsk: AskUrl = () => Promise.reject(new Error("a member with a log ask
 type Parts = Pick<StartHost, "lock" | "createLogDirectory" | "repair"> &
   Readonly<{
     files: MemberFiles;
-    /** What this process answers on its peer port. */
+    /** The random ID that this process reports on its peer port. */
     instance: string;
     /** @throws FailedStart. */
     checkBeforeJoiningEtcd(): Promise<void>;
   }>;
 
-/** The steps of a start that depend on the daemon's settings, and that speak to peers over HTTP. */
+/** The daemon's implementation of the start steps that depend on its settings or that call peers over HTTP. */
 export class DaemonHost implements StartHost {
   readonly etcd: NonNullable<StartHost["etcd"]>;
   readonly join: StartHost["join"];
@@ -39,7 +39,7 @@ export class DaemonHost implements StartHost {
   readonly confirmMove: StartHost["confirmMove"];
   /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
   peerServerName: string | undefined;
-  /** What the peer port answers at `historyPath`. */
+  /** Produces the peer port's response at `historyPath`. */
   history: (() => PeerHistory) | undefined;
   readonly #context: StartContext;
   readonly #checkBeforeJoiningEtcd: Parts["checkBeforeJoiningEtcd"];
@@ -88,7 +88,7 @@ export class DaemonHost implements StartHost {
   async identify({ hasLog }: Readonly<{ hasLog: boolean }>): Promise<Identified> {
     const { config, logger, world } = this.#context;
     const isJoining = !config.bootstrap.isNewCluster;
-    // Whose log it is, and with whom, is in the log; others need not be asked, and may be down.
+    // The WAL has the member's IDs and peers, so the peers are not asked. They may be down.
     if (hasLog && isJoining) return { settings: { isJoining } };
     const askAs = (serverName: string | undefined): AskUrl => (hasLog ? neverAsk : this.#askAs(serverName));
     const found = await discoverCluster(config, { isInitialised: hasLog }, { ...world, logger, askAs });

@@ -5,7 +5,7 @@ import { loadSystemCalls, type SystemCalls } from "../../ports/system-calls.js";
 import { hasUnixDatagrams, sendDatagram } from "../../ports/unix-datagram.js";
 import type { NotifyInit } from "./init-notice.js";
 
-/** An init system that does not take a message within this time will not. */
+/** Sending gives up after this time. */
 const timeoutMs = 5000;
 const retryMs = 50;
 
@@ -28,7 +28,7 @@ export function systemdNotify(
     // Loaded now: a member may wait for its quorum until its installation has been replaced.
     if (hasUnixDatagrams()) return notifyDirectly(loadSystem(), socket);
   } catch {
-    // The caveat says so when a notice is sent.
+    // Fall back to the child process. Its caveat is logged with the notification.
   }
   return Object.assign(notifyByChild(environment), { caveat: childCaveat });
 }

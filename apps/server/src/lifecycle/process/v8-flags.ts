@@ -2,7 +2,10 @@ import process from "node:process";
 import { setFlagsFromString } from "node:v8";
 import type { RuntimeSettings } from "./runtime-policy.js";
 
-/** V8 complains about flags that it does not have. An unlisted version gets only those that all listed ones have. */
+/**
+ * The optional flag groups of each V8 version. V8 complains about unknown flags, so an unlisted version gets none of
+ * them.
+ */
 const versions: Readonly<Record<string, readonly string[]>> = {
   "12.4": ["young-buffers"],
   "13.6": ["young-buffers", "young-growth", "external-memory", "compilers"],

@@ -7,10 +7,11 @@ import { directoryOf, writeMarkers } from "../member/load-origin.js";
 import { beforeInstall } from "../../origin/machine.js";
 
 /**
- * Finishes, before the database is opened, what a crash has interrupted: the log has the record of
- * a snapshot whose file lies beside the database and has not taken its place. A file at that very
- * entry is always right: the log has everything after it, so nothing that the database may have
- * beyond it is lost. Others are of snapshots that the log never heard of, or older; they go.
+ * Completes a snapshot installation that a crash has interrupted, before the database is opened. In that state the WAL
+ * has the snapshot's record, but the received file has not replaced the database yet.
+ *
+ * Installing the file at exactly that index is always safe: the WAL has all later entries, so nothing is lost. Any
+ * other received file is older or was never recorded in the WAL, and is deleted.
  */
 export async function adoptReceived(
   mark: LogMark | undefined,
@@ -34,8 +35,8 @@ export async function adoptReceived(
 }
 
 /**
- * A file that is not what its name says is not used; whether the database is there without it, its
- * opening tells.
+ * Whether the file really is at the index and term of the WAL's record. If not, opening the database decides whether it
+ * is needed.
  */
 function isOf(path: string, mark: LogMark, { logger }: { logger: Logger }): boolean {
   try {

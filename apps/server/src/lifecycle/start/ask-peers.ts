@@ -1,4 +1,6 @@
-// The step "ask" for a member that has a log: does a peer remember something of this ID that the log lacks?
+// The start step "ask" for a member that has a WAL. Raft is unsafe if a member votes after it has lost entries or
+// votes, as after a restore or a rollback of its volume. So the member asks its peers whether they remember something
+// of its ID that its WAL lacks. "yes" means that it must not keep the ID.
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import { decodeMark } from "@quorate/datadir/internal";
@@ -19,7 +21,11 @@ import type { StartPorts } from "./start-ports.js";
 /** How long a start waits for peers that were started at the same time, and how often it asks them. */
 const waiting = { maxMs: 10_000, pauseMs: 250 };
 
-/** This member's side. IDs are hexadecimal. `origin` may read the whole database. */
+/**
+ * The local facts with which a peer's history is compared. IDs are hexadecimal. `isFresh` means that the log predates
+ * any election. `origin` identifies the bootstrap or restore that the data descends from, and may read the whole
+ * database.
+ */
 export type Question = Readonly<{
   member: string;
   cluster: string;
@@ -44,7 +50,7 @@ export async function askPeers(
   const members = await findMembers(settings, host);
   const ids = members.map(({ id }) => id.toString(16));
   const startMs = clock.monotonicMs();
-  // Another member may be waiting with the same question.
+  // Publish this member's own history, because a peer may be waiting in the same step.
   const claim = { kind: "empty", isFresh } as const;
   histories.offer(() => ({
     cluster,

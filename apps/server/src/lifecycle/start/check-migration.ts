@@ -8,7 +8,7 @@ import { probePeerPaths } from "./cluster/probe-peer-path.js";
 
 /**
  * Checks that Quorate members will be able to call this one, before it converts etcd's directory or joins etcd's
- * cluster. etcd members use another protocol, so a fault would otherwise show only when the last of them is gone.
+ * cluster. etcd members use another protocol, so a problem would otherwise show only when the last of them is gone.
  */
 export async function checkMigration(config: Config, ports: ListenerPorts): Promise<StartFailure | undefined> {
   const members = readMembers(config);

@@ -17,7 +17,7 @@ export async function convertDirectory(
   { logger, notifyInit }: { logger: Logger; notifyInit?: NotifyInit | undefined },
 ): Promise<Refusal | undefined> {
   const { dataDir, walDir } = config;
-  // The readiness notice reports an init system that cannot be reached.
+  // Errors are ignored here, because the readiness notification reports an unreachable init system.
   const tell = (status: string): void =>
     void notifyInit?.(`STATUS=${status}\nEXTEND_TIMEOUT_USEC=${extensionMicroseconds}`).catch(() => {});
   logger.info("converting etcd's data directory", { "data-dir": dataDir });

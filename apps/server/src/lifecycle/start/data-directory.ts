@@ -11,10 +11,13 @@ import { codeOf, reasonOf } from "../../failure/system-error.js";
 const privateMode = 0o700;
 const fileMode = 0o600;
 
-/** What is in a data directory. */
+/** The result of inspecting a data directory, with the lines to log about it. */
 export type DataDirectory = Readonly<{ kind: "directory"; isEmpty: boolean; lines: readonly LogLine[] }>;
 
-/** Looks at what is in a data directory, and refuses the directories of former programs. One that does not exist is empty. */
+/**
+ * Inspects a data directory, and rejects an unfinished restore or the directory of etcd's v2 proxy. A missing one
+ * counts as empty.
+ */
 export function identifyDataDirectory(path: string): DataDirectory | StartFailure {
   let names: readonly string[];
   try {

@@ -19,20 +19,20 @@ import type { StartPorts } from "./start-ports.js";
 /** A step that has failed. */
 export type Failure = Readonly<{ outcome: Outcome; error: unknown }>;
 
-/** Says what an error of a step means for the plan. Undefined: it ends the start. */
+/** Maps a step's error to the outcome that the start plan reacts to. Undefined means that the error ends the start. */
 export function classify(error: unknown): Failure | undefined {
   const code = error instanceof CodedError ? error.fault.code : undefined;
   if (code === "wal/corrupt" || code === "wal/missing-segment" || code === "recover/log-behind-database") {
     return { outcome: "log-lost", error };
   }
   if (code === "recover/database-behind-log") return { outcome: "database-behind", error };
-  // Another copy would have the same bytes.
+  // A bug would have written the same bytes on every member, so a repair cannot help.
   if (isProbableBug(error)) return undefined;
   if (isDamage(error) || code === "mvcc/foreign-file") return { outcome: "database-corrupt", error };
   return undefined;
 }
 
-/** Installs the received copy that the log names. The log is opened, which makes that record durable first. */
+/** Installs the received snapshot that the WAL refers to. Opening the WAL first makes its snapshot record durable. */
 export async function installReceived(settings: MemberSettings, ports: StartPorts): Promise<void> {
   const { wal, recovered } = await openLog(settings, ports, { isWhole: false });
   await wal.close();
@@ -40,7 +40,7 @@ export async function installReceived(settings: MemberSettings, ports: StartPort
 }
 
 /**
- * Reads all of a database in which corruption was met before.
+ * Checks the whole database, after the last run has found corruption in it.
  * @returns the failure if only records are corrupt. @throws MvccError for anything worse.
  */
 export function checkSuspect({ databasePath: path }: MemberSettings, ports: StartPorts): Failure | undefined {
@@ -79,8 +79,8 @@ export async function discardDatabase(settings: MemberSettings, reason: string, 
 }
 
 /**
- * Removes the note of the last run, before the member opens. No check of the file disproves that the other members
- * have different data, so that note stays with the database.
+ * Removes the corruption marker (`db.suspect`) of the last run, before the member opens. A marker that says that the
+ * other members have different data stays with the database, because no local check can disprove it.
  */
 export async function removeNote(
   { countsAsRepair, keepsDatabase }: Readonly<{ countsAsRepair: boolean; keepsDatabase: boolean }>,
@@ -94,7 +94,7 @@ export async function removeNote(
   await ports.files.write("suspect", undefined);
 }
 
-/** Why the database needs a repair: what this start has met, or else what the last run has noted. */
+/** Why the database needs a repair: the error of this start, or else the reason in the last run's marker. */
 export function causeOf(failure: Failure | undefined, { files }: StartPorts): string {
   const isCorrupt = failure?.outcome === "database-corrupt" || failure?.outcome === "records-corrupt";
   if (isCorrupt) return reasonOfDamage(failure.error as Error);

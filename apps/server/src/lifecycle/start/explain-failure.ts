@@ -20,7 +20,7 @@ import { codeOf } from "../../failure/system-error.js";
 import type { RecoverFault } from "../member/recover-error.js";
 import { hasLog } from "./prepare-start.js";
 
-/** Every coded fault that can end a start or a running member. */
+/** The details of every coded error that can end a start or a running member. */
 export type FatalFault = WalFault | MvccFault | RecoverFault | MigrationFault | RaftFault | TlsFileFault;
 
 /** The fields of the last log line: the error's own message followed by its cause in words, and the next step. */
@@ -50,7 +50,7 @@ function sentencesOf(error: unknown, place: Place): Sentences {
   return { advice: internal(undefined, place).advice };
 }
 
-/** No setting and no file explains these: they are answered to clients, or show a defect. */
+/** For errors that should never end a member: they are normally returned to clients, or indicate a bug. */
 function internal(_: unknown, { config }: Place): Sentences {
   return {
     cause: `member ${config.name} met an internal error`,
@@ -92,7 +92,7 @@ const outdated = (config: AdvisedMember): string =>
   `If all members are being rolled back or emptied, finish that and start them all. ${replaceOrRestore(config, "the cluster is to keep its data")}`;
 const sameBackup = "Check that --data-dir and --wal-dir belong to the same member and were copied at the same moment.";
 
-/** A fault that is added to one of the unions does not compile until it has an entry here. */
+/** The type is exhaustive, so a new error code does not compile until it has an entry here. */
 const explanations: { readonly [Code in FatalFault["code"]]: Explain<Code> } = {
   "migration/stopped": (_, { config }) => ({
     cause: `member ${config.name} has stopped itself to protect the etcd cluster, and does not start on this data again`,

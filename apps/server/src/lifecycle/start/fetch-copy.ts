@@ -20,7 +20,7 @@ type Ports = Readonly<{ clock: Clock; network: PeerNetwork }>;
 
 const askEveryMs = 500;
 const answerMs = 2000;
-/** A source is given up after so many unanswered questions in a row, during which nothing has arrived. */
+/** A source is abandoned after this many consecutive failed requests during which no data has arrived. */
 const silencesMax = 3;
 
 /** A complete copy on this member's disk. */
@@ -38,7 +38,7 @@ export class CopyFetch {
 
   constructor(options: { source: MemberId; databasePath: string }, parts: Parts, ports: Ports) {
     this.source = options.source;
-    // A start deletes a file with this suffix, and never adopts one with this name.
+    // A start deletes stray files with this suffix, and never installs one with this name.
     this.#path = join(dirname(options.databasePath), "repair.snap.db");
     this.#parts = parts;
     this.#ports = ports;
@@ -63,7 +63,7 @@ export class CopyFetch {
     }
   }
 
-  /** The source begins or resumes a transfer. */
+  /** Called when the source begins or resumes its transfer. */
   accept(header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {
     const message = decodeCopyHeader(header)?.message;
     if (this.#isOver || message === undefined) return undefined;
@@ -79,7 +79,7 @@ export class CopyFetch {
     return {
       ...sink,
       finish: async () => {
-        this.#isOver = true; // another question would make the source begin another copy
+        this.#isOver = true; // Stop requesting, or the source would begin another copy.
         await sink.finish();
         this.#outcome.resolve({ path: this.#path, sizeBytes, message });
       },

@@ -5,7 +5,7 @@ import type { ConfirmMove, MemberSettings } from "../member/member-options.js";
 import type { PeerRepair } from "./peer-repair.js";
 import type { Answer, Findings, Refusal } from "./plan.js";
 
-/** Who a member is, as far as its log does not say. */
+/** The identity of a member as derived from its settings and its peers, where its WAL does not provide it. */
 export type Identified = Readonly<{
   settings: Partial<Pick<MemberSettings, "identity" | "initialMembers" | "isJoining" | "knownMembers">>;
   /** Whether a peer has seen this ID run. Absent: unknown. */
@@ -19,15 +19,17 @@ export type Identified = Readonly<{
 /** `--join`. `urls` are the client URLs of the other members. */
 export type Join = Readonly<{ urls: readonly string[]; peerUrls: readonly string[]; load(): Promise<JoinAccess> }>;
 
-/** How members tell each other what they remember, before they have a peer network. */
+/** How members exchange what they remember of each other, over HTTP, before they have a peer network. */
 export type Histories = Readonly<{
-  /** Rejects without an answer. */
+  /** Rejects if the peer does not respond. */
   ask(peerUrl: string): Promise<PeerHistory>;
-  /** Sets what this member answers from now on. */
+  /** Sets the history that this member serves from now on. */
   offer(history: () => PeerHistory): void;
 }>;
 
-/** What differs between the daemon and a member that a program opens. The steps throw what ends the start. */
+/**
+ * The start steps that differ between the daemon and a member that a program opens. An error in a step ends the start.
+ */
 export interface StartHost {
   /** Absent: the directory is never etcd's, and a migration needs no setting. */
   readonly etcd?: Readonly<{ isAllowed: boolean; find(): Findings["etcd"]; convert(): Promise<void> }>;
@@ -36,7 +38,7 @@ export interface StartHost {
   readonly histories?: Histories | undefined;
   readonly confirmMove?: ConfirmMove | undefined;
   readonly clusterState: "new" | "existing";
-  /** Opens the ports, then makes and locks the directories. */
+  /** Binds the listeners, then creates and locks the directories. */
   lock(): Promise<void>;
   /** Runs when the member has an ID for a new log. Absent: opening the log creates its directory. */
   readonly createLogDirectory?: (() => void) | undefined;
@@ -48,7 +50,7 @@ export interface StartHost {
 
 export type RepairEnd = "done" | "no-source" | "removed";
 
-/** Refusals whose text names settings of the daemon. */
+/** The reasons for refusing a start whose messages name the daemon's flags. */
 export type HostRefusal =
   | Extract<Refusal, `etcd-${string}` | "migrating" | "half-moved" | "force-without-log" | "join-without-others">
   | "already-bootstrapped"

@@ -1,4 +1,4 @@
-// Looks at a data directory. Nothing here changes it.
+// Inspects a data directory for the start plan. Nothing here changes it.
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, ClusterId, Disk, Logger, MemberId } from "@quorate/common";
@@ -23,10 +23,12 @@ import type { Findings, LogContents } from "./plan.js";
 export type InspectPorts = Readonly<{ files: MemberFiles; logDisk: Disk; clock: Clock; logger: Logger }>;
 type Settings = Pick<MemberSettings, "walDirectory" | "databasePath" | "integrity">;
 
-/** What a start may look at while another process could be using the directory. */
+/**
+ * The part of the inspection that is safe before the lock is held, while another process may be using the directory.
+ */
 export function inspectUnlocked(settings: Settings, etcd: Findings["etcd"], ports: InspectPorts): Findings {
   const hasLog = hasSegments(settings.walDirectory, ports.logDisk);
-  // Without a log, a record is left over from deleted data.
+  // Without a WAL, a migration record is only left over from deleted data.
   const record = hasLog && etcd === "none" ? migrationOf(ports.files) : undefined;
   const isMigrating = record !== undefined && record.isFinished !== true;
   const migration = record?.stoppedBecause !== undefined ? "stopped" : isMigrating ? "running" : "none";
@@ -85,7 +87,7 @@ function databaseOf(path: string, log: Findings["log"]): Findings["database"] {
 }
 
 export function isRestored({ databasePath }: Settings, { files }: InspectPorts): boolean {
-  // This file spares a member that has run the look at its database.
+  // A member with the `format` marker has already run, so its database need not be opened.
   const stored = files.has("format") ? undefined : storedMembers(databasePath);
   return stored !== undefined && isUnusedRestore(stored);
 }
@@ -109,7 +111,7 @@ function noteOf(files: MemberFiles): Findings["note"] {
   return note.peers.length > 0 ? "restart" : "restart-alone";
 }
 
-/** The possible sources of a repair. With `isComplete`, no other caller is one. */
+/** The possible sources of a repair. Without `isComplete`, any other member that connects may be one too. */
 export type RepairSources = Readonly<{ others: readonly MemberId[]; isComplete: boolean }>;
 
 /** `firstKept` is the first entry after the log's snapshot. */
@@ -126,7 +128,7 @@ export function inspectLog({ walDirectory: directory }: Settings, ports: Inspect
   try {
     isWhole = (tail.segments[0]?.firstIndex ?? 0) <= 1 && read(true)?.isWhole === true;
   } catch (error) {
-    // The member runs without the old segments.
+    // Corruption in old segments is tolerated, because the member runs without them.
     if (!(error instanceof WalError) || error.fault.code !== "wal/corrupt") throw error;
   }
   return { ...found, entries: isWhole ? "all" : "recent", firstKept: mark.index + 1 };
@@ -144,7 +146,8 @@ function peersOf(
     return entry.kind === "normal" ? [] : [entry];
   });
   if (isRecovered(files) && tail.state !== undefined) {
-    // The cluster that a forced member has left has the same ID and origin, but other data.
+    // After a forced start, the former members have the same cluster ID and origin but different data, and are no
+    // sources.
     const log = { entries: changes, commit: decodeHardState(tail.state).commit };
     const others = possibleMembers([...voters, ...learners], log).filter((member) => member !== self);
     return { others, isComplete: true, hasPeers: others.length > 0 };
@@ -156,14 +159,17 @@ function peersOf(
   return { others, isComplete: false, hasPeers: tail.state !== undefined && (others.length > 0 || mayHaveOthers) };
 }
 
-/** What the remains of a member say about its cluster. */
+/** Identifies the cluster that a member's remaining files belong to. */
 export function formerCluster({ walDirectory, databasePath }: Settings, { logDisk }: InspectPorts): FormerCluster {
   const metadata = readMetadata(walDirectory, logDisk);
   if (metadata !== undefined) return { cluster: Metadata.decode(metadata).ClusterID as ClusterId };
   return { members: storedMembers(databasePath)?.members.map(({ id }) => id) ?? [] };
 }
 
-/** Fields of SQLite's header. It takes a larger value for a file that is read-only or unsupported, not for corruption. */
+/**
+ * Fields of SQLite's header with their maximum. SQLite reports a larger value as read-only or unsupported, not as
+ * corruption.
+ */
 const headerFields = [
   { at: 18, bytes: 1, max: 2 },
   { at: 19, bytes: 1, max: 2 },

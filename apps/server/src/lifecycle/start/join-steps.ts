@@ -20,7 +20,7 @@ export type StartedMember = Member &
     removed: Promise<void>;
   }>;
 
-/** How a member gets a new ID: at its start, and when it finds out later that it must not keep the old one. */
+/** Gets a member a new ID with `--join`: at its start, or when it learns later that it must not keep the old one. */
 export class JoinSteps {
   readonly #settings: MemberSettings;
   readonly #ports: StartPorts;
@@ -48,7 +48,10 @@ export class JoinSteps {
     return { settings, hasFormat2 };
   }
 
-  /** Takes the error that ends a running member. If its log is lost, no later start may vote with it. */
+  /**
+   * Handles the error that ends a running member. If its log is lost, this records that no later start may vote with
+   * it.
+   */
   fatal(error: Error): void {
     const code = error instanceof CodedError ? error.fault.code : undefined;
     if (code === "raft/log-lost" || code === "recover/log-lost" || code === "recover/second-store")
@@ -56,7 +59,7 @@ export class JoinSteps {
     else this.#ports.fatal(error);
   }
 
-  /** Has a joining member promoted, and decides what follows a removal. */
+  /** Promotes a joining member once it is ready, and decides what follows a removal. */
   accompany(member: Member): StartedMember {
     const stopping = new AbortController();
     let wasReady = false;
@@ -76,8 +79,8 @@ export class JoinSteps {
   }
 
   /**
-   * For a removed member. If this host has joined under another ID since, as it does while its volume is not
-   * mounted, the cluster still counts on it. Then it restarts and replaces that member.
+   * Called for a removed member. This host may have joined under another ID since, as happens when it starts while its
+   * volume is not mounted. The cluster then still depends on the host, so the member restarts and replaces that ID.
    */
   async rejoinIfReplaced(member?: Member): Promise<void> {
     const join = this.#join;

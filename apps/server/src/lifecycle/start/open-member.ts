@@ -46,12 +46,14 @@ export function settingsOf(options: MemberOptions): MemberSettings {
   };
 }
 
-/** What a simulation adds to the ports of a member, to run the whole start of the daemon. */
+/** The additional ports with which a simulation runs the daemon's complete start sequence. */
 export type OpenPorts = MemberPorts &
   Readonly<{
     /** The disk of the state files and of the log. Absent: the files are on the machine's disk. */
     stateDisk?: Disk | undefined;
-    /** Makes the network for a repair, in the place of `network`. `removed` says that the cluster has removed the member. */
+    /**
+     * Creates the network for a repair, instead of `network`. It calls `removed` if the cluster has removed the member.
+     */
     connectForRepair?: (self: Readonly<{ member: MemberId; cluster: ClusterId }>, removed: () => void) => PeerNetwork;
     histories?: Histories | undefined;
     /** As `--join`. `connect` makes a client of one endpoint that does not repeat calls. It needs `stateDisk`. */

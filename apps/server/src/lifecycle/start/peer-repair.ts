@@ -23,7 +23,10 @@ import { storeMemoryOf } from "../member/memory-shares.js";
 import { RepairLog } from "./repair-log.js";
 import type { StartPorts } from "./start-ports.js";
 
-/** The pause after all members have been asked in vain doubles between these. A failing source makes a whole copy each time. */
+/**
+ * The backoff after all sources have failed. It doubles, because a failing source makes a complete copy at each
+ * attempt.
+ */
 const retryMs = { first: 200, max: 5000 };
 /** Without a source for this long, the member says so in its log, and again at this interval. */
 const patienceMs = 10_000;
@@ -40,7 +43,7 @@ export class PeerRepair {
   readonly #givesUp: boolean;
   readonly #file: IntegrityFile;
   readonly #work: FileWork;
-  /** Possible sources, each with the reason why it has provided nothing so far. */
+  /** The possible sources, each with the reason for its last failure. */
   readonly #sources: Map<MemberId, string>;
   /** Undefined if every caller may be a source. */
   readonly #allowed: readonly MemberId[] | undefined;
@@ -68,7 +71,7 @@ export class PeerRepair {
     return this.#log.identity;
   }
 
-  /** What the repair is doing. It names no keys, so anybody may be told. */
+  /** Describes the progress of the repair. It names no keys, so it may be shown without authentication. */
   get state(): string {
     const source = this.#fetch?.source.toString(16);
     if (this.#isVerifying) return `verifying the copy from member ${source}`;
@@ -83,7 +86,7 @@ export class PeerRepair {
     return IntegrityCondition.create({ ...this.#file.condition(), corruption, repairState: this.state });
   }
 
-  /** Leaves a copy for the start to install. Without a source it changes nothing. */
+  /** Fetches a copy and stages it for the start to install. Without a source it changes nothing. */
   async run(network: PeerNetwork): Promise<"done" | "no-source"> {
     const { logger, tracer, clock } = this.#ports;
     const { reason, peers, isRequested } = this.#cause;
@@ -163,7 +166,7 @@ export class PeerRepair {
     }
   }
 
-  /** In the store thread, so that liveness probes are answered meanwhile. */
+  /** Verifies the copy on the store thread, so that liveness probes are answered meanwhile. */
   async #verify({ path, message }: FetchedCopy): Promise<void> {
     const { clock, logger } = this.#ports;
     const options = { path, lock: false, storeThread: this.#settings.hasStoreThread, ...storeMemoryOf(this.#settings) };
@@ -174,7 +177,8 @@ export class PeerRepair {
       if (index !== message.snapshot.index || term !== message.snapshot.term) throw new Error("it is of another entry");
       await store.scrub({});
     } catch (error) {
-      if (!isProbableBug(error)) throw error; // Every copy has that record, and the rest is intact.
+      // A record that a bug has written is in every copy, and the rest is intact.
+      if (!isProbableBug(error)) throw error;
     } finally {
       await store.close();
     }
@@ -203,7 +207,10 @@ export class PeerRepair {
     }
   }
 
-  /** A start installs the file that the WAL's snapshot record names. So a crash before that record repeats the repair, and a later one completes it. */
+  /**
+   * Stages the copy. A start installs the file that the WAL's snapshot record names, so a crash before that record is
+   * written repeats the repair, and a later crash completes it.
+   */
   async #adopt({ path, message }: FetchedCopy): Promise<string | undefined> {
     const { databasePath } = this.#settings;
     await this.#work.rename(path, receivedPath(databasePath, message.snapshot.index));
@@ -226,7 +233,8 @@ export class PeerRepair {
   #receiver(): PeerReceiver {
     const { member } = this.identity;
     const claim = claimDuringRepair(directoryOf(this.#ports.files));
-    // The member list was in the database. Every member that calls can be asked on its own connection.
+    // The member list was lost with the database. So every member that connects becomes a source, on its own
+    // connection.
     const heardFrom = (from: MemberId): void => void (this.#sources.has(from) || this.#sources.set(from, ""));
     return {
       origins: {

@@ -1,4 +1,10 @@
-// What a member does for each state of its data directory. `run.ts` asks again after every step.
+// Decides how a member starts, for every state that a crash, a lost volume or an operator can leave its directory in.
+//
+// The invariant is Raft's: a member may keep its ID only if its WAL still has every vote and entry that it has
+// acknowledged. The database can always be rebuilt from the WAL or copied from a peer, but a lost WAL needs a new ID.
+//
+// `nextStep` is a pure function of the settings, the directory and the steps taken so far, so tests can enumerate all
+// cases. `run.ts` carries out one step, inspects the directory again, and asks for the next.
 
 /** The settings that decide a start. */
 export type StartSettings = Readonly<{
@@ -21,24 +27,27 @@ export type Findings = Readonly<{
   migration: "none" | "running" | "stopped";
   /** "outdated": an earlier run found that it lacks entries. "half-moved": a replacement was interrupted. */
   log: "none" | "present" | "outdated" | "half-moved";
-  /** "unused": there is no log, and the database has applied nothing. "corrupt": its header is. */
+  /** "unused": there is no WAL, and the database has applied nothing. "corrupt": its header is corrupt. */
   database: "none" | "unused" | "present" | "corrupt";
-  /** The database is as a restore has left it. A restore derives the same ID each time. */
+  /**
+   * The database is unchanged since a restore. A restore derives the same member ID each time, so the ID may have run.
+   */
   isRestored: boolean;
   /** A complete snapshot or repair copy lies beside the database. */
   hasReceivedCopy: boolean;
   /**
-   * What the last run left in `db.suspect`. "restart": this version restarted itself for a repair, and had peers.
-   * "suspect": corruption ended the member, or another version reported it, which may have been that version's bug.
+   * The marker `db.suspect` of the last run. "restart": this version restarted itself for a repair, and had peers;
+   * "restart-alone": it had none. "request": an operator asked for a repair. "suspect": corruption ended the member, or
+   * another version reported it, possibly through a bug of its own.
    */
   note: "none" | "suspect" | "restart-alone" | "restart" | "request";
   isAtRepairLimit: boolean;
 }>;
 
-/** What only reading the whole log shows. "all": it can rebuild the database. */
+/** Facts that need a read of the whole WAL. With "all" entries, it can rebuild the database. */
 export type LogContents = Readonly<{ entries: "none" | "all" | "recent"; hasPeers: boolean }>;
 
-/** What the other members say. "yes" takes one of them, "no" all of them, and silence is "unknown". */
+/** The peers' verdict: "yes" if any of them says so, "no" if all do, and "unknown" if some are silent. */
 export type Answer = "yes" | "no" | "unknown";
 
 export type Refusal =
@@ -63,24 +72,36 @@ export type Refusal =
 export type Step = Readonly<
   { reason: string } & (
     | { kind: "convert" | "lock" }
-    /** Asks the peers whether this ID has done something that its log lacks. With `waits`, silent ones get time to start. */
+    /**
+     * Asks the peers whether this ID has voted or acknowledged anything that its WAL lacks. With `waits`, silent peers
+     * get time to start.
+     */
     | { kind: "ask"; waits: boolean }
-    /** An empty log under an ID that may have been used: derived from the settings, or listed by "member add". */
+    /**
+     * Creates a WAL under an ID that may have been used: "bootstrap" derives it from the settings, "enter" has it from
+     * "member add".
+     */
     | { kind: "bootstrap" | "enter" }
-    /** An empty log under a new ID. Both wait for a quorum. */
+    /** Creates a WAL under a new ID from the cluster, which needs a quorum. "replace" also sets old files aside. */
     | { kind: "join" | "replace" }
-    /** The ID in the log. */
+    /** Continues under the ID in the WAL. */
     | { kind: "resume" }
     | { kind: "install" | "check" | "read-log" | "rebuild" }
     /** With `givesUp` it ends when no peer provides a copy. Otherwise it waits for one. */
     | { kind: "repair"; givesUp: boolean }
-    /** Both remove the note. `countsAsRepair` limits the restarts over a fault that no check finds. */
+    /**
+     * Both open the member and remove `db.suspect`. `countsAsRepair` limits restarts over corruption that no check
+     * finds.
+     */
     | { kind: "open" | "force"; readsWholeLog: boolean; countsAsRepair: boolean }
     | { kind: "refuse"; refusal: Refusal }
   )
 >;
 
-/** Any other error, such as one of I/O, leaves open what is wrong with the files. It ends the start. */
+/**
+ * The result of a step. Any other error, such as an I/O error, does not show which file is at fault, and ends the
+ * start.
+ */
 export type Outcome =
   | "done"
   /** The log has lost entries or votes that it once held. */
@@ -111,8 +132,8 @@ export function nextStep(settings: StartSettings, found: Findings, past: readonl
 }
 
 /**
- * What a member does that learns at its start that it was removed. Only "retire" ends it with status 0.
- * @param hasSuccessor whether the cluster counts on this host under another ID.
+ * The reaction of a member that learns at its start that it was removed. Only "retire" ends it with exit code 0.
+ * @param hasSuccessor whether the cluster lists this host under another ID.
  */
 export function afterRemoval(hasSuccessor: Answer): "replace" | "retire" | "fail" {
   return hasSuccessor === "yes" ? "replace" : hasSuccessor === "no" ? "retire" : "fail";
@@ -132,10 +153,10 @@ function planDirectory({ settings, found, past }: Situation): Step | undefined {
 }
 
 /**
- * A member keeps its ID only as long as it has the log with everything that it has promised under it.
+ * Decides whether the member keeps its ID, gets a new one, or must not start.
  *
- * A first start cannot wait for all peers, since a quorum of them must be able to begin. After "unknown" the question
- * stays open: each peer answers it in its handshake, before any vote, and a "yes" returns here as an outdated log.
+ * A first start cannot wait for all peers, since any quorum must be able to bootstrap. So after "unknown" the check
+ * continues in each peer's handshake, before any vote. A "yes" there brings the member back here with an outdated log.
  */
 function planIdentity({ settings, found, past }: Situation): Step | undefined {
   const { join, forcesNewCluster } = settings;
@@ -167,7 +188,7 @@ function planIdentity({ settings, found, past }: Situation): Step | undefined {
     }
     case "outdated": {
       const reason = "the cluster has moved on without this log";
-      // A forced cluster has no other member to whom anything was promised. After "no", all have lost that history too.
+      // After a forced start, no other member relies on the lost entries. After "no", all peers have lost them too.
       if (forcesNewCluster || answer === "no") break;
       if (answer === undefined) return { kind: "ask", waits: true, reason };
       return mayJoin ? { kind: "replace", reason } : refuse("log-outdated", reason);
@@ -192,7 +213,7 @@ function planDatabase(situation: Situation): Step {
     const reason = "a received copy of the database is waiting";
     return past.at(-1)?.step.kind === "install" ? refuse("failure", reason) : { kind: "install", reason };
   }
-  // What fails again in a fresh database is no fault of the old one, so there is no second repair.
+  // An error that recurs with a fresh database was not caused by the old one, so there is no second repair.
   const renewal = past.findLastIndex(({ step, outcome }) => outcome === "done" && isRenewal(step));
   if (past[renewal]?.step.kind === "rebuild")
     return openOnce(situation, renewal, "the log rebuilds the database", true);
@@ -242,7 +263,7 @@ function planRepair(situation: Situation, defect: Defect): Step {
     log.entries !== "none" &&
     log.hasPeers;
 
-  // A request is for a peer's data: the member's own log could lead to the same wrong data again.
+  // A requested repair copies from a peer, because the member's own WAL could produce the same wrong data again.
   if (log.entries === "all" && !(isRequested && mayCopy)) {
     if (defect === "missing" || defect === "behind") {
       const hasTried = past.some(({ step }) => "readsWholeLog" in step && step.readsWholeLog);
@@ -256,10 +277,10 @@ function planRepair(situation: Situation, defect: Defect): Step {
     return isOverLimit ? refuse("repeated-repairs", reason) : { kind: "repair", givesUp: mayBeUsable, reason };
   }
 
-  // No copy is to be had. A member that votes and serves its intact keys is better than none.
+  // No copy is available. A member that votes and serves its intact keys is better than none.
   if (defect === "reported") return { kind: "check", reason: "no member provides a copy" };
   if (defect === "records") return keep(situation, `${reason}, but no member provides a copy`);
-  // A log without entries proves nothing about a database beside it: that may have another owner.
+  // An empty WAL cannot show that a database beside it belongs to this member, so only a missing one is tolerated.
   if (log.entries === "none" && defect === "missing") return openOnce(situation, 0, "the first start was interrupted");
   if (defect === "behind" || (log.entries === "none" && found.database !== "corrupt")) return refuse("failure", reason);
   return refuse(defect === "missing" ? "database-missing" : "database-corrupt", reason);
@@ -268,7 +289,8 @@ function planRepair(situation: Situation, defect: Defect): Step {
 /** Opens a database that the last run did not trust. */
 function keep(situation: Situation, reason: string): Step {
   const { settings, found, past } = situation;
-  // Waiting for a copy paces the restarts over real corruption, and says nothing about the disk.
+  // The repair limit does not count a restart that has waited for a copy in vain. The wait already slows such
+  // restarts, and they are no evidence of a failing disk.
   const hasWaited = last(past, "repair") !== undefined && last(past, "check")?.outcome === "records-corrupt";
   const countsAsRepair = found.note !== "suspect" && !hasWaited;
   const isOverLimit = found.isAtRepairLimit && settings.repairsAutomatically && found.note !== "request";

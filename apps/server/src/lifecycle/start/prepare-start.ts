@@ -19,13 +19,13 @@ export type Prepared = Readonly<{
   lock: DirectoryLock;
   /** This start has created the log's directory. */
   isLogDirectoryNew: boolean;
-  /** There is a log: it says who the member is, and the settings that found a cluster do not count. */
+  /** A WAL exists. It determines the member's identity, and the bootstrap settings are ignored. */
   isInitialised: boolean;
 }>;
 
 /**
- * Makes the directories, and waits until no other process has them. Call it when the sockets are open: a port in use is told
- * of at once, a directory in use is waited for.
+ * Creates the directories and waits for their lock. Call it after the listeners are bound, so that a port in use is
+ * reported at once, whereas a directory in use is waited for.
  */
 export async function prepareStart(
   config: Config,
@@ -41,12 +41,12 @@ export async function prepareStart(
 }
 
 /**
- * Scripts take the log's directory for the sign of an existing member, because etcd creates it with its first segment.
- * So it does not exist while a start waits for its cluster, where it may be killed.
+ * Removes a newly created WAL directory until it is needed. Scripts treat it as the sign of an existing member, because
+ * etcd creates it with the first segment. So it must not exist while a start waits for its cluster and may be killed.
  */
 export function postponeLogDirectory({ directories, isLogDirectoryNew }: Prepared): void {
   try {
-    // Beside a database it stays: the error about the missing log advises moving the log there.
+    // Keep it if there is a database, because the error about the missing WAL advises moving the WAL there.
     if (isLogDirectoryNew && readdirSync(directories.snapshots).length === 0) rmdirSync(directories.log);
   } catch {
     // It holds files, or is gone already.

@@ -13,7 +13,10 @@ import type { StartPorts } from "./start-ports.js";
 /** The terms of consecutive entries. */
 type Terms = Readonly<{ firstIndex: number; terms: readonly number[] }>;
 
-/** The WAL of a member that is being repaired: which copies of the database it can continue, and how it is made to. */
+/**
+ * The WAL of a member under repair. It decides which database copies the WAL can continue from, and records the chosen
+ * one.
+ */
 export class RepairLog {
   readonly identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
   readonly mark: LogMark | undefined;
@@ -42,8 +45,8 @@ export class RepairLog {
   }
 
   /**
-   * Also uses the retained entries before the mark, which lowers `indexMin`. A source that has lost
-   * its quorum may lag behind the mark for ever.
+   * Also reads the retained entries before the snapshot record, which lowers `indexMin`. A source that has lost its
+   * quorum may stay behind that record forever.
    */
   reachBack(): void {
     if (this.#hasReadAll) return;

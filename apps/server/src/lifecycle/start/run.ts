@@ -1,3 +1,4 @@
+// Carries out the start plan of `plan.ts`. All decisions are made there, and all side effects happen here.
 import { assert, type LogIndex } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
@@ -55,7 +56,7 @@ class Start {
   #failure: Failure | undefined;
   #log: ReadLog | undefined;
   #answer: Answer | undefined;
-  /** Who a member without a log would be. */
+  /** The identity that a member without a WAL would take. */
   #candidate: Identified | undefined;
   #ignoresForce = false;
   #member: Member | undefined;
@@ -115,7 +116,7 @@ class Start {
       case "bootstrap":
       case "enter":
         assert(this.#candidate !== undefined, "the peers are asked before an ID is taken");
-        // A learner that an operator adds now is not to promote itself later.
+        // Clear the marker of an earlier --join, so that a learner which an operator has added does not promote itself.
         await ports.files.ensure("joining", undefined);
         return this.#beginAs(this.#candidate);
       case "join":
@@ -161,7 +162,10 @@ class Start {
     this.#ignoreForce();
   }
 
-  /** Otherwise a supervisor's restart would bring back a second store that has just been stopped. */
+  /**
+   * Ignores a --force-new-cluster that was set ever since the directory was empty. Otherwise a supervisor's restart
+   * would revive a member that has just been stopped for running apart from its real cluster.
+   */
   async #dropLeftOverForce(): Promise<void> {
     const { files, logger } = this.#ports;
     if (files.read("forced") !== leftOverMark) return;
@@ -176,12 +180,12 @@ class Start {
     this.#settings = { ...this.#settings, bootstrap: { ...this.#settings.bootstrap, forcesNewCluster: false } };
   }
 
-  /** The files are written before the log is created, since a member with a log does not ask again. */
+  /** Writes the marker files before the WAL is created, because a member with a WAL does not ask its peers again. */
   async #beginAs({ settings, migration, hasFormat2 }: Identified): Promise<Outcome> {
     const { files } = this.#ports;
     this.#settings = { ...this.#settings, ...settings };
     this.#host.createLogDirectory?.();
-    // What is there is left over from deleted data, unless a program has put it there for a migration.
+    // An existing marker is left over from deleted data, unless an embedding program has written it for a migration.
     if (this.#host.etcd !== undefined) await files.ensure("migration", encodeMigration(migration));
     await files.ensure("logOutdated", undefined);
     await files.ensure("format", hasFormat2 === true ? "2\n" : undefined);

@@ -1,23 +1,23 @@
 import type { PeerTls } from "@quorate/transport";
 import { httpGet, peerTarget } from "@quorate/transport/internal";
 
-/** What a peer's HTTP side has answered with status 200. */
+/** A peer's HTTP response with status 200. */
 export type PeerAnswer = Readonly<{ body: string; header(name: string): string | undefined }>;
 
 /**
- * Asks the HTTP side of a peer with a GET.
- * @param url a peer URL and a route: all before that may be the path of a socket.
- * @throws when nothing with status 200 comes in time.
+ * Sends an HTTP GET to a peer.
+ * @param url a peer URL followed by a route. The part before the route may be the path of a Unix socket.
+ * @throws unless a response with status 200 arrives in time.
  */
 export type AskPeer = (url: string, options: { timeoutMs: number; tls: PeerTls | undefined }) => Promise<PeerAnswer>;
 
-/** More than this is no answer of a peer. */
+/** No valid response of a peer is larger. */
 const bodyBytesMax = 4_194_304;
 
 /** A route is the last path segment, or one of etcd's two that are longer. */
 const routeAtEnd = /\/(?:raft\/probing|downgrade\/enabled|[^/]*)$/;
 
-/** Asks over a connection of its own. */
+/** Uses a new connection for each request. */
 export const askPeer: AskPeer = async (url, { timeoutMs, tls }) => {
   const slash = url.search(routeAtEnd);
   const target = peerTarget(url.slice(0, slash), tls);

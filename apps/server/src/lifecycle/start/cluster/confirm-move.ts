@@ -1,7 +1,7 @@
 import type { ConfirmMove } from "../../member/member-options.js";
 import { type AskUrl, fetchCluster } from "./remote-cluster.js";
 
-/** Asks the other members where their cluster lists this one now. */
+/** Asks the other members whether their member list has this member at its new peer URLs. */
 export function confirmMoveWith(ask: AskUrl): ConfirmMove {
   return async ({ member, cluster, peerURLs, others }) => {
     const answers = await Promise.all(others.map((other) => fetchCluster(other.peerURLs, ask, [])));

@@ -17,24 +17,26 @@ import { joinByRegistry, type Registry } from "./registry-discovery.js";
 import type { AskUrl } from "./remote-cluster.js";
 import { discoverByService, type ResolveService, type ServiceDomain } from "./srv-discovery.js";
 
-/** Connects with a discovery service. Rejects when its settings cannot be used. */
+/** Connects to a v3 discovery service. Rejects if its settings are unusable. */
 export type OpenRegistry = (settings: RegistrySettings) => Promise<Registry>;
 
-/** What finding the other founders needs of the world. */
+/** The dependencies of discovery. */
 export type DiscoverPorts = Omit<FoundPorts, "ask"> &
   Readonly<{
     clock: Clock;
     logger: AppLogger;
     resolveService: ResolveService;
     openRegistry: OpenRegistry;
-    /** Asks peers whose certificates have this name; undefined for that of the host in their URL. */
+    /**
+     * Returns an HTTP getter that verifies peer certificates against this name, or against the URL's host if undefined.
+     */
     askAs: (serverName: string | undefined) => AskUrl;
   }>;
 
-/** Who a new member is, and the name that its peers' certificates must have, if it is not that of their host. */
+/** A new member's IDs, and the name that its peers' certificates must have if that is not their host name. */
 export type Discovery = Readonly<{ founding: Founding | StartFailure; peerServerName?: string | undefined }>;
 
-/** Finds the cluster that the settings name, or the domain name system, or a discovery service. */
+/** Determines the initial cluster from the settings, from DNS SRV records, or from a discovery service. */
 export async function discoverCluster(
   config: Config,
   { isInitialised }: { isInitialised: boolean },
@@ -62,7 +64,8 @@ async function foundByService(config: Config, srv: ServiceDomain, ports: Discove
     return { founding: withAdvice(discoveryFailed(`error setting up initial cluster: ${found.error}`), advice) };
   }
   const { cluster: initialCluster } = found;
-  // Whoever answers for the domain could name any host, and any host can have a certificate of a public authority.
+  // As in etcd, certificates must then name the domain: DNS could name any host, and any host can get a public
+  // certificate.
   const isPublic = initialCluster.includes("https://") && peerTls?.trustedCaFile === undefined;
   const peerServerName = isPublic ? srv.domain : undefined;
   const ask = ports.askAs(peerServerName);

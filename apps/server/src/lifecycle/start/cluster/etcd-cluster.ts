@@ -2,14 +2,14 @@ import type { MigrationRecord } from "@quorate/datadir";
 import type { Config } from "../../../config/config.js";
 import { type AskUrl, isTimeout, type RemoteVersion, timeoutAttemptsMax } from "./remote-cluster.js";
 
-/** Why a member cannot take part in a cluster, and the next step. */
+/** Why a member cannot start, and what the operator should do. */
 export type Refusal = Readonly<{ error: string; advice: string }>;
 
 /** The setting as messages name it. */
 export const migrationSetting = "--migrate-from-etcd (ETCD_MIGRATE_FROM_ETCD=true)";
 
 /**
- * Decides how a new member joins a cluster, given what its members say about their versions.
+ * Decides from the members' versions whether a new member may join, and whether it takes part in a migration from etcd.
  * @returns the record to start with if the cluster is etcd's or is being migrated; undefined for a Quorate cluster.
  */
 export async function judgeCluster(

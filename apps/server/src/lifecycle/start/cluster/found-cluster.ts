@@ -33,12 +33,12 @@ import {
 import { addMember, findLostData } from "../../../failure/advice.js";
 import { bootstrapFailed, discoveryFailed, type StartFailure, withAdvice } from "../../../failure/start-failure.js";
 
-/** What finding a cluster needs of the world. */
+/** The dependencies for determining a new member's identity: DNS, and HTTP requests to peers. */
 export type FoundPorts = Readonly<{ resolve: Resolve; ask: AskUrl }>;
 
 /**
- * Who a new member is. One that founds its cluster has written down who the founders are; one that joins has asked, begins with nothing, and waits for
- * the leader.
+ * The IDs of a member without a WAL. One that bootstraps a cluster derives them from the initial members. One that
+ * joins gets them from its peers, starts with an empty log, and waits for the leader.
  */
 export type Founding = Readonly<{
   kind: "founding";
@@ -46,7 +46,7 @@ export type Founding = Readonly<{
   isJoining: boolean;
   /** Whether a peer has seen a member with this ID run. The plan of the start decides what follows. */
   hasRun: "yes" | "no" | "unknown";
-  /** The members as far as they are known before the log tells: where the others can be reached. */
+  /** The members and their peer URLs, as known before the log provides a configuration. */
   known: readonly MemberRecord[];
   /** Present when the cluster that it joins is etcd's, or is being migrated. */
   migration?: MigrationRecord | undefined;
@@ -55,7 +55,7 @@ export type Founding = Readonly<{
 }>;
 
 /**
- * Derives the ids of a member that has no log yet: checks that it is among the founders, or asks the cluster that it joins.
+ * Determines the IDs of a member without a WAL, either from `--initial-cluster` or from the cluster that it joins.
  * @see etcd 3.7.1, config.VerifyBootstrap, bootstrapNewClusterNoWAL and bootstrapExistingClusterNoWAL.
  */
 export async function foundCluster(config: Config, ports: FoundPorts): Promise<Founding | StartFailure> {
@@ -91,7 +91,7 @@ async function found(config: Config, cluster: InitialCluster, ports: FoundPorts)
     const error = `member ${listedAs.id.toString(16)} was added to a running cluster, but --initial-cluster-state is "new"`;
     return refuse(error, `Start member ${config.name} with --initial-cluster-state=existing.`);
   }
-  // Not refused: the other members may be about to be bootstrapped again, too.
+  // This is only a warning, because the other members may be about to be bootstrapped again too.
   if (listedAs !== undefined) lines.push(lostDataLine("a running cluster lists this member under another ID", config));
   const known = identity.members.map(({ id, peerUrls }) => recordOf(id, peerUrls));
   return { kind: "founding", identity, isJoining: false, hasRun, known, lines };

@@ -8,12 +8,12 @@ import { type JoinAccess, JoinDelayed, JoinRefused, type Occupant } from "../../
 import { judgeCluster } from "./etcd-cluster.js";
 import { type AskUrl, fetchVersions, hasFormat2, isCompatible, isDecided } from "./remote-cluster.js";
 
-/** `instance` is what this process answers on its peer port, to recognize itself. */
+/** `instance` is the random ID that this process reports on its peer port, by which it recognizes itself. */
 type JoinWorld = Readonly<{ ask: AskUrl; instance: string }>;
 
 /** How `--join` reaches the cluster over real sockets. Only a member that joins loads this, and with it the client library. */
 export function joinAccess(config: Config, settings: JoinSettings, world: JoinWorld): JoinAccess {
-  // Longer than a member's own timeout, whose error says more.
+  // Longer than the server's own timeout, whose error is more informative.
   const timeoutMs = config.limits.requestTimeoutMs + 1000;
   return {
     connect: (url) => connectEndpoint(url, settings, timeoutMs),

@@ -6,7 +6,10 @@ import type { Config } from "../../../config/config.js";
 import { listenerOptions, type OpenListener, openListeners } from "../../../api/listen/open-listeners.js";
 import { peerTlsOf } from "../../../api/listen/peer-tls.js";
 
-/** "unknown": the URL does not lead to this process from here, which says nothing about the way from its peers. */
+/**
+ * The protocol that passes through a peer URL. "unknown": the URL does not reach this process from here, but may from
+ * its peers.
+ */
 export type PeerPath = Readonly<{ url: string; carries: "http2" | "http1-only" | "unknown" }>;
 
 const echoMethod = "/quoratepb.PeerPath/Echo";
@@ -45,7 +48,7 @@ export async function probePeerPaths(
       opened,
       ports,
     );
-    // The start reports a port in use, or the etcd that still has it.
+    // The start itself reports a port that is in use, for example by an etcd that still runs.
     if (failure !== undefined) return [];
     return await Promise.all(urls.map(async (url) => ({ url, carries: await probe(url) })));
   } finally {

@@ -3,10 +3,10 @@ import { StatusCode } from "@quorate/client/internal";
 import type { RegistrySettings } from "../../../config/config.js";
 import { type Registry, RegistryRefusal } from "./registry-discovery.js";
 
-/** A member may take more frequent pings for an attack, and ends the connection. Go's client keeps to this, too. */
+/** A server may treat more frequent pings as abuse and close the connection. Go's client has the same minimum. */
 const pingMinMs = 10_000;
 
-/** What may pass by itself. Whatever else a member answers, it will answer again. */
+/** The status codes that are worth a retry. */
 const passing: ReadonlySet<number | undefined> = new Set([
   StatusCode.Unavailable,
   StatusCode.DeadlineExceeded,
@@ -15,7 +15,7 @@ const passing: ReadonlySet<number | undefined> = new Set([
 ]);
 
 /**
- * Opens the etcd that is the discovery service. Nothing is connected yet.
+ * Creates a client for the etcd cluster that acts as the discovery service. It connects on first use.
  * @throws ClientError for addresses and certificates that cannot be used.
  */
 export function openRegistry(settings: RegistrySettings): Registry {
@@ -46,7 +46,7 @@ function registryOf(client: Client): Registry {
         try {
           for await (const _ of watch) return;
         } catch (error) {
-          // What was compacted away has changed, too.
+          // A compacted revision also means that something has changed.
           if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
         }
       }),

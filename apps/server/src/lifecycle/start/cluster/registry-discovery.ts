@@ -7,12 +7,12 @@ import { clusterOfOne, type MemberUrl, parseInitialCluster } from "@quorate/data
 export type RegistryEntry = Readonly<{ key: string; value: string; createRevision: bigint }>;
 
 /**
- * The discovery service: another cluster of etcd's API, in which the founders of this one write down where they are. Any call may reject; a `RegistryRefusal`
- * says that the same call will fare no better later.
+ * etcd's v3 discovery service: another cluster, in which the initial members of this one register their peer URLs. Any
+ * call may fail. A `RegistryRefusal` means that a retry cannot help.
  */
 export interface Registry {
   read(key: string): Promise<string | undefined>;
-  /** What is below a prefix, and the revision at which that was so. */
+  /** The keys with a prefix, and the revision of that read. */
   list(prefix: string): Promise<Readonly<{ entries: readonly RegistryEntry[]; revision: bigint }>>;
   write(key: string, value: string): Promise<void>;
   /** Resolves when something below the prefix was written at this revision or later. */
@@ -20,28 +20,27 @@ export interface Registry {
   close(): void;
 }
 
-/** A registry has answered, and the answer is no. */
+/** A failure of discovery that is not retried. */
 export class RegistryRefusal extends Error {
   override readonly name = "RegistryRefusal";
 }
 
-/** The member that looks for the others. */
+/** The member that registers itself. */
 export type Founder = Readonly<{ id: MemberId; name: string; advertised: readonly MemberUrl[] }>;
 
-/** What joining needs of the world. */
 export type RegistryPorts = Readonly<{ registry: Registry; clock: Clock; logger: Logger }>;
 
 type State = Readonly<{ size: number; members: readonly RegistryEntry[]; revision: bigint }>;
 
-/** How often something is asked for again: with the pauses below that takes a day. */
+/** With the backoff below, this many retries take a day. */
 const retriesMax = 343;
 const firstPauseMs = 2000;
 const pauseMaxMs = 256_000;
 
 /**
- * Writes this member into the registry and waits until as many have done so as the cluster is to have.
- * @returns the founders in the form of `--initial-cluster`: those who came first.
- * @throws RegistryRefusal with the reason why there is no such cluster, or no place in it.
+ * Registers this member, and waits until the configured number of members have registered.
+ * @returns the first members to register, in the format of `--initial-cluster`.
+ * @throws RegistryRefusal if the token has no cluster, or its cluster is full.
  * @see etcd 3.7.1, v3discovery.JoinCluster.
  */
 export async function joinByRegistry(token: string, self: Founder, ports: RegistryPorts): Promise<string> {
@@ -96,7 +95,9 @@ function byAge(a: RegistryEntry, b: RegistryEntry): number {
   return a.createRevision < b.createRevision ? -1 : 1;
 }
 
-/** Two members of one name would be taken for one with two addresses, and their cluster would never have its majority. */
+/**
+ * Two members with one name would be parsed as one member with two URLs, and their cluster would never get a quorum.
+ */
 function refuseSharedName(founders: readonly RegistryEntry[], own: Readonly<{ key: string; value: string }>): void {
   const keys = new Map<string, string>();
   for (const { key, value } of [own, ...founders.filter((founder) => founder.key !== own.key)]) {
@@ -116,7 +117,7 @@ function clusterOf(founders: readonly RegistryEntry[]): string {
   return cluster;
 }
 
-/** Does a step, again and again while the registry cannot be reached. */
+/** Retries a step with exponential backoff while the discovery service is unreachable. */
 async function insist<Result>(
   reason: string,
   step: () => Promise<Result>,

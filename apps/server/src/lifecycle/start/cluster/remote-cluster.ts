@@ -6,7 +6,7 @@ import type { PeerAnswer } from "./ask-peer.js";
 /** A running cluster as the member at `url` describes it. */
 export type RemoteCluster = Readonly<{ cluster: ClusterId; members: readonly MemberRecord[]; url: string }>;
 
-/** What the member at `url` says about its versions. */
+/** The versions that the member at `url` reports. */
 export type RemoteVersion = Readonly<{
   member: MemberId;
   url: string;
@@ -15,19 +15,19 @@ export type RemoteVersion = Readonly<{
   /** False for etcd, and for the first release of Quorate. */
   isQuorate: boolean;
   isMigrating: boolean;
-  /** The format of its database, if it says. */
+  /** The format of its database, if it reports one. */
   dataFormat?: string | undefined;
 }>;
 
-/** Asks a peer with a GET for a path of its peer URL. @throws when there is no answer. */
+/** Sends a GET for a path below a peer URL. @throws if there is no successful response. */
 export type AskUrl = (url: string) => Promise<PeerAnswer>;
 
-/** The oldest and the newest version of a cluster that this server can be in. */
+/** The oldest and newest cluster versions that this server supports, as 1000 * major + minor. */
 const versions = { min: 3000, max: 3007 };
 
 /**
- * Asks one URL after the other who the members of its cluster are.
- * @returns undefined when nobody can tell. `lines` say who could not.
+ * Fetches the member list from the first URL that provides one.
+ * @returns undefined if none does. A warning for each failure is appended to `lines`.
  * @see etcd 3.7.1, getClusterFromRemotePeers.
  */
 export async function fetchCluster(
@@ -50,7 +50,7 @@ export async function fetchCluster(
         continue;
       }
       const members = readMembers(answer.body);
-      // An empty list is the answer of a member that knows nothing itself.
+      // A member that does not know the configuration yet returns an empty list.
       if (members.length > 0) return { cluster: BigInt(`0x${id}`) as ClusterId, members, url };
     } catch (error) {
       lines.push({
@@ -71,7 +71,7 @@ export function isTimeout(error: unknown): boolean {
   return error instanceof Error && (error.name === "TimeoutError" || isTimeout(error.cause));
 }
 
-/** Repeats a round of requests that had no result while a peer was slow. A refusal is final. */
+/** Repeats a round of requests that had no result because a peer timed out. Other failures are final. */
 export async function retryTimeouts<T>(
   ask: AskUrl,
   round: (ask: AskUrl) => Promise<T>,
@@ -89,7 +89,7 @@ export async function retryTimeouts<T>(
   }
 }
 
-/** Asks members for their versions, all at once. `lines` say who did not answer. */
+/** Fetches the versions of all members in parallel. A warning for each failure is appended to `lines`. */
 export async function fetchVersions(
   members: readonly Pick<MemberRecord, "id" | "peerURLs">[],
   ask: AskUrl,
@@ -99,14 +99,16 @@ export async function fetchVersions(
   return told.filter((version) => version !== undefined);
 }
 
-/** Whether the member has told a cluster version. */
 export const isDecided = ({ cluster }: RemoteVersion): boolean => rankOf(cluster) !== undefined;
 
-/** A member with format 2 has heard from all members that they accept it. */
+/** One member with data format 2 proves that all members have accepted that format. */
 export const hasFormat2 = (told: readonly RemoteVersion[]): boolean =>
   told.some(({ dataFormat }) => dataFormat === "2");
 
-/** Whether a server of this version may join the cluster: at least one member must have told a version, and none one that does not fit. */
+/**
+ * Whether this server may join: at least one member must report a cluster version, and all reported ones must be
+ * supported.
+ */
 export function isCompatible(told: readonly RemoteVersion[], lines: LogLine[]): boolean {
   for (const { member, cluster } of told) {
     const rank = rankOf(cluster);
@@ -168,7 +170,7 @@ function readMembers(body: string): readonly MemberRecord[] {
   });
 }
 
-/** A cluster as it stands in messages: Go's form of the structure. */
+/** Formats a cluster as Go prints etcd's struct, for error messages. */
 export function describeRemote({ cluster, members }: RemoteCluster): string {
   const texts = members.map((member) => {
     const raft = `{PeerURLs:[${member.peerURLs.join(" ")}] IsLearner:${member.isLearner}}`;

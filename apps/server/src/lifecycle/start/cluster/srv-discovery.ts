@@ -2,12 +2,12 @@ import type { MemberUrl, Resolve } from "@quorate/datadir/internal";
 import type { LogLine } from "../../../config/log-line.js";
 import { reasonOf } from "../../../failure/system-error.js";
 
-/** One server of a service, as the domain name system has it. */
+/** A DNS SRV record. */
 export type ServiceRecord = Readonly<{ name: string; port: number; priority: number; weight?: number }>;
-/** Asks for the servers of a service. Rejects when there are none. */
+/** Looks up the SRV records of a service. Rejects if there are none. */
 export type ResolveService = (service: string) => Promise<readonly ServiceRecord[]>;
 
-/** Where the founders of a cluster are written down. */
+/** The DNS domain whose SRV records list the initial members. */
 export type ServiceDomain = Readonly<{
   domain: string;
   /** Added to the names of the services, so that a domain can have several clusters; may be empty. */
@@ -19,9 +19,9 @@ export type Discovered = Readonly<{ lines: readonly LogLine[] }> &
   (Readonly<{ cluster: string }> | Readonly<{ error: string }>);
 
 /**
- * Finds the founders of a cluster by SRV records: those of `_etcd-server-ssl._tcp` speak TLS, those of
- * `_etcd-server._tcp` do not. The one at an address that this member advertises is this member; the others
- * get numbers for names, since only URLs enter the ids.
+ * Finds the initial members by SRV records: `_etcd-server-ssl._tcp` for TLS, and `_etcd-server._tcp` without. The
+ * record at an address that this member advertises gets its name. The others get numbers as names, which is enough
+ * because member IDs depend only on URLs.
  * @see etcd 3.7.1, embed.Config.GetDNSClusterNames.
  */
 export async function discoverByService(

@@ -3,7 +3,7 @@ import type { MemberState } from "@quorate/state-machine";
 import type { PeerAnswer } from "./ask-peer.js";
 
 const everyMs = 5000;
-/** A peer that has just started responds a moment before it is dialed again, so one look proves nothing. */
+/** A peer that has just started responds a moment before it is dialed again, so a single check proves nothing. */
 const looks = { beforeWarning: 2, betweenWarnings: 6 };
 
 type Parts = Readonly<{
@@ -11,7 +11,7 @@ type Parts = Readonly<{
   network: Pick<PeerNetwork, "status">;
   /** Makes an HTTP/1.1 request. It rejects unless the status is 200. */
   ask(url: string): Promise<PeerAnswer>;
-  /** Gets the peer's ID in hexadecimal. */
+  /** Called with the hexadecimal ID of a peer that runs etcd. */
   foundEtcd(peer: string): void;
 }>;
 
@@ -24,7 +24,7 @@ export function watchUnreachablePeers(
   { clock, logger }: Readonly<{ clock: Clock; logger: Logger }>,
 ): Timer {
   let timer: Timer | undefined;
-  /** For each peer, the consecutive looks at which it responded only to HTTP/1.1. */
+  /** For each peer, the number of consecutive checks in which it responded only to HTTP/1.1. */
   let streaks = new Map<MemberId, number>();
   // A failed request means that the peer is down, which the peer network reports.
   const get = (url: string): Promise<PeerAnswer | undefined> => ask(url).catch(() => undefined);

@@ -4,22 +4,16 @@ import { TreeWalk } from "./tree-walk.js";
 
 export type { BoltSource } from "./pages.js";
 
-/**
- * An entry of a bucket: a value, or a bucket below it. Keys and values are views of memory that
- * nothing else writes to.
- */
+/** An entry of a bucket: a value or a nested bucket. Keys and values are views of memory that is never modified. */
 export type BoltEntry =
   | Readonly<{ kind: "value"; key: Uint8Array; value: Uint8Array }>
   | Readonly<{ kind: "bucket"; key: Uint8Array; bucket: BoltBucket }>;
 
-/**
- * Entries in byte order of their keys. Reading takes the memory of one page for each level of the
- * tree.
- */
+/** A collection of entries, sorted by key. Iterating holds one page in memory for each level of the tree. */
 export interface BoltBucket {
   /**
    * All entries, or those from a key on.
-   * @throws BoltError "bolt/corrupt" when the damage is reached.
+   * @throws BoltError "bolt/corrupt" when it reaches a corrupt page.
    */
   entries(from?: Uint8Array): IterableIterator<BoltEntry>;
   /**
@@ -34,13 +28,11 @@ export interface BoltBucket {
 /** A bbolt file as its last transaction left it. Nobody may write to the file meanwhile. */
 export class BoltDatabase {
   readonly pageBytes: number;
-  /**
-   * Pages in use or free, the two meta pages included. What the file has beyond them means nothing.
-   */
+  /** The number of used and free pages, including the two meta pages. The rest of the file is ignored. */
   readonly pages: number;
   /** The number of the transaction that is read. */
   readonly transaction: number;
-  /** Holds the buckets that have a name. */
+  /** The root bucket, which holds the top-level buckets. */
   readonly root: BoltBucket;
 
   /**

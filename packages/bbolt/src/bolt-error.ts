@@ -1,18 +1,15 @@
 import { CodedError } from "@quorate/common";
 
-/** What is wrong with a file, or with what should be written into one. */
+/** Why a file cannot be read, or an entry cannot be written. */
 export type BoltFault =
-  /** Neither of the two meta pages is one. */
+  /** Neither meta page is valid. */
   | { code: "bolt/not-a-database"; reason: string }
   | { code: "bolt/newer-version"; version: number; supported: number }
   /** The file is shorter than its meta page says. */
   | { code: "bolt/truncated"; foundBytes: number; expectedBytes: number }
   | { code: "bolt/corrupt"; page: number; reason: string }
-  /** An entry that the format cannot hold, or not at this place. */
+  /** An entry is too large, has an empty key or is out of order. */
   | { code: "bolt/bad-entry"; reason: string };
 
-/**
- * Every failure of this package that is no broken invariant. What the file system says is passed on
- * as it is.
- */
+/** The error class of this package. Errors of the file system are not wrapped. */
 export class BoltError extends CodedError<BoltFault> {}

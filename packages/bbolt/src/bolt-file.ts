@@ -1,10 +1,7 @@
 import { closeSync, fstatSync, fsyncSync, openSync, readSync, writevSync } from "node:fs";
 import { withCode } from "@quorate/common/internal";
 
-/**
- * A file as `BoltDatabase` reads and `BoltWriter` writes it. Any other object with these functions
- * will do.
- */
+/** A real file, as the source of a `BoltDatabase` or the sink of a `BoltWriter`. */
 export class BoltFile {
   #descriptor: number | undefined;
 
@@ -64,7 +61,7 @@ export class BoltFile {
 
   /**
    * Returns when all that was written is on disk.
-   * @throws the system's error: nothing of the file may be believed then.
+   * @throws the system's error, after which the file's content is unknown.
    */
   sync(): void {
     fsyncSync(this.#file);

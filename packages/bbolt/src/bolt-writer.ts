@@ -19,16 +19,15 @@ export type BoltWriterOptions = Readonly<{
   isLayoutOnly?: boolean | undefined;
 }>;
 
-/** A bucket whose entries still come. */
+/** A bucket that is still receiving entries. */
 type OpenBucket = Readonly<{ tree: TreeBuilder; name: Uint8Array }>;
 
-/** Transactions of the two meta pages. A page's own is even on page 0 and odd on page 1. */
+/** The transaction IDs of the two meta pages. bbolt keeps even IDs on page 0 and odd ones on page 1. */
 const transactions = [2, 1] as const;
 
 /**
- * Writes a new database in one go. Entries come in byte order of their keys, so each page is
- * written once and memory holds one page for each level of the tree that is open. The file is none
- * before `finish`: its meta pages come last.
+ * Writes a new database in a single pass. Entries must be added in key order, so that each page is written once and
+ * only one page per open tree level is in memory. The file is invalid until `finish` writes the meta pages.
  */
 export class BoltWriter {
   readonly #output: PageOutput;

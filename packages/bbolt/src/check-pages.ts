@@ -2,13 +2,13 @@ import { PageFlag, pageHeaderBytes, readUint64 } from "./layout.js";
 import { type BoltSource, corrupt, Pages, type TreeRoot, treeRootOf } from "./pages.js";
 import { TreeWalk } from "./tree-walk.js";
 
-/** What a whole file was found to hold. */
+/** The totals of a verified file. */
 export type BoltCheck = Readonly<{ pages: number; freePages: number; buckets: number; entries: number }>;
 
 /**
- * Reads a whole file and looks whether it is sound: keys in order, every page used once or free. It
- * takes one bit of memory for each page.
- * @throws BoltError with the first fault.
+ * Verifies a whole file: keys must be in order, and every page must be used once or be free. It needs one bit of memory
+ * per page.
+ * @throws BoltError for the first problem.
  */
 export function checkPages(source: BoltSource): BoltCheck {
   return new PageCheck(source).run();
@@ -58,7 +58,7 @@ class PageCheck {
     const { header, bytes } = this.#pages.read(page);
     if (header.flags !== PageFlag.freelist) throw corrupt(page, "it is no list of free pages");
     this.#use(page, 1 + header.overflow);
-    // More than two bytes can count: the number comes first.
+    // If the count does not fit the header's 16 bits, it is stored as the first element.
     const isLong = header.count === 0xffff;
     const start = pageHeaderBytes + (isLong ? 8 : 0);
     const count = isLong ? readUint64(bytes, pageHeaderBytes) : header.count;

@@ -1,3 +1,5 @@
+// The on-disk layout of bbolt, etcd's B+tree store. All integers are little endian.
+
 /** The first field of a meta page, after the page header. */
 const magic = 0xed0cdaed;
 /** The version of the format that is read and written. */
@@ -9,9 +11,9 @@ export const PageFlag = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 }
 export const bucketFlag = 0x01;
 
 export const pageHeaderBytes = 16;
-/** Of a leaf and of a branch alike. */
+/** The size of an element's header, in both leaf and branch pages. */
 export const elementBytes = 16;
-/** What the value of a bucket begins with: the page of its root and a sequence. */
+/** A bucket's value begins with its root page and its sequence number. */
 export const bucketHeaderBytes = 16;
 export const keyBytesMax = 32_768;
 export const valueBytesMax = 2 ** 31 - 2;
@@ -21,11 +23,11 @@ export const elementsMax = 0xffff;
 const metaBytes = 64;
 const noFreelist = 0xffffffffffffffffn;
 
-/** What a meta page says. */
+/** The content of a meta page. */
 export type Meta = Readonly<{
   pageBytes: number;
   rootPage: number;
-  /** Undefined: the free pages are not written down. They are those that nothing uses. */
+  /** Undefined if the freelist is not stored. Every page that no tree uses is then free. */
   freelistPage: number | undefined;
   /** The first page that was never used. */
   endPage: number;
@@ -60,10 +62,7 @@ export function writePageHeader(page: Buffer, { id, flags, count, overflow }: Pa
   page.writeUInt32LE(overflow, 12);
 }
 
-/**
- * What stands at the place of a meta page: its content, the version of a format that cannot be
- * read, or nothing of the kind.
- */
+/** The result of parsing a meta page: its content, an unsupported format version, or no valid meta page. */
 export type FoundMeta = { kind: "meta"; meta: Meta } | { kind: "other-version"; version: number } | { kind: "none" };
 
 /** Reads a meta page. @param page at least its first 80 bytes. */
@@ -85,7 +84,7 @@ export function readMeta(page: Buffer): FoundMeta {
   return { kind: "meta", meta };
 }
 
-/** Writes a meta page. @param id 0 or 1, its place. */
+/** Writes a meta page. @param id its page number, 0 or 1. */
 export function writeMeta(page: Buffer, id: number, meta: Meta): void {
   writePageHeader(page, { id, flags: PageFlag.meta, count: 0, overflow: 0 });
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
@@ -99,7 +98,7 @@ export function writeMeta(page: Buffer, id: number, meta: Meta): void {
   body.writeBigUInt64LE(fnv1a(body.subarray(0, 56)), 56);
 }
 
-/** The 64-bit hash of Fowler, Noll and Vo, form 1a. */
+/** The 64-bit FNV-1a hash. */
 function fnv1a(bytes: Uint8Array): bigint {
   let hash = 0xcbf29ce484222325n;
   for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);

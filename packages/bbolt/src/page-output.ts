@@ -13,7 +13,7 @@ export class PageOutput {
   readonly #isLayoutOnly: boolean;
   readonly #block = Buffer.alloc(blockBytes);
   #blockUsed = 0;
-  /** Pages too large for the block. */
+  /** Holds an allocation that is too large for `#block`. */
   #large: Buffer | undefined;
   /** The first two pages are the meta pages, which are written last. */
   #nextPage = 2;
@@ -30,8 +30,8 @@ export class PageOutput {
   }
 
   /**
-   * A run of pages with room for so many bytes, all zero. It has to be filled before the next call.
-   * There is no `room` when only the layout is computed.
+   * Allocates enough consecutive, zeroed pages for `bytes`. The caller must fill them before the next call. `room` is
+   * undefined if only the layout is computed.
    */
   take(bytes: number): { page: number; overflow: number; room: Buffer | undefined } {
     const pages = Math.ceil(bytes / this.pageBytes);

@@ -22,7 +22,7 @@ export type BoltSource = Pick<DiskFile, "size" | "read">;
 export type LeafElement = Readonly<{ key: Buffer; value: Buffer; isBucket: boolean }>;
 /** One element of a branch. */
 export type BranchElement = Readonly<{ key: Buffer; child: number }>;
-/** A page of a tree, taken apart. */
+/** A parsed page of a tree. */
 export type TreePage =
   | Readonly<{ kind: "leaf"; elements: readonly LeafElement[] }>
   | Readonly<{ kind: "branch"; elements: readonly BranchElement[] }>;
@@ -30,7 +30,7 @@ export type TreePage =
 /** Where a bucket's tree begins: at a page of the file, or in the value itself when it is small. */
 export type TreeRoot = { kind: "page"; page: number } | { kind: "inline"; tree: TreePage };
 
-/** Reads the value of a bucket's entry. @param page where it stands, for messages. */
+/** Parses the value of a bucket's entry. @param page the page that holds the entry, for error messages. */
 export function treeRootOf(value: Buffer, page: number): TreeRoot {
   if (value.length < bucketHeaderBytes) throw corrupt(page, "a bucket without its header");
   const root = readUint64(value, 0);
@@ -40,10 +40,10 @@ export function treeRootOf(value: Buffer, page: number): TreeRoot {
   return { kind: "inline", tree: parseTreePage(page, readPageHeader(inline), inline) };
 }
 
-/** Page sizes that a second meta page is looked for at when the first one is damaged. */
+/** The page sizes at which the second meta page is sought if the first is corrupt. */
 const pageBytesGuesses = [1024, 2048, 4096, 8192, 16_384, 32_768, 65_536];
 
-/** The pages of a file by their number. Whatever they say is checked before it is believed. */
+/** Reads the pages of a file by number, and validates their headers. */
 export class Pages {
   readonly meta: Meta;
   readonly #source: BoltSource;
@@ -75,7 +75,7 @@ export class Pages {
 }
 
 /**
- * Takes a leaf or a branch apart.
+ * Parses a leaf or branch page.
  * @param page its number, for messages.
  * @throws BoltError "bolt/corrupt".
  */

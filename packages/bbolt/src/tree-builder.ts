@@ -18,16 +18,15 @@ type Branch = Readonly<{ key: Uint8Array; child: number }>;
 /** The page of a level that is being filled. */
 type Draft<Element> = { elements: Element[]; bytes: number };
 
-/** With fewer elements a branch would lead nowhere else than its child. */
+/** The minimum number of children of a branch page. */
 const branchElementsMin = 2;
-/** A leaf grows beyond one page rather than leave more than this share of itself unused, up to so many pages. */
+/** A leaf takes overflow pages, up to `leafPagesMax` in all, instead of leaving more than this fraction unused. */
 const unusedShareMax = 1 / 16;
 const leafPagesMax = 16;
 
 /**
- * One bucket's tree, made from the left to the right: a page is written as soon as it is full, and
- * the level above learns its first key and its number. So the whole tree takes the memory of one
- * page for each level.
+ * Bulk-loads the B+tree of one bucket from left to right. A page is written as soon as it is full, and its first key
+ * and page number are added to the level above. So only one page per level is in memory.
  */
 export class TreeBuilder {
   readonly #output: PageOutput;
@@ -46,7 +45,7 @@ export class TreeBuilder {
     return this.#lastKey;
   }
 
-  /** Adds an entry behind all others. Its bytes are copied when the page is full, or at the end. */
+  /** Appends an entry. Its bytes are copied only when its page is written. */
   add(entry: Leaf): void {
     const leaf = this.#leaf;
     const size = elementBytes + entry.key.length + entry.value.length;
@@ -57,10 +56,7 @@ export class TreeBuilder {
     this.#hasBuckets ||= entry.isBucket;
   }
 
-  /**
-   * The value that a bucket with this tree has in the bucket above: small ones lie in it whole, as
-   * bbolt writes them.
-   */
+  /** Finishes the tree, and returns the bucket's value for its parent. As in bbolt, a small bucket is stored inline. */
   finishAsValue(): Uint8Array {
     const { bytes } = this.#leaf;
     const isSmall = this.#branches.length === 0 && !this.#hasBuckets && bytes <= this.#output.pageBytes / 4;
@@ -73,7 +69,7 @@ export class TreeBuilder {
   /** Writes the rest. @returns the page of the root. */
   finish(): number {
     let top = this.#writeLeaf();
-    // Raising a page may add a level, so their number is asked for each time.
+    // `#raise` may add a level, so the length is read in each iteration.
     for (let level = 0; level < this.#branches.length; level++) {
       this.#raise(level, top);
       top = this.#writeBranch(level);
@@ -92,14 +88,14 @@ export class TreeBuilder {
     return !isLarge || room - bytes <= room * unusedShareMax || bytes + size > leafPagesMax * pageBytes;
   }
 
-  /** Tells the level above of a page. */
+  /** Adds a page that has been written to the pending branch page of a level. */
   #raise(level: number, page: Branch): void {
     this.#branches[level] ??= { elements: [], bytes: pageHeaderBytes };
     const draft = this.#branches[level];
     const size = elementBytes + page.key.length;
     const isFull = draft.bytes + size > this.#output.pageBytes || draft.elements.length === elementsMax;
     if (isFull && draft.elements.length > branchElementsMin) {
-      // The last one stays, so that the next page has two, whatever comes.
+      // The last element is held back, so that the next page is sure to have two.
       const last = draft.elements.pop() as Branch;
       this.#raise(level + 1, this.#writeBranch(level));
       draft.elements.push(last);
@@ -163,5 +159,5 @@ function fillLeaf(room: Buffer, place: { id: number; overflow: number }, element
   }
 }
 
-/** A key that outlives the page it stands on must not hold on to the memory that it came in. */
+/** Copies a key for a branch page, so that it does not retain the buffer that it came from. */
 const copyOf = (key: Uint8Array | undefined): Uint8Array => new Uint8Array(key ?? []);

@@ -1,29 +1,25 @@
 import { corrupt, type LeafElement, type Pages, parseTreePage, type TreePage, type TreeRoot } from "./pages.js";
 
-/** No tree of a file that fits a disk is deeper. */
+/** No valid tree that fits on a disk is deeper. */
 const depthMax = 32;
 
-/** The keys that may stand below a page: from `low` on, up to `high`. */
+/** The keys allowed in a subtree: from `low`, inclusive, to `high`, exclusive. */
 type Span = Readonly<{ low: Buffer | undefined; high: Buffer | undefined }>;
 type Step = Readonly<{ page: number; tree: TreePage; span: Span }> & { next: number };
 
-/** An element with the page that it stands on; 0 for one that lies in its bucket's own value. */
+/** An element and the number of its page, which is 0 in an inline bucket. */
 export type PlacedElement = Readonly<{ page: number; element: LeafElement }>;
 
 /**
- * Goes through a tree in the order of its keys. Each page has to keep to the span that the page
- * above gives it, and to its own order. So a damaged file ends the walk and cannot send it round in
- * circles.
+ * Traverses a tree in key order. The keys of each page must be sorted, and within the bounds that its parent sets. So a
+ * corrupt file causes an error instead of an endless loop.
  */
 export class TreeWalk {
   readonly #pages: Pages;
   readonly #root: TreeRoot;
   readonly #seen: (page: number, pages: number) => void;
 
-  /**
-   * @param seen is told of every page of the file that the tree stands on, with the number of pages
-   * it takes.
-   */
+  /** @param seen is called for every page that is read, with its length in pages. */
   constructor(pages: Pages, root: TreeRoot, seen: (page: number, pages: number) => void = () => {}) {
     this.#pages = pages;
     this.#root = root;
@@ -81,10 +77,7 @@ function checkOrder(page: number, tree: TreePage, { low, high }: Span): void {
   }
 }
 
-/**
- * Where a walk from `key` on begins: at a leaf's first element that is not below it, or at the
- * child that may hold it.
- */
+/** The index of a leaf's first element that is not below `key`, or of the branch's child that may contain `key`. */
 function firstPlace(tree: TreePage, key: Buffer): number {
   const { elements } = tree;
   let low = 0;

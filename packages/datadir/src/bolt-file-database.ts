@@ -2,10 +2,10 @@ import { BoltDatabase, BoltFile, checkPages } from "@quorate/bbolt";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import type { BucketEntry, EtcdDatabase } from "./etcd-database.js";
 
-/** A file of etcd's, as it is. Nobody may write to it meanwhile. */
+/** Reads etcd's bbolt file. The file must not be written to meanwhile. */
 export class BoltFileDatabase implements EtcdDatabase {
   readonly names: readonly string[];
-  /** What the database itself takes of the file. */
+  /** The size of the database's pages. The file may be longer. */
   readonly dataBytes: number;
   readonly #path: string;
   readonly #file: BoltFile;
@@ -33,7 +33,7 @@ export class BoltFileDatabase implements EtcdDatabase {
     }
   }
 
-  /** The part of the file that the last walk has covered. Free pages keep it below 1. */
+  /** The fraction of the file that the last call of `entries` has read. Free pages keep it below 1. */
   get shareRead(): number {
     return Math.min(1, this.#walkedBytes / this.dataBytes);
   }
@@ -52,7 +52,7 @@ export class BoltFileDatabase implements EtcdDatabase {
     }
   }
 
-  /** Reads the whole file and looks whether it is sound. @throws DatadirError "datadir/corrupt". */
+  /** Reads the whole file and verifies its structure. @throws DatadirError "datadir/corrupt". */
   check(): void {
     try {
       checkPages(this.#file);

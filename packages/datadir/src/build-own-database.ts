@@ -9,22 +9,22 @@ import { clusterVersionKey } from "./etcd-version.js";
 import { memberFromEtcdJson, type MemberRecord, memberToJson } from "./member-json.js";
 import { sideTablesWhere } from "./side-tables.js";
 
-/** What a new database has of its own. */
+/** The settings of the new database that do not come from the source. */
 export type OwnDatabaseOptions = Readonly<{
-  /** The entry of the log that it stands for. */
+  /** The last log entry that the database counts as applied. */
   applied: EntryId;
-  /** Undefined: as the source has it. */
+  /** Defaults to the source's membership. */
   membership?: Membership | undefined;
   /**
-   * Raises the revision by so much and compacts there, so that nobody takes up an old watch as if
-   * nothing had happened.
+   * Raises the revision by this much and compacts at the new revision, so that no client can resume an old watch
+   * without noticing the restore.
    */
   bumpRevision?: number | undefined;
-  /** Of SQLite's page cache; memory use grows with it. Undefined: 32 MiB. */
+  /** The size of SQLite's page cache, 32 MiB by default. */
   cacheBytes?: number | undefined;
-  /** Undefined: 2. A member that joins a running cluster needs 1, until the members agree on 2. */
+  /** The data format, 2 by default. A member that joins a running cluster needs 1, until the members agree on 2. */
   format?: DataFormat | undefined;
-  /** Hears now and then how many changes have been copied. */
+  /** Called periodically with the number of records copied. */
   onProgress?: ((changes: number) => void) | undefined;
 }>;
 
@@ -32,18 +32,17 @@ const progressEvery = 1000;
 /** Revisions are exact below 2^53. The gap lasts for 89 years at 100,000 writes a second. */
 const bumpedRevisionMax = 2 ** 53 - 2 ** 48;
 
-/** Buckets that are the same here and there. */
+/** Buckets whose rows are identical in etcd's and Quorate's formats. */
 const sameBuckets = sideTablesWhere(({ conversion }) => conversion === "copied");
 
 /**
- * Makes a database of ours from one that is laid out as etcd's, record by record, in bounded
- * memory. Revisions, leases, users, alarms and compactions stay as they are.
- * @param source where the content comes from.
- * @param from its path, for messages.
+ * Builds a Quorate database from one in etcd's layout, record by record, in bounded memory. Revisions, leases, users,
+ * alarms and compactions are preserved.
+ * @param from the source's path, for error messages.
  * @param to must not exist.
- * @returns the members, and the revision.
+ * @returns the members and the revision.
  * @throws DatadirError "datadir/corrupt", "datadir/untranslatable" or "datadir/bump-too-large"; MvccError; the system's
- * error. The file is not whole then.
+ * error. The file is incomplete then.
  */
 export function buildOwnDatabase(
   source: EtcdDatabase,

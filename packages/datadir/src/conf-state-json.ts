@@ -34,7 +34,7 @@ export function confStateToEtcdJson(confState: ConfState): string {
   return `{${[...parts, `"auto_leave":${confState.autoLeave}`].join(",")}}`;
 }
 
-/** The configuration in which these members are, when no change of it is under way. */
+/** The `ConfState` of these members, outside a joint configuration. */
 export function confStateOf(members: readonly MemberRecord[]): ConfState {
   const idsOf = (isLearner: boolean): readonly MemberId[] =>
     ascending(members.filter((member) => member.isLearner === isLearner).map(({ id }) => id));

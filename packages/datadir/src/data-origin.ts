@@ -14,7 +14,7 @@ export type Fingerprint = Readonly<{ digest: string; revision: number }>;
 export type DataOrigin = Readonly<{
   /** Absent: the data was imported from an etcd member that had run. */
   snapshot?: Fingerprint | undefined;
-  /** The log index that the restored database stood for. */
+  /** The applied index of the restored database. */
   restoredIndex?: number | undefined;
   /** Tells apart clusters that were restored from the same snapshot. Absent until the first request is applied. */
   generation?: string | undefined;

@@ -6,12 +6,12 @@ import { asDatadirError, DatadirError } from "./datadir-error.js";
 import type { EtcdDatabase } from "./etcd-database.js";
 import { OwnDatabase } from "./own-database.js";
 
-/** A database file that was found to be etcd's or ours. */
+/** An open database file in etcd's or Quorate's format. */
 export type DatabaseFile = EtcdDatabase & Readonly<{ kind: "etcd" | "quorate"; dataBytes: number; close(): void }>;
 
-/** What a snapshot has behind its data. */
+/** The size of the SHA-256 digest that is appended to a snapshot. */
 const digestBytes = 32;
-/** Data of either form is a multiple of this, so a digest shows. */
+/** The data of both formats is a multiple of this size, so the file size reveals an appended digest. */
 const unitBytes = 512;
 const pieceBytes = 1024 * 1024;
 const sqliteMark = "SQLite format 3\0";
@@ -43,7 +43,7 @@ export function openDatabaseFile(path: string): DatabaseFile {
   };
 }
 
-/** True for a database of ours, false for any other file. @throws DatadirError. */
+/** Whether a file is in Quorate's SQLite format. @throws DatadirError. */
 export function isOwnDatabase(path: string): boolean {
   return lookInto(path).begin === sqliteMark;
 }
@@ -66,7 +66,7 @@ function hasDigest(sizeBytes: number): boolean {
 }
 
 /**
- * Holds a snapshot against the SHA-256 digest at its end.
+ * Verifies a snapshot against the SHA-256 digest at its end.
  * @throws DatadirError "datadir/digest-missing", "datadir/digest-mismatch", "datadir/missing",
  * "datadir/io".
  */

@@ -2,9 +2,9 @@ import { crc32c } from "@node-rs/crc32";
 import { type EtcdDatabase, parseRecordKey, readMeta } from "./etcd-database.js";
 import { keyTextOf } from "./record-key.js";
 
-/** What `snapshot status` tells of a database. */
+/** The result of `snapshot status`. */
 export type DatabaseStatus = Readonly<{
-  /** Over everything in it: equal only in copies of one database. */
+  /** A hash of all buckets. It is equal only for copies of one database. */
   hash: number;
   revision: number;
   /** Keys that exist at the last revision. */
@@ -13,7 +13,7 @@ export type DatabaseStatus = Readonly<{
   storageVersion: string | undefined;
 }>;
 
-/** Reads a whole database. It takes the memory of its keys. */
+/** Reads a whole database, and holds all its live keys in memory. */
 export function statusOf(database: EtcdDatabase): DatabaseStatus {
   const keys = new Set<string>();
   let revision = 0;

@@ -3,7 +3,7 @@ import { systemCodeOf } from "@quorate/common/internal";
 
 /** Why a file or a directory cannot be read, made or translated. */
 export type DatadirFault =
-  /** The file is neither etcd's nor ours. */
+  /** The file is in neither etcd's nor Quorate's format. */
   | { code: "datadir/not-a-database"; path: string; reason: string }
   | { code: "datadir/corrupt"; path: string; reason: string }
   | { code: "datadir/missing"; path: string }
@@ -11,7 +11,7 @@ export type DatadirFault =
   | { code: "datadir/in-use"; path: string; process: number }
   | { code: "datadir/digest-missing"; path: string }
   | { code: "datadir/digest-mismatch"; path: string; expected: Uint8Array; found: Uint8Array }
-  /** There is something where a member should be made. */
+  /** The directory for a new member is not empty. */
   | { code: "datadir/not-empty"; path: string }
   | { code: "datadir/exists"; path: string }
   /** Another restore or import is working there. */
@@ -36,10 +36,10 @@ export type DatadirFault =
 /** The one error class of this package. `fault.code` tells the cases apart. */
 export class DatadirError extends CodedError<DatadirFault> {}
 
-/** What other packages say of a file: a code, and what belongs to it. */
+/** The detail of a file error from another package. */
 type FileFault = Readonly<{ code: string; reason?: string }> & Readonly<Record<string, unknown>>;
 
-/** Names the path of what the system, or the reader of a format, has refused. */
+/** Converts an error of the system, bbolt, the store or the WAL to a `DatadirError` that names the path. */
 export function asDatadirError(error: unknown, path: string): Error {
   if (!(error instanceof Error) || error instanceof DatadirError) return error as Error;
   const fault = "fault" in error ? faultOf(error.fault as FileFault, error.message, path) : systemFault(error, path);

@@ -24,7 +24,7 @@ export function copyAsEtcd(request: CopyRequest): void {
   }
 }
 
-/** The store knows corruption only by its own error. */
+/** Rethrows corruption as the original `MvccError`, which is the only form that the store recognizes. */
 function openSource({ from, ring }: CopyRequest): OwnDatabase {
   try {
     return new OwnDatabase(from, { isFrozen: ring !== undefined });

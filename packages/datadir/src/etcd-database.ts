@@ -6,11 +6,11 @@ import { sideTablesWhere } from "./side-tables.js";
 /** One entry of a bucket. */
 export type BucketEntry = readonly [key: Uint8Array, value: Uint8Array];
 
-/** A store in the form in which etcd keeps it, wherever it comes from: buckets by name. */
+/** A store in etcd's layout of named buckets, whatever the format of the underlying file. */
 export interface EtcdDatabase {
   /** Names in byte order. */
   readonly names: readonly string[];
-  /** In byte order of the keys; nothing for a bucket that is not there. One walk at a time. */
+  /** Iterates in key order. A missing bucket is empty. Only one iteration may run at a time. */
   entries(bucket: string): Iterable<BucketEntry>;
 }
 
@@ -77,7 +77,7 @@ function readUint64(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
 }
 
-/** The small bucket `meta` as a whole. */
+/** The parsed content of the bucket `meta`. */
 export type MetaFacts = Readonly<{
   appliedIndex: number | undefined;
   appliedTerm: number | undefined;
@@ -102,7 +102,7 @@ export function readMeta(database: EtcdDatabase): MetaFacts {
   };
 }
 
-/** The compaction that counts: reads below it are refused. Undefined: there was none. */
+/** The compacted revision, below which reads are rejected. Undefined if there was no compaction. */
 export function compactionOf(meta: MetaFacts): number | undefined {
   const last = Math.max(meta.scheduledCompaction ?? 0, meta.finishedCompaction ?? 0);
   return last === 0 ? undefined : last;
@@ -111,7 +111,7 @@ export function compactionOf(meta: MetaFacts): number | undefined {
 /** The newest minor version of etcd's storage that is known. */
 const newestStorage = [3, 7] as const;
 
-/** Refuses what a later etcd has laid out. @throws DatadirError "datadir/newer". */
+/** Rejects the storage version of an etcd that is newer than those known. @throws DatadirError "datadir/newer". */
 export function checkStorageVersion({ storageVersion }: MetaFacts, path: string): void {
   if (storageVersion === undefined) return;
   const [major = 0, minor = 0] = storageVersion.split(".").map(Number);

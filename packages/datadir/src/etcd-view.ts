@@ -5,8 +5,8 @@ import { clusterVersionKey, clusterVersionOf, minorOf } from "./etcd-version.js"
 const [oldestMinor, newestMinor] = [4, 7];
 
 /**
- * A database as an etcd of a minor version can start on it: 4 for 3.4. Without one, it is the older
- * of the cluster version and the storage version, which is 3.7 outside a migration or downgrade.
+ * Presents a database so that etcd of the given minor version (4 for 3.4) can start on it. The default is the older of
+ * the cluster version and the storage version, which is 3.7 outside a migration or downgrade.
  */
 export function viewForEtcd(database: EtcdDatabase, minor?: number): EtcdDatabase {
   const wanted = minor ?? olderMinorOf(database);

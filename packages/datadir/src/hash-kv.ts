@@ -3,8 +3,7 @@ import { compactionOf, type EtcdDatabase, parseRecordKey, readMeta } from "./etc
 import { keyTextOf } from "./record-key.js";
 
 /**
- * The hash of a store's history as etcd computes it. -1 stands for "never compacted", as in etcd's
- * answers.
+ * The hash of a store's history as etcd computes it. As in etcd, `compactRevision` is -1 if there was no compaction.
  */
 export type HashKv = Readonly<{ hash: number; revision: number; compactRevision: number }>;
 /** A revision that cannot be hashed. */
@@ -13,8 +12,8 @@ export type HashKvRefusal = Readonly<{ refusal: "compacted" | "future" }>;
 const keyBucket = Buffer.from("key");
 
 /**
- * Hashes all records up to a revision. Of those at or below the compaction only the ones count that
- * are still live at that revision, which takes the memory of their keys.
+ * Hashes all records up to a revision. A record at or below the compacted revision counts only if it is still live at
+ * that revision, so the live keys are held in memory.
  * @param revision undefined: the last one.
  * @see etcd 3.7.1, HashKV.
  */
@@ -41,7 +40,7 @@ export function hashKvOf(database: EtcdDatabase, revision: number | undefined): 
   return { hash, revision: revision ?? last, compactRevision };
 }
 
-/** The places of the records that are the newest of their keys at a revision, and no deletions. */
+/** The `main/sub` revisions of the records that are live at a revision. */
 function liveRecords(database: EtcdDatabase, upTo: number): Set<string> {
   const newest = new Map<string, string>();
   for (const [key, value] of database.entries("key")) {

@@ -3,30 +3,30 @@ import { writeOrigin } from "./data-origin.js";
 import { makeMember } from "./make-member.js";
 import { StoppedEtcd } from "./stopped-etcd.js";
 
-/** Where a stopped member of etcd is, and where ours is made. */
+/** The directories of the stopped etcd member, and those of the new Quorate member. */
 export type ImportOptions = Readonly<{
   from: Readonly<{ dataDir: string; walDir: string | undefined }>;
   to: Readonly<{ dataDir: string; walDir: string | undefined }>;
-  /** True: data of the v2 API is left behind with a warning. Otherwise it is a reason to refuse. */
+  /** If true, data of the v2 API is skipped with a warning. Otherwise it makes the import fail. */
   skipsV2Keys?: boolean | undefined;
-  /** Hears now and then how many changes have been copied. */
+  /** Called periodically with the number of records copied. */
   onProgress?: ((changes: number) => void) | undefined;
 }>;
 
-/** What was taken over. */
+/** A summary of the imported member. */
 export type ImportResult = Readonly<{
   member: MemberId;
   cluster: ClusterId;
-  /** Of the database; entries that only the log has come on top at the first start. */
+  /** The database's revision. Entries that are only in the log are applied at the first start. */
   revision: Revision;
   entriesInLog: number;
 }>;
 
 /**
- * Makes a member of ours from the data directory of a stopped member of etcd, 3.4 to 3.7: the same
- * ids, revisions, leases, users and place in the log. What its log has beyond its database goes
- * into the new log and is applied at the first start. Nothing in the old directory changes.
- * @throws DatadirError, MvccError, WalError; there is no new member then.
+ * Creates a Quorate member from the data directory of a stopped etcd member, 3.4 to 3.7, with the same IDs, revisions,
+ * leases, users and log position. Entries that etcd had not applied are copied to the new log, and applied at the first
+ * start. The old directory is not changed.
+ * @throws DatadirError, MvccError, WalError; no member is created then.
  */
 export async function importEtcd(
   options: ImportOptions,

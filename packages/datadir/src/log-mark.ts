@@ -6,8 +6,8 @@ import type { WalSnapshot } from "@quorate/wal";
 import { confStateFromJson, confStateToJson } from "./conf-state-json.js";
 
 /**
- * A snapshot's record in the log. It says up to which entry the database holds everything, or is
- * about to, and who the members were then.
+ * The WAL's record of a snapshot: the last entry that the database contains, or is about to, and the configuration at
+ * that entry.
  */
 export type LogMark = EntryId & Readonly<{ confState: ConfState }>;
 

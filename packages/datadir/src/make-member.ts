@@ -19,16 +19,16 @@ import {
 type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 
 const privateMode = 0o700;
-/** The part of a stage that is moved into place. */
+/** The subdirectory of a staging directory whose content is moved into place. */
 const filesName = "files";
 
 /**
  * Makes a member in directories that are empty or do not exist.
  *
- * Files are built in a stage inside the directory that they will end up in, so that the directory
- * itself may be a mount point, a link, or in a parent that cannot be written to. They are moved into
- * place when all are on disk: usually with one rename. The stage in the data directory goes last.
- * While it is there a member refuses to start, and the next attempt removes what this one has left.
+ * Files are built in a staging directory inside their final directory, which may therefore be a mount point, a link, or
+ * in a read-only parent. When all are on disk they are moved into place, usually with one rename. The staging directory
+ * in the data directory is removed last. While it exists a member refuses to start, and the next attempt cleans up
+ * after this one.
  * @param build writes the database and the log at the paths that it is given. `scratch` is a directory for temporary files.
  * @throws DatadirError; what `build` throws. There is no member then.
  */
@@ -70,7 +70,8 @@ function createDirectory(path: string): boolean {
     mkdirSync(path, { mode: privateMode });
     new RealDisk().syncDirectory(dirname(path));
   } catch (error) {
-    if (existsSync(path) && (error as { code?: unknown }).code === "EEXIST") return false; // by a restore beside this one
+    // A concurrent restore has created it.
+    if (existsSync(path) && (error as { code?: unknown }).code === "EEXIST") return false;
     const isLink = (error as { code?: unknown }).code === "EEXIST";
     const reason = isLink
       ? "it is a link to a directory that does not exist"
@@ -80,11 +81,11 @@ function createDirectory(path: string): boolean {
   return true;
 }
 
-/** The stages of one attempt, each locked against other attempts. */
+/** The staging directories of one attempt, each locked against other attempts. */
 class Stages {
   readonly #ports: Ports;
   readonly #disk = new RealDisk();
-  /** By the directory that the stage is in. The data directory is the first. */
+  /** Keyed by the parent of the staging directory. The data directory comes first. */
   readonly #locks = new Map<string, DirectoryLock>();
   readonly #moved: string[] = [];
 
@@ -146,7 +147,7 @@ class Stages {
     }
   }
 
-  /** Removes the stages durably, that of the data directory last. */
+  /** Removes the staging directories durably, the one in the data directory last. */
   remove(): void {
     for (const [home, lock] of [...this.#locks].reverse()) {
       lock.release(); // first, since NFS cannot remove a directory with an open file

@@ -6,14 +6,14 @@ import { RealDisk } from "@quorate/wal/internal";
 import { encodeMark, type LogMark } from "./log-mark.js";
 import { directoriesOf } from "./member-files/layout.js";
 
-/** Where a member keeps its things. */
+/** The paths of a member's database file and WAL directory. */
 export type MemberPaths = Readonly<{ database: string; log: string }>;
 
-/** Entries that are written to the log at once, in bytes. */
+/** The approximate size of one append to the WAL. */
 const batchBytesMax = 16 * 1024 * 1024;
 
 /**
- * @param dataDir may be empty, as in etcd's tools: the directory that one is in.
+ * @param dataDir empty means the working directory, as in etcd's tools.
  * @param walDir the log's own directory; undefined: beside the database.
  */
 export function memberPaths(dataDir: string, walDir?: string): MemberPaths {
@@ -21,13 +21,13 @@ export function memberPaths(dataDir: string, walDir?: string): MemberPaths {
   return { database, log };
 }
 
-/** What the log of a new member says. */
+/** The initial content of a new member's WAL. */
 export type NewLog = Readonly<{
   member: MemberId;
   cluster: ClusterId;
-  /** The database holds all up to here. Undefined: it holds nothing of the log. */
+  /** The last entry that the database contains. Undefined if it contains none. */
   mark: LogMark | undefined;
-  /** What comes after it. */
+  /** The entries after that one. */
   entries: readonly Entry[];
   hardState: HardState | undefined;
 }>;
@@ -59,7 +59,7 @@ export async function writeLog(directory: string, log: NewLog, ports: { clock: C
   if (failure !== undefined) throw failure;
 }
 
-/** At least one, which may be empty: the mark and the state have to be written. */
+/** Returns at least one batch, possibly empty, because the snapshot record and the hard state must be written. */
 function batchesOf(entries: readonly Entry[]): Entry[][] {
   const batches: Entry[][] = [[]];
   let bytes = 0;

@@ -1,4 +1,4 @@
-// Keeps running members, Quorate's and etcd's, and the programs that work on their files apart.
+// File locks that keep offline tools from working on the files of a running Quorate or etcd member, and vice versa.
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { ifAvailable, type Unlock } from "@quorate/common/internal";
@@ -15,7 +15,7 @@ type Files = Readonly<{ database: string; log?: string | undefined; isExclusive?
 /** The port for `lockDirectory`. */
 export const lockFile: LockFile = (path) => fileLocks.lockOwn(path, lockFileWithSqlite);
 
-/** False also where that is unknown: SQLite protects a reader, and the directory's lock a writer. */
+/** Also false if it cannot be determined. That is safe, as SQLite protects readers, and the directory lock writers. */
 export function isOpenInSqlite(database: string): boolean {
   return ifAvailable(() => fileLocks.isOpenInSqlite(database)) === true;
 }

@@ -19,19 +19,18 @@ import { splitContext } from "./etcd-log/translate-entry.js";
 import { decodeMark } from "./log-mark.js";
 import { memberFromJson, memberToEtcdJson } from "./member-json.js";
 
-/** The log of a stopped member, of ours or of etcd's, with its entries as etcd writes them. */
+/** The log of a stopped Quorate or etcd member, with its entries in etcd's format. */
 export type MemberLog = Readonly<{
   kind: "quorate" | "etcd";
   member: MemberId;
   cluster: ClusterId;
   hardState: HardState | undefined;
   /**
-   * The last snapshot. What it covers may still be among the entries. Undefined: there was none,
-   * and the entries begin with the first there ever was.
+   * The last snapshot, whose entries may still be in `entries`. If undefined, the log is complete from its first entry.
    */
   snapshot: EntryId | undefined;
   entries: readonly RaftpbEntry[];
-  /** Bytes at the end that were never finished. A start cuts them off. */
+  /** The size of a torn write at the end. The next start truncates it. */
   tornBytes: number;
 }>;
 
@@ -72,7 +71,7 @@ function isOwnLog(directory: string): boolean {
   }
 }
 
-/** An entry of ours as etcd writes it. Requests are the same bytes. */
+/** Converts a Quorate entry to etcd's format. Requests keep their bytes. */
 function etcdEntry({ index, term, kind, data }: Entry): RaftpbEntry {
   const place = { Index: BigInt(index), Term: BigInt(term) };
   if (kind === "normal") return { ...place, Type: RaftpbEntryType.EntryNormal, Data: data };
@@ -88,7 +87,7 @@ const changeTypes = {
   update: RaftpbConfChangeType.ConfChangeUpdateNode,
 } satisfies Record<MemberChange["kind"], number>;
 
-/** Members propose one change at a time, so there is one to tell of. */
+/** Converts only the first change, since members propose one at a time. */
 function etcdConfChange(change: ConfChange): Partial<RaftpbConfChange> {
   const one = change.version === 1 ? change.change : change.changes[0];
   if (one === undefined) return {};

@@ -11,9 +11,9 @@ export type TargetPaths = Readonly<{ data: string; snap: string; log: string }>;
 
 /** The directory in which a restore or an import builds its files. */
 export const stageName = "restore.part";
-/** In the stage of the data directory: the paths that are about to be moved into place. */
+/** A file in the data directory's staging directory, which lists the paths that are about to be moved into place. */
 export const journalName = "moving";
-/** The stage of earlier releases, named after their process. */
+/** The staging directory of earlier releases, which has the process ID in its name. */
 const formerStageName = /^member\.\d+\.part$/;
 const volumeName = "lost+found";
 
@@ -40,7 +40,7 @@ export const isWithin = (path: string, directory: string): boolean =>
 
 /** What an unfinished restore or import has left in a data directory, given the names in it. */
 export function unfinishedRestoreIn(names: readonly string[]): string | undefined {
-  // An earlier release may have been started beside its own stage, and that member is real.
+  // An earlier release could be started despite its staging directory. Such a member is valid.
   return names.find((name) => name === stageName || (formerStageName.test(name) && !names.includes("member")));
 }
 
@@ -90,7 +90,7 @@ export function checkTarget(target: MemberTarget): void {
   throw new DatadirError({ code: "datadir/exists", path: walDir });
 }
 
-/** A bind mount has the device of its parent. Only Linux tells. */
+/** Reads Linux's mount table, because a bind mount has the same device as its parent. */
 function isMountPoint(path: string): boolean {
   const escaped = path.replaceAll(/[ \t\n\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`);
   return isKnownToBe(() =>
@@ -102,7 +102,7 @@ function isMountPoint(path: string): boolean {
 
 function movedByInterrupted({ data, snap, log }: TargetPaths): readonly string[] {
   const journal = join(data, stageName, journalName);
-  // Every start creates the lock file: then the files are a member's, and no leftovers.
+  // Every start creates the lock file. If it exists, the files belong to a member and are not leftovers.
   if (!existsSync(journal) || existsSync(join(data, "member/lock"))) return [];
   const listed = readFileSync(journal, "utf8").split("\0").slice(0, -1);
   const isOurs = (path: string): boolean => [data, snap, log].some((place) => isWithin(path, place));
@@ -115,6 +115,6 @@ function isKnownToBe(look: () => boolean): boolean {
   try {
     return look();
   } catch {
-    return false; // what cannot be read is not known
+    return false;
   }
 }

@@ -10,7 +10,7 @@ export type MigrationRecord = Readonly<{
   etcdReleases: readonly string[];
   /** The member has applied the entry that finishes the migration. */
   isFinished?: boolean | undefined;
-  /** The last entry whose effect depends on the etcd release. The member sends it to no one who joins. */
+  /** The last entry whose effect depends on the etcd release. This member never sends it to a joining member. */
   unreplayableIndex?: number | undefined;
   /** By hexadecimal ID, the entry from which older etcd releases list a learner as a voter. */
   mislistedLearners?: Readonly<Record<string, number>> | undefined;

@@ -13,15 +13,11 @@ import {
 } from "./etcd-database.js";
 import { memberFromJson, memberToEtcdJson } from "./member-json.js";
 
-/**
- * The newest version of etcd's storage that is written here, and the one that is told where none is
- * recorded.
- */
+/** The newest etcd storage version that is written. It is also reported for a database that records none. */
 export const storageVersion = "3.7.0";
 
 /**
- * Our own database, seen as etcd would keep it. Others may go on writing to the file: one state of
- * it is read.
+ * Presents a Quorate database in etcd's layout. It reads one consistent state, so others may keep writing to the file.
  */
 export class OwnDatabase implements EtcdDatabase {
   readonly names = bucketNames;
@@ -47,7 +43,7 @@ export class OwnDatabase implements EtcdDatabase {
     }
   }
 
-  /** The same entries, but records are zeros of their length. It does not read them. */
+  /** A view in which each record is replaced by zeros of the same length, so that no record needs to be read. */
   outline(): EtcdDatabase {
     return { names: this.names, entries: (bucket) => (bucket === "key" ? this.#blankRecords() : this.entries(bucket)) };
   }
@@ -93,7 +89,7 @@ function* compactions(facts: DatabaseFacts, finished: number | undefined): Gener
 
 function translated(bucket: string, value: Uint8Array): Uint8Array {
   if (bucket === "members") return Buffer.from(memberToEtcdJson(memberFromJson(Buffer.from(value).toString())));
-  // The entry that granted a lease is a note of our own.
+  // `grantedAt` is Quorate's extension, which etcd does not have.
   if (bucket === "lease") return StoredLease.encode({ ...StoredLease.decode(value), grantedAt: 0n });
   return value;
 }

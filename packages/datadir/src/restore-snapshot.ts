@@ -19,14 +19,11 @@ export type RestoreOptions = Readonly<{
   cluster: ClusterId;
   /** All members of the new cluster. Each restores the same snapshot with the same list. */
   members: readonly MemberRecord[];
-  /**
-   * True: the snapshot's digest is not asked for, as for a file that was copied from a data
-   * directory. Its structure is checked instead.
-   */
+  /** Checks the file's structure instead of its digest, for a file that was copied from a data directory. */
   skipsDigest: boolean;
   /** Raises the revision by so much, and compacts there. */
   bumpRevision: number | undefined;
-  /** Hears now and then how many changes have been copied. */
+  /** Called periodically with the number of records copied. */
   onProgress?: ((changes: number) => void) | undefined;
 }>;
 
@@ -36,8 +33,8 @@ type Restored = { revision: Revision; compactedRevision: Revision | undefined };
 const firstTerm = 1 as Term;
 
 /**
- * Makes a member of a new cluster from a snapshot, etcd's or ours. Keys, revisions, leases, users
- * and alarms are kept; who was a member is forgotten.
+ * Creates a member of a new cluster from an etcd or Quorate snapshot. Keys, revisions, leases, users and alarms are
+ * kept, and the membership is replaced.
  * @returns the revision that the new member begins with, and its compaction.
  * @throws DatadirError, MvccError, WalError; there is no member then.
  */
@@ -106,8 +103,8 @@ async function writeMember(
 ): Promise<Restored> {
   const { snapshot, members, member, cluster, bumpRevision, onProgress } = options;
   checkStorageVersion(readMeta(source), snapshot);
-  // Founding members are entries of the log. They count as applied, so that all members of the
-  // new cluster begin alike.
+  // A bootstrap writes one log entry for each initial member. They count as applied here, so that all members of the
+  // new cluster start from the same index.
   const applied = { index: members.length as LogIndex, term: firstTerm };
   const made = buildOwnDatabase(
     source,

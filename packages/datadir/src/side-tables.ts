@@ -1,14 +1,16 @@
-// The replicated state beside the keys. A copy of the database file has all of it; this says what the other copies and the checks do.
+// Side tables hold the replicated state other than keys, like etcd's buckets. A copy of the database file contains them
+// all. This file defines how conversions, digests and scrubs treat each one.
 
 type Treatment = Readonly<{
   /**
-   * In etcd's format, through which snapshots for clients, restores, imports and migrations pass. "copied": row by row.
-   * "rebuilt": written there, but made anew from the membership on the way back. "omitted": lost.
+   * What happens in a conversion through etcd's format, which client snapshots, restores, imports and migrations use.
+   * "copied": kept row by row. "rebuilt": exported, but regenerated from the membership on import. "omitted": lost.
    */
   conversion: "copied" | "rebuilt" | "omitted";
   /**
-   * In the fingerprint of a restore and the digest that verifies a backup. "settings" count, but an empty store can have them too.
-   * Fingerprints are stored and compared between releases, so this cannot change for existing data.
+   * Its role in the fingerprint of a restore and in the digest that verifies a backup. "settings" are hashed too, but
+   * do not make a store count as non-empty. Fingerprints are stored and compared between releases, so this must not
+   * change.
    */
   digest: "data" | "settings" | "none";
   /** The parts of the state under whose names a scrub compares it with the other members. */

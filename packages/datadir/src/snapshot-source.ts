@@ -10,10 +10,10 @@ export const foreignLogAdvice =
   "the database and its -wal file were copied at different times; if the member still exists, stop it and copy both again";
 
 /**
- * A path at which a database file can be opened. SQLite creates companion files beside a database
- * even to read it, so one of ours in a read-only place is copied, with its `-wal` file. One whose `-wal`
- * file does not belong to it is copied alone.
- * @param scratch gives a directory for the copy, which the caller removes.
+ * Returns a path at which a database file can be opened. SQLite creates files beside a database even to read it, so a
+ * Quorate database in a read-only directory is copied, with its `-wal` file. If the `-wal` file does not match the
+ * database, only the database is copied.
+ * @param scratch returns a directory for the copy, which the caller removes.
  * @throws DatadirError.
  */
 export function readablePath(path: string, scratch: () => string): string {

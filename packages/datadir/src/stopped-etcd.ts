@@ -24,7 +24,7 @@ import type { MigrationRecord } from "./migration-record.js";
 
 type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 type Options = Readonly<{
-  /** The new member stays in etcd's cluster, so its log must be what it can send on to etcd. */
+  /** The new member stays in etcd's cluster, so its log entries must be convertible back to etcd's exactly. */
   isMigration: boolean;
   skipsV2Keys?: boolean | undefined;
 }>;
@@ -91,7 +91,7 @@ export class StoppedEtcd {
     return this.#entries.reduce((sum, { data }) => sum + data.length, 0);
   }
 
-  /** What a member that stays in etcd's cluster starts with. The directory does not name etcd's release. */
+  /** The initial migration record. It lists no releases, because the directory does not record etcd's. */
   get migrationRecord(): MigrationRecord {
     const since = (ids: readonly MemberId[]) =>
       ids.length === 0 ? undefined : Object.fromEntries(ids.map((id) => [id.toString(16), this.#applied.index]));
@@ -159,7 +159,7 @@ function checkMigratable(database: EtcdDatabase): void {
   }
 }
 
-/** Changes when one of the files is written to. A network file system may keep locks to one host. */
+/** Detects writes that the locks did not prevent, since a network file system may enforce them on one host only. */
 function modificationsOf(files: readonly string[]): string {
   return files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs).join();
 }
@@ -192,8 +192,8 @@ function checkLearners(members: readonly MemberRecord[], later: readonly RaftpbE
 const settleAdvice = "start this etcd member, let it catch up, stop it cleanly and import again";
 
 /**
- * The term of the last entry that the database has. etcd 3.4 does not write it down there, but its
- * log has the entry, or a snapshot of it.
+ * The term of the last applied entry. etcd 3.4 does not store it in the database, but its log has the entry or a
+ * snapshot record for it.
  */
 function termAt(index: number, log: EtcdLog, meta: MetaFacts, paths: MemberPaths): Term {
   if (index === 0) return 0 as Term;
@@ -206,9 +206,8 @@ function termAt(index: number, log: EtcdLog, meta: MetaFacts, paths: MemberPaths
 }
 
 /**
- * Whether an etcd 3.4 kept this directory: from 3.5 on etcd reads its members in the database. Only
- * those later versions write a term there, but 3.4 leaves the one it finds in a snapshot that a
- * later version has made. Then the term is an old one, or the version of the cluster is 3.4.
+ * Whether etcd 3.4 last used this directory. Only later versions store the applied term, but 3.4 keeps one that came
+ * with a later version's snapshot. In that case the term is outdated, or the cluster version is 3.4.
  */
 function isOfFormerVersion(source: EtcdDatabase, { appliedTerm }: MetaFacts, termInLog: Term): boolean {
   if (appliedTerm !== termInLog) return true;

@@ -9,13 +9,12 @@ import type { MemberPaths } from "./member-directory.js";
 import { type MemberLog, readMemberLog } from "./member-log.js";
 import { readablePath } from "./snapshot-source.js";
 
-/** One thing that was looked at, in a sentence. */
+/** The result of one check, as a sentence for the user. */
 export type Finding = Readonly<{ isSound: boolean; text: string }>;
 
 /**
- * Walks through the log and the database of a stopped member, and looks whether they belong
- * together. Nothing changes.
- * @param inWords says what an error means.
+ * Verifies the log and the database of a stopped member, and that they belong together. It changes nothing.
+ * @param inWords formats an error for the user.
  */
 export function verifyMember(paths: MemberPaths, inWords: (error: unknown) => string = String): readonly Finding[] {
   const findings: Finding[] = [];
@@ -55,7 +54,7 @@ function logFindings(log: MemberLog): Finding[] {
   return [...findings, { isSound: true, text }];
 }
 
-/** @returns the last entry that the database has. */
+/** @returns the database's applied index. */
 function databaseFindings(path: string, findings: Finding[], inWords: (error: unknown) => string): number {
   const database = openDatabaseFile(path);
   const { kind } = database;

@@ -19,7 +19,7 @@ export type ConversionResults = Readonly<{
   "to-etcd": Readonly<{ v2Store: Uint8Array }>;
 }>;
 
-/** What the thread tells its starter. */
+/** A message from the conversion thread to its parent. */
 export type ConversionMessage =
   | Readonly<{ progress: ConversionProgress }>
   | Readonly<{ fault: DatadirFault }>

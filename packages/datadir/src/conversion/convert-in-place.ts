@@ -28,7 +28,7 @@ type Ports = Readonly<{
   beforeChange?: (() => void) | undefined;
 }>;
 
-/** New files are built, and etcd's are kept, inside the directory where they belong: each may be a file system of its own. */
+/** The staging and backup directories are inside the directory that they serve, which may be a separate file system. */
 const stageName = "quorate.part";
 const backupName = "etcd-backup";
 const etcdLogFile = /\.(?:wal|tmp|broken)$/;
@@ -38,9 +38,9 @@ const etcdSnapFile = /^(?:db|db\.tmp.*|tmp\d+|[\da-f]{16}(?:-[\da-f]{16})?\.snap
  * Replaces the files of a stopped etcd member with those of a migrating Quorate member that has the
  * same ids, term, vote and log position. Call it again after a crash.
  *
- * The new files are built beside etcd's, which stay valid. One rename then puts the guard into the
- * log directory: before it a conversion starts over, and after it etcd cannot start. When the guard
- * is gone, etcd fails on Quorate's database.
+ * The new files are built beside etcd's, which stay valid. One rename then creates the guard (see `guardName`) in the
+ * log directory. After a crash before that rename, the conversion starts over. After it, etcd cannot start. Once the
+ * guard is removed, etcd fails on Quorate's database.
  * @returns the directories that hold etcd's files.
  * @throws DatadirError.
  */
@@ -97,7 +97,7 @@ class Swap {
     const found = findEtcdFiles(this.#target);
     // Another process may have done the work before this one got the lock.
     if (found !== "member" && found !== "converting") return;
-    // Until the first file has moved, etcd may have slipped in before the guard.
+    // Until the first file has moved, etcd may have run just before the guard appeared, so the files are built again.
     const hasMoved = [backupName, `${backupName}.part`].some((name) => existsSync(join(this.#log, name)));
     if (found === "member" || !hasMoved) await this.#build();
     this.#setAside(this.#log, etcdLogFile);

@@ -14,9 +14,9 @@ const etcdLogStart = /^0[4-8]000000000000[08][0-7]080410/;
 const boltStart = /^.{32}edda0ced/;
 
 /**
- * What a member's directories hold of etcd's. Reads a few bytes and changes nothing.
- * @returns "member": etcd's log. "converting": a conversion that only Quorate can complete.
- * "database": etcd's database without any log. "other-log": a log that is not etcd's.
+ * Detects etcd's files in a member's directories. Reads a few bytes and changes nothing.
+ * @returns "member": etcd's log. "converting": a conversion that only Quorate can complete. "database": etcd's database
+ * without any log. "other-log": a log that is not etcd's.
  */
 export function findEtcdFiles({
   dataDir,

@@ -3,15 +3,15 @@ import { KeyValue } from "@quorate/proto";
 import type { BoltFileDatabase } from "../bolt-file-database.js";
 import { checkFreeSpace } from "./free-space.js";
 
-/** Space in pages that is not filled, relative to their content. */
+/** The size of partly filled pages, relative to their content. */
 const slack = 1.3;
-/** Of a record's row and its index entries, besides the key. */
+/** The size of a record's row and index entries, apart from the key and the value. */
 const recordOverheadBytes = 40;
 
 /**
  * Checks that the converted form of etcd's database fits into a directory. Most of etcd's file can
  * be free pages, so the records are measured when space is short.
- * @param extraBytes are needed there as well.
+ * @param extraBytes additional space that is needed in the directory.
  * @throws DatadirError "datadir/no-space", "datadir/corrupt".
  */
 export function checkSpaceForOwn(source: BoltFileDatabase, directory: string, extraBytes = 0): void {

@@ -13,7 +13,7 @@ import { V2Keyspace } from "../etcd-log/v2-keyspace.js";
 import { parseV2Tree } from "../etcd-log/v2-store.js";
 import { checkSpaceForOwn } from "./own-size.js";
 
-/** A snapshot that an etcd leader has sent: its file, and what its message says. */
+/** A snapshot from an etcd leader: its file, and the metadata from its Raft message. */
 export type EtcdSnapshot = Readonly<{
   from: string;
   /** Must not exist. */
@@ -43,7 +43,7 @@ export function snapshotFromEtcd(snapshot: EtcdSnapshot): readonly MemberId[] {
     source.check();
     const meta = readMeta(source);
     checkStorageVersion(meta, from);
-    // Up to 3.5, entries that change no key may leave the index in the file behind.
+    // Up to 3.5, the file's applied index may lag, because entries that change no key do not update it.
     if (!source.names.includes("key") || (meta.appliedIndex ?? 0) > applied.index) {
       throw corrupt(from, `it is not a database as of entry ${applied.index}`);
     }

@@ -6,7 +6,7 @@ export const RecordKind = { metadata: 1, entry: 2, state: 3, checksum: 4, snapsh
 /** Bytes of the length in front of each record. */
 export const lengthBytes = 8;
 
-/** The name of a file: its place in the order, and the first entry that may stand in it. */
+/** The name of a WAL segment: its sequence number, and the first index that it may contain. */
 export function segmentFileName(sequence: number, firstIndex: number): string {
   return `${sequence.toString(16).padStart(16, "0")}-${firstIndex.toString(16).padStart(16, "0")}.wal`;
 }
@@ -18,7 +18,7 @@ export function parseSegmentFileName(name: string): { sequence: number; firstInd
   return { sequence: Number.parseInt(found[1] as string, 16), firstIndex: Number.parseInt(found[2] as string, 16) };
 }
 
-/** What a record takes beyond its own bytes so that the next one begins at a multiple of eight. */
+/** The padding that aligns the next record to eight bytes. */
 export function paddingOf(recordBytes: number): number {
   return (8 - (recordBytes % 8)) % 8;
 }

@@ -19,12 +19,11 @@ import { readV2Snapshot } from "./v2-store.js";
 export const formerLearnersMax = 1;
 
 /**
- * The members of a cluster of etcd 3.4 or 3.5 as of an entry. They also name members in the
- * database, but do not read them there: a cluster that was restored from a snapshot still has
- * those of the old one. What counts is the last snapshot of the v2 store, and what
- * the log has changed since.
- * @param directory of the snapshots.
- * @param roles from the database of etcd 3.5. They show how that release treats an updated learner.
+ * Reconstructs the members of an etcd 3.4 or 3.5 cluster as of an entry. Those releases write members to the database,
+ * but do not read them from it, so after a restore it still lists the old cluster's. The authoritative source is the
+ * last snapshot of the v2 store, and the log after it.
+ * @param directory holds the snapshots.
+ * @param roles from the database of etcd 3.5. They reveal how that release treats an updated learner.
  * @throws DatadirError "datadir/corrupt".
  */
 export function formerMembers(directory: string, log: EtcdLog, applied: number, roles: Roles | undefined): EtcdMembers {
@@ -47,7 +46,7 @@ export function membersOfV2Tree(tree: V2Node): Membership {
   return new MemberTable(tree).membership;
 }
 
-/** etcd's own part of the v2 store. */
+/** The membership that etcd keeps in its v2 store. Log entries are replayed on it as etcd would apply them. */
 export class MemberTable {
   #clusterVersion: string | undefined;
   #writes = 0;
@@ -134,7 +133,7 @@ export class MemberTable {
     }
   }
 
-  /** A member has said its name and where clients reach it, or the leader has set the cluster version. */
+  /** Applies a member's name and client URLs, or the cluster version. */
   #publish(data: Uint8Array): void {
     const request = readFormerRequest(data) ?? InternalRaftRequest.decode(data);
     if (request === "nothing") return;

@@ -1,7 +1,7 @@
 import { parseJsonText } from "@quorate/common/internal";
 import type { InternalRaftRequest } from "@quorate/proto";
 
-/** Fields of the request that etcd 3.5 and earlier also wrote, which belongs to its second API. */
+/** The field numbers of a request of the v2 API, which etcd 3.5 and earlier also wrote to the log. */
 const FormerField = {
   method: 2,
   path: 3,
@@ -15,7 +15,7 @@ const FormerField = {
   time: 15,
   refresh: 17,
 } as const;
-/** The field of an InternalRaftRequest that held one. */
+/** The field of an `InternalRaftRequest` that holds a v2 request. */
 const formerRequestField = 2;
 /** The header that all other requests have. */
 const headerField = 100;
@@ -23,13 +23,13 @@ const headerField = 100;
 const attributesPath = /^\/0\/members\/([0-9a-f]+)\/attributes$/;
 const versionPath = "/0/version";
 
-/** What such a request means today. */
+/** The v3 request that has the same effect as a v2 request, or "nothing" if it has no effect. */
 type Meaning = Partial<InternalRaftRequest> | "nothing";
 
 /**
- * Reads a request of etcd's second API. Until 3.5 the members wrote their names and the cluster's
- * version through it; everything else in it has no effect on the store.
- * @returns undefined for a request that is none of these.
+ * Translates a v2 request to its v3 equivalent. Until 3.5, members published their names and the cluster version
+ * through the v2 API. No other v2 request affects the v3 store.
+ * @returns undefined if the entry is not a v2 request.
  */
 export function readFormerRequest(data: Uint8Array): Meaning | undefined {
   const fields = requestFields(data);
@@ -123,7 +123,7 @@ function meaningOf(fields: readonly Field[]): Meaning | undefined {
   return { clusterMemberAttrSet: { memberID: BigInt(`0x${member}`), memberAttributes } };
 }
 
-/** The fields of a message, without knowing which one it is. Undefined: it is none. */
+/** Parses the fields of a protobuf message without a schema. Returns undefined if it is malformed. */
 export function readFields(data: Uint8Array): Field[] | undefined {
   const fields: Field[] = [];
   let at = 0;

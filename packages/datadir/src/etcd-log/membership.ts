@@ -1,10 +1,10 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "../member-json.js";
 
-/** Who is in a cluster, and who never comes back. */
+/** The members of a cluster, and the removed IDs, which can never be used again. */
 export type Membership = Readonly<{
   members: readonly MemberRecord[];
   removed: readonly MemberId[];
-  /** Present where the v2 store has it, which then counts. */
+  /** Present if the v2 store has a cluster version, which then takes precedence. */
   clusterVersion?: string | undefined;
 }>;

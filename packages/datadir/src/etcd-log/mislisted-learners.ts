@@ -8,7 +8,7 @@ export type EtcdMembers = Readonly<{
   membership: Membership;
   /** etcd has stored them as voters. */
   mislisted: readonly MemberId[];
-  /** They were updated since then, so it depends on the release. */
+  /** Their peer URLs were updated afterwards, so whether they are listed as voters depends on the release. */
   updated: readonly MemberId[];
 }>;
 

@@ -22,10 +22,10 @@ const changeKinds = new Map<number, MemberChange["kind"]>([
 ]);
 
 /**
- * An entry of etcd's log as ours has it: the same place and the same effect. Requests are the same
- * bytes. What changes members is written in our way, and what has no effect here is an empty entry.
- * @param learnersMax the limit by which etcd judges an added learner; undefined: none is applied.
- * @returns the reason when it cannot be translated.
+ * Translates an entry of etcd's log for an import, keeping its index, term and effect. Requests keep their bytes,
+ * membership changes get Quorate's encoding, and entries without an effect become empty.
+ * @param learnersMax the limit against which etcd validates an added learner, or undefined for none.
+ * @returns the entry, or the reason why it cannot be translated.
  */
 export function ownEntry(entry: RaftpbEntry, learnersMax?: number): Entry | string {
   const { Type = RaftpbEntryType.EntryNormal, Data = nothing } = entry;
@@ -41,8 +41,7 @@ function ownRequest(data: Uint8Array): Uint8Array {
   const former = readFormerRequest(data);
   if (former !== undefined) return former === "nothing" ? nothing : InternalRaftRequest.encode(former);
   const { leaseCheckpoint, downgradeInfoSet, range } = InternalRaftRequest.decode(data);
-  // A lease whose remaining time is not written down has its whole time again, which is never too
-  // early.
+  // Dropping a checkpoint is safe: the lease gets its full TTL again, so it never expires early.
   const isWithoutEffect = leaseCheckpoint ?? downgradeInfoSet ?? range;
   return isWithoutEffect === undefined ? data : nothing;
 }

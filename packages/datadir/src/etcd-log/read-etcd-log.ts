@@ -15,34 +15,34 @@ import { FileWindow } from "./file-window.js";
 import { asDatadirError, DatadirError } from "../datadir-error.js";
 import { lengthBytes, paddingOf, parseSegmentFileName, RecordKind } from "./etcd-log-format.js";
 
-/** A log that a stopped member of etcd has left. */
+/** The content of a stopped etcd member's WAL. */
 export type EtcdLog = Readonly<{
   member: MemberId;
   cluster: ClusterId;
   /** Undefined: the member has not voted or heard of a leader yet. */
   hardState: HardState | undefined;
-  /** Where snapshots stand that the log knows of, oldest first. */
+  /** The snapshot records in the log, oldest first. */
   snapshots: readonly EntryId[];
-  /** Entries from the index asked for on, without a gap, as they are. */
+  /** The contiguous entries from the requested index on, untranslated. */
   entries: readonly RaftpbEntry[];
   /**
-   * Of all entries that are left, those that change the members, their names or the cluster
-   * version, and all requests of the v2 API.
+   * All entries, whatever their index, that change the members, their names or the cluster version, and all v2
+   * requests.
    */
   aboutMembers: readonly RaftpbEntry[];
 }>;
 
-/** Requests of etcd's second API begin with their id, all others with a message. */
+/** The first byte of a v2 request, which begins with its ID. All other requests begin with a message field. */
 const formerRequestTag = 0x08;
-/** The first byte of the tags of the header and of these requests. Writes of keys begin otherwise. */
+/** The first byte of the tags of the header and of cluster requests. Writes of keys begin with other bytes. */
 const clusterRequestTags = [0xa2, 0xaa];
 /** A sector is written whole or not at all. */
 const sectorBytes = 512;
 
 /**
- * Reads etcd's log, one file after the other. The end of the last file may be torn: what was being
- * written when its member died was never acknowledged.
- * @param from the first entry that is wanted; what comes before is looked at and forgotten.
+ * Reads etcd's WAL, segment by segment. A torn write at the end of the last segment is ignored, because it was never
+ * acknowledged.
+ * @param from the first index to return in `entries`.
  * @throws DatadirError "datadir/missing", "datadir/corrupt", "datadir/io".
  */
 export function readEtcdLog(directory: string, from: number): EtcdLog {
@@ -126,7 +126,7 @@ class LogReading {
     };
   }
 
-  /** @returns false when the record is not what was written. */
+  /** @returns false if the record cannot be decoded or fails its checksum. */
   #addRecord(path: string, bytes: Buffer, at: number): boolean {
     const record = decoded(() => WalpbRecord.decode(bytes));
     if (record === undefined) return false;
@@ -169,9 +169,7 @@ class LogReading {
     }
   }
 
-  /**
-   * A later entry takes the place of an earlier one with its index, and of all that came after it.
-   */
+  /** As in Raft, an entry replaces an earlier one with the same index, and all that followed that one. */
   #takeEntry(path: string, at: number, entry: RaftpbEntry): void {
     const index = Number(entry.Index ?? 0n);
     while (Number(this.#aboutMembers.at(-1)?.Index ?? 0n) >= index) this.#aboutMembers.pop();
@@ -206,11 +204,11 @@ function decoded<T>(run: () => T): T | undefined {
   try {
     return run();
   } catch {
-    return undefined; // what cannot be decoded is damaged, which the caller judges
+    return undefined; // The caller decides whether this is corruption.
   }
 }
 
-/** True when a sector of what was being written is still as it was before: all zero. */
+/** Whether a sector of the record is all zeros, which indicates a torn write. */
 function hasEmptySector(file: FileWindow, start: number, end: number): boolean {
   for (let at = start; at < end; ) {
     const sectorEnd = Math.min(at - (at % sectorBytes) + sectorBytes, end);

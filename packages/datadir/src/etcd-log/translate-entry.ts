@@ -39,7 +39,7 @@ export function entryFromEtcd(entry: RaftpbEntry): Entry {
 }
 
 /**
- * An entry as etcd gets it. This is the last guard before an entry that would end every etcd member.
+ * Translates an entry for an etcd member. This is the last check against an entry that would crash every etcd member.
  * @throws DatadirError "datadir/untranslatable".
  */
 export function entryToEtcd({ index, term, kind, data }: Entry): RaftpbEntry {

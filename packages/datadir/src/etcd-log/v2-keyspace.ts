@@ -13,7 +13,7 @@ type Node = {
   readonly parent: Node | undefined;
   readonly name: string;
   readonly children: Map<string, Node> | undefined;
-  /** Of the value, which is only ever compared. */
+  /** A hash of the value, which is only ever compared. */
   digest: string;
   modifiedIndex: number;
 };
@@ -22,7 +22,7 @@ type Node = {
 const clientPath = /^\/[12]\//;
 /** It stays after v2 authentication is disabled, and no request deletes it. */
 const authSwitch = "/2/enabled";
-/** etcd takes an earlier expiry for none. */
+/** etcd treats an earlier expiry time as no expiry. */
 const firstExpiryMs = Date.UTC(2000, 0);
 /** Begins the name of an appended key while the store's index is unknown. */
 const unknownName = "*";

@@ -39,7 +39,7 @@ class LogWriting {
     const { term = 0, vote = 0n, commit = 0 } = log.hardState ?? {};
     this.#state = RaftpbHardState.encode({ term: BigInt(term), vote: vote ?? 0n, commit: BigInt(commit) });
     this.#begin(0);
-    // Readers look for the snapshot that they begin from. That at 0 is in every log of etcd's.
+    // Readers start from a snapshot record. Every etcd log has one at index 0.
     this.#add(RecordKind.snapshot, WalpbSnapshot.encode({ index: 0n, term: 0n }));
     const { snapshot } = log;
     if (snapshot === undefined) return;
@@ -87,7 +87,7 @@ class LogWriting {
     const padding = paddingOf(bytes.length);
     const frame = Buffer.alloc(lengthBytes + bytes.length + padding);
     frame.writeUIntLE(bytes.length, 0, 6);
-    // The top byte says how much was added behind the record.
+    // The top byte of the length field holds the size of the padding.
     if (padding > 0) frame[7] = 0x80 | padding;
     frame.set(bytes, lengthBytes);
     writeSync(this.#file as number, frame);

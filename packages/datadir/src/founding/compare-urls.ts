@@ -44,7 +44,10 @@ function unpaired<Item>(
   return [single, rest];
 }
 
-/** Each URL with each address of its host. Those with the fewest come first, so that a name does not take an address's only partner. */
+/**
+ * Expands each URL to one per address of its host. Those with the fewest addresses come first, so that a host name is
+ * not paired with the only match of an IP address.
+ */
 async function resolveAll(urls: readonly string[], resolve: Resolve): Promise<readonly (readonly string[])[]> {
   const resolved = urls.toSorted().map(async (url) => {
     const parsed = parseUrls([url]);

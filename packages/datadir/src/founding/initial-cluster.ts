@@ -3,13 +3,13 @@ import type { ClusterId, MemberId } from "@quorate/common";
 import { joinUrls, type MemberUrl, parseUrls } from "./member-url.js";
 import { memberIdOf } from "./member-id.js";
 
-/** The members that found a cluster, by name, with their peer URLs sorted. Names come in the order of the setting. */
+/** The initial members by name, in the order of `--initial-cluster`, each with its sorted peer URLs. */
 export type InitialCluster = ReadonlyMap<string, readonly MemberUrl[]>;
 
-/** A member that founds the cluster. */
+/** A member with which the cluster is bootstrapped. */
 export type FoundingMember = Readonly<{ id: MemberId; name: string; peerUrls: readonly string[] }>;
 
-/** Who a new member is, and with whom. Members are sorted by id. */
+/** The IDs of a new member and its cluster, and all initial members, sorted by ID. */
 export type Identity = Readonly<{ member: MemberId; cluster: ClusterId; members: readonly FoundingMember[] }>;
 
 /** Reads `name=url,name=url,...`, with spaces around each part; a name may come more than once. @returns the reason when it cannot be read. */
@@ -30,12 +30,12 @@ export function parseInitialCluster(text: string): InitialCluster | string {
   return cluster;
 }
 
-/** The setting that founds a cluster of one: `name=url,name=url` for each of its peer URLs. */
+/** The `--initial-cluster` value for a single member: `name=url` for each of its peer URLs. */
 export function clusterOfOne(name: string, urls: readonly MemberUrl[]): string {
   return urls.map((url) => `${name === "" ? "default" : name}=${url.text}`).join(",");
 }
 
-/** The cluster as it stands in messages, sorted. */
+/** Formats the cluster for error messages, sorted. */
 export function describeCluster(cluster: InitialCluster): string {
   return [...cluster]
     .flatMap(([name, urls]) => urls.map((url) => `${name}=${url.text}`))
@@ -43,7 +43,9 @@ export function describeCluster(cluster: InitialCluster): string {
     .join(",");
 }
 
-/** The id of a cluster: the first eight bytes of SHA-1 over the ids of its founders, ascending, eight bytes each. */
+/**
+ * The ID of a cluster: the first eight bytes of SHA-1 over the ascending IDs of its initial members, eight bytes each.
+ */
 export function clusterIdOf(members: readonly MemberId[]): ClusterId {
   const bytes = Buffer.alloc(members.length * 8);
   const ascending = [...members].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
@@ -51,7 +53,7 @@ export function clusterIdOf(members: readonly MemberId[]): ClusterId {
   return firstEightBytes(bytes) as ClusterId;
 }
 
-/** Ids of the founders of a cluster. @param local name of this member, which must be among them. */
+/** Derives the IDs of a new cluster and its members. @param local this member's name, which must be among them. */
 export function identityOf(cluster: InitialCluster, token: string, local: string): Identity | undefined {
   const members = [...cluster].map(([name, urls]) => {
     const peerUrls = urls.map((url) => url.text);
@@ -67,13 +69,13 @@ function firstEightBytes(bytes: Uint8Array): bigint {
   return createHash("sha1").update(bytes).digest().readBigUInt64BE(0);
 }
 
-/** What is wrong when this member is not among the founders. */
+/** Returns etcd's error message if this member is not among the initial members. */
 export function missingLocal(cluster: InitialCluster, local: string): string | undefined {
   if (cluster.has(local)) return undefined;
   return `couldn't find local name ${JSON.stringify(local)} in the initial cluster configuration`;
 }
 
-/** What is wrong when two founders have one URL. */
+/** Returns etcd's error message if a peer URL occurs twice. */
 export function sharedUrl(cluster: InitialCluster): string | undefined {
   const urls = [...cluster.values()].flat().map((url) => url.text);
   return new Set(urls).size < urls.length ? `initial cluster ${describeCluster(cluster)} has duplicate url` : undefined;

@@ -90,7 +90,7 @@ function wrongEscape(text: string, allowed: RegExp): string | undefined {
   return undefined;
 }
 
-/** Puts characters in the place of their escapes. Escapes that are no text together stay as they are. */
+/** Percent-decodes a text. If the result would not be valid UTF-8, the text is returned unchanged. */
 function decodeEscapes(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -99,7 +99,7 @@ function decodeEscapes(text: string): string {
   }
 }
 
-/** Go prints with escapes what is not plain ASCII. The printed form enters the member's id. */
+/** Percent-encodes non-ASCII characters as Go does, because the printed URL is hashed into the member's ID. */
 function escapeRest(rest: string): string {
   return rest.replaceAll(/[^!-~]+/g, (part) => encodeURIComponent(part));
 }
@@ -111,7 +111,7 @@ function splitHostPort(authority: string): { host: string; port: string | undefi
   return { host: found[1] ?? found[2] ?? "", port: found[3] };
 }
 
-/** True for what a socket can be bound to without asking a name server. */
+/** Whether the URL can be bound without a DNS lookup. */
 export function isBindable(url: MemberUrl): boolean {
   return url.scheme.startsWith("unix") || url.host === "localhost" || isIP(url.host) !== 0;
 }

@@ -11,16 +11,16 @@ export function directoriesOf(dataDir: string, walDir?: string): Directories {
 }
 
 type StateFileRow = Readonly<{
-  /** "database": the name is a suffix of the database's path. */
+  /** The directory of the file. For "database", `name` is instead a suffix of the database's path. */
   place: "member" | "snapshots" | "database" | "log";
   name: string;
-  /** What the file describes. A file of the member goes when the member is replaced; a file of the disk stays. */
+  /** A "member" file is moved aside when the member's data is replaced. A "disk" file stays. */
   describes: "member" | "disk";
 }>;
 
 /**
- * The small files beside the log and the database. A snapshot or a repair replaces only the database, and
- * removes `suspect`. Names and contents are released: older versions and the Helm chart read them.
+ * The small state files beside the log and the database. A snapshot or a repair replaces only the database, and removes
+ * `suspect`. Their names and contents are a stable format, which older versions and the Helm chart read.
  */
 export const stateFiles = {
   /** Exists from before a joining member has a log until it votes. */

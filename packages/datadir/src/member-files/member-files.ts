@@ -17,14 +17,14 @@ import {
 type Places = Pick<Directories, "member" | "snapshots" | "database"> & Readonly<{ log?: string | undefined }>;
 
 /**
- * The owner of a member's state files, and of every move of its log and database. What it changes is
- * atomic and durable. Only the process that has locked the directory may change anything.
+ * Performs all changes to a member's state files, and all moves of its log and database. Each change is atomic and
+ * durable. Only the process that has locked the directory may make changes.
  */
 export class MemberFiles {
   readonly places: Places;
   readonly #disk: Disk;
   readonly #isBackground: boolean;
-  /** How often `writeNow` has written each file. It cancels the writes that were begun before. */
+  /** How often `writeNow` has written each file. A queued `write` is cancelled when this count changes. */
   readonly #overtakings = new Map<StateFile, number>();
   #queue: Promise<void> = Promise.resolve();
 
@@ -66,16 +66,22 @@ export class MemberFiles {
       }
     };
     const written = this.#queue.then(run);
-    this.#queue = written.catch(() => {}); // The caller is told.
+    this.#queue = written.catch(() => {}); // The caller gets the error through `written`.
     return written;
   }
 
-  /** As `write`, unless the file is like that already. It reads the file, so it is for a start. */
+  /**
+   * Like `write`, but does nothing if the file already has that content. It reads synchronously, so use it only at
+   * startup.
+   */
   async ensure(file: StateFile, text: string | undefined): Promise<void> {
     if (this.read(file) !== text) await this.write(file, text);
   }
 
-  /** As `write`, but it blocks, and overtakes earlier writes of the file. For a member that is ending or has no data yet. */
+  /**
+   * Like `write`, but blocks, and supersedes pending writes of the file. Use it only at shutdown or before the member
+   * has data.
+   */
   writeNow(file: StateFile, text: string | undefined): void {
     if (!this.#isKept(file)) return;
     const path = this.path(file);
@@ -136,7 +142,7 @@ export class MemberFiles {
     // Operators are advised to delete the subdirectory, so their own files must not end up in it.
     const files = disk.list(snapshots).filter((name) => own.includes(name));
     const name = `lost-${new Date(wallMs).toISOString().replaceAll(/[-:]/g, "")}`;
-    // The database's stage is created first and renamed last, so it marks the whole move.
+    // The database's staging directory is created first and renamed last, so its presence marks an unfinished move.
     this.#makeStage(snapshots);
     const hasLog = segments.length > 0 || disk.exists(join(log, stageName));
     return [...(hasLog ? [this.#move(log, segments, name)] : []), this.#move(snapshots, files, name)];

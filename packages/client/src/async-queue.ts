@@ -1,9 +1,9 @@
-/** What a reader waits for. */
+/** A pending call of `next`. */
 type Waiter<T> = { resolve(result: IteratorResult<T, undefined>): void; reject(error: unknown): void };
 
 /**
- * From callbacks to an async iterator: keeps what comes while nobody reads. Whoever fills it watches `length` and stops in time.
- * One that has failed still hands out what came before.
+ * Adapts callbacks to an async iterator, buffering items until they are read. It is unbounded, so the producer must
+ * watch `length`. After a failure, the buffered items are delivered before the error.
  */
 export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
   readonly #items: T[] = [];
@@ -12,7 +12,7 @@ export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
   readonly #onReturn: () => void;
   #end: { readonly error: unknown } | undefined;
 
-  /** @param onReturn the reader wants no more: it left its loop. */
+  /** @param hooks `onReturn` is called when the consumer leaves its loop. */
   constructor(hooks: { onRead?: (item: T) => void; onReturn?: () => void } = {}) {
     this.#onRead = hooks.onRead ?? (() => {});
     this.#onReturn = hooks.onReturn ?? (() => {});
@@ -37,7 +37,7 @@ export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
     this.#onRead(item);
   }
 
-  /** Nothing more comes. With an error, the reader gets it once. */
+  /** Ends the queue. An error is thrown to the consumer once. */
   finish(error?: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = { error };

@@ -1,8 +1,8 @@
-/** Whether a write may be repeated after a failure that leaves open what became of it. */
+/** Whether a write is retried after a failure. */
 export type WriteRetry =
-  /** Only what certainly never left, or was refused unchanged. The default. */
+  /** Retries only a write that was certainly not sent, or was rejected without effect. The default. */
   | "unsent"
-  /** Also what may have been carried out: for writes that do no harm twice. */
+  /** Also retries a write that may have been executed. Use it for idempotent writes. */
   | "always"
   /** Nothing is repeated. */
   | "never";
@@ -13,9 +13,9 @@ export type CallOptions = {
   readonly signal?: AbortSignal | undefined;
   /** For the whole call, repetitions included. `Infinity` waits for ever. Default: the client's. */
   readonly timeoutMs?: number | undefined;
-  /** Asks this endpoint of the client's only. */
+  /** Sends the call only to this endpoint, which must be one of the client's. */
   readonly endpoint?: string | undefined;
-  /** Answers "etcd/no-leader" at once when the member knows no leader. */
+  /** Fails at once with "etcd/no-leader" if the member has no leader. */
   readonly hasLeader?: boolean | undefined;
   /** Default: the client's. */
   readonly retryWrites?: WriteRetry | undefined;

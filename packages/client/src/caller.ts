@@ -32,7 +32,7 @@ export type CallerOptions = {
   readonly hasLeader: boolean;
 };
 
-/** What calls need of the world. */
+/** The dependencies of `Caller`. */
 export type CallerPorts = {
   readonly endpoints: EndpointSet;
   readonly tokens: TokenSource;
@@ -41,7 +41,7 @@ export type CallerPorts = {
   readonly tracer: Tracer;
 };
 
-/** One call on its way through its attempts. */
+/** The state of one call across its attempts. */
 type Attempts = {
   readonly path: string;
   readonly effect: Effect;
@@ -51,15 +51,15 @@ type Attempts = {
   readonly span: Span;
   /** Set as soon as one attempt may have been carried out. */
   mayHaveRun: boolean;
-  /** How many were sent, and why the next one is: "first", or the code of the last error. */
+  /** The number of attempts sent, and the reason for the next: "first", or the code of the last error. */
   count: number;
   reason: string;
 };
 
 const apiVersion = "3.7";
-/** A token that is refused although it is new will be refused again. */
+/** If even a new token is rejected, further ones will be too. */
 const tokenRenewalsMax = 2;
-/** Any change of users or roles overtakes the requests in flight, however often it happens. */
+/** This is high, because every change of users or roles makes the auth revision of requests in flight outdated. */
 const oldRevisionRepeatsMax = 100;
 const oldRevisionBackoff: Backoff = { firstMs: 2, maxMs: 25 };
 /** Short, because an election takes about a second and a refusal costs the member little. */
@@ -68,7 +68,7 @@ export const notServingBackoff: Backoff = { firstMs: 10, maxMs: 200 };
 const notServingRetriesMax = 100;
 const cleanupWaitMs = 1_000;
 
-/** Carries out calls with one answer: picks endpoints, repeats what may be repeated, keeps the token fresh. */
+/** Executes unary calls: picks endpoints, retries when that is safe, and renews the auth token. */
 export class Caller {
   readonly ports: CallerPorts;
   readonly #options: CallerOptions;
@@ -137,7 +137,7 @@ export class Caller {
   }
 
   /**
-   * Sends a request until it is answered, refused, or must not be repeated.
+   * Sends a request, and retries it until it succeeds or must not be retried.
    * @throws ClientError
    */
   async call<Request, Answer>(
@@ -191,16 +191,16 @@ export class Caller {
   }
 
   /**
-   * Whether a request that was refused for its authentication, and so has done nothing, is worth
-   * sending again: with a new token, or as it is when a certificate names the user.
-   * @param repeats how often it has been sent again for this reason.
+   * Whether to retry a request that failed authentication, and so had no effect. It is retried with a new token, or
+   * unchanged if a certificate identifies the user.
+   * @param repeats how often it has been retried for this reason.
    */
   mayAuthenticateAgain(error: ClientError, repeats: number, options: Pick<CallOptions, "metadata">): boolean {
     const { tokens } = this.ports;
     if (error.code !== "etcd/auth-revision-old") {
       return isTokenRefusal(error) && tokens.canRenew && repeats < tokenRenewalsMax;
     }
-    // The old revision of a JWT is part of it. A proxy passes the tokens of its clients as metadata.
+    // A JWT contains its auth revision, so a retry needs a new one. A proxy passes its clients' tokens as metadata.
     const token = tokens.current ?? options.metadata?.token ?? options.metadata?.authorization;
     return (tokens.canRenew || token === undefined) && repeats < oldRevisionRepeatsMax;
   }
@@ -272,7 +272,7 @@ export class Caller {
     });
   }
 
-  /** The fetch goes on for others when this call's signal or deadline ends the wait. */
+  /** Waits for a token. If this call's signal or deadline ends the wait, the login continues for other calls. */
   async waitForToken(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
     for (;;) {
       try {
@@ -303,7 +303,7 @@ export class Caller {
     const leftMs = attempts.deadlineMs - clock.nowMs();
     await Promise.race([fetched, pause(clock, leftMs, signal, over.signal)]);
     if (over.signal.aborted) return fetched;
-    fetched.catch(() => {}); // nobody waits any more: whoever asks next gets the error of a new fetch
+    fetched.catch(() => {}); // This call has stopped waiting. The next one starts a new login and gets its error.
     over.abort();
     if (signal?.aborted === true) throw abortedError(signal, { method: attempts.path }, attempts.mayHaveRun);
     throw new ClientError({

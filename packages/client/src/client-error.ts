@@ -3,7 +3,7 @@ import { type KnownServerCode, classify, type StatusServerCode } from "./server-
 import { StatusCode, statusByName } from "./status-code.js";
 import type { CallFailure } from "./transport.js";
 
-/** Failures that this side finds. */
+/** Failures that the client detects itself. */
 export type LocalCode =
   | "client/bad-endpoint"
   | "client/bad-option"
@@ -21,7 +21,7 @@ export type LocalCode =
   | "client/not-awaited"
   | "client/snapshot-damaged";
 
-/** What went wrong, for programs: "client/…" was found here, "etcd/…" was answered by a member or on the way to it. */
+/** "client/…" codes are detected by the client. "etcd/…" codes come from a member, a proxy or the transport. */
 export type ErrorCode = LocalCode | KnownServerCode | StatusServerCode;
 
 /** The parts of a `ClientError`. */
@@ -44,8 +44,8 @@ export class ClientError extends Error {
   /** gRPC status, if a call failed. */
   readonly status: number | undefined;
   /**
-   * Whether the request may have been carried out all the same. False is certain: nothing was changed, and it can be sent again.
-   * True means that nobody here can know: read before you write again.
+   * Whether the request may have been executed despite the error. If false, it certainly had no effect and can be sent
+   * again. If true, the outcome is unknown, so read the state before writing again.
    */
   readonly mayHaveRun: boolean;
   /** Path of the method, as "/etcdserverpb.KV/Put". */
@@ -54,7 +54,7 @@ export class ClientError extends Error {
   readonly endpoint: string | undefined;
   /** With "etcd/compacted" of a watch: the oldest revision that can still be watched from. */
   readonly compactRevision: bigint | undefined;
-  /** When a member ended a watch: who it was, and its revision then. */
+  /** If a member ended a watch: the header of its last response. */
   readonly header: Header | undefined;
 
   constructor(parts: ClientErrorParts) {
@@ -69,7 +69,7 @@ export class ClientError extends Error {
   }
 }
 
-/** Where a failure was met. */
+/** The method and the endpoint of a failed call. */
 export type CallPlace = { readonly method: string; readonly endpoint: string };
 
 /** The error of a failed call. */
@@ -84,7 +84,7 @@ export function errorOfFailure(failure: CallFailure, place: CallPlace): ClientEr
 
 const statusText = /^rpc error: code = (\w+) desc = (.*)$/s;
 
-/** The error in the reason a watch was refused with: a bare text, or a status written out as Go prints it. */
+/** Parses the `cancel_reason` of a watch, which is a plain message or a gRPC status as Go prints it. */
 export function errorOfReason(reason: string, place: CallPlace & { readonly header?: Header }): ClientError {
   const match = statusText.exec(reason);
   const message = match?.[2] ?? reason;
@@ -92,7 +92,7 @@ export function errorOfReason(reason: string, place: CallPlace & { readonly head
   return new ClientError({ ...place, code: classify(status, message).code, message, status });
 }
 
-/** The caller has changed its mind. The cause is the signal's reason. */
+/** The error for a call that was aborted by its signal. The cause is the signal's reason. */
 export function abortedError(
   signal: AbortSignal,
   place: { readonly method?: string | undefined; readonly endpoint?: string | undefined },
@@ -116,20 +116,20 @@ export function closedError(): ClientError {
 }
 
 /**
- * Whether the same request may fare better later, or at another member.
- * @param others whether there is another member to ask: a learner refuses what a voter does.
+ * Whether the same request may succeed later, or at another member.
+ * @param others whether the client has another endpoint, which helps if this one is a learner.
  */
 export function mayPass(error: ClientError, others: boolean): boolean {
   if (error.code === "etcd/learner") return others;
-  // A verdict about the whole cluster, for the next five seconds at least: whoever changes its members wants to know now.
+  // This concerns the whole cluster and lasts at least five seconds, so a membership change should fail at once.
   if (error.code === "etcd/unhealthy-cluster") return false;
   return error.status === StatusCode.Unavailable || error.code === "etcd/too-many-requests";
 }
 
 /**
- * Whether the other endpoints are worth a try, once each: this one does not know the method. It may be a member's port for other
- * members, or an older member.
- * @param tried endpoints that did not know it, this one included.
+ * Whether to try another endpoint because this one does not implement the method. It may be a peer port or an older
+ * member. Each endpoint is tried once.
+ * @param tried how many endpoints have lacked the method, including this one.
  */
 export function mayKnowElsewhere(error: ClientError, tried: number, endpoints: number): boolean {
   return error.code === "etcd/unimplemented" && tried < endpoints;
@@ -137,7 +137,7 @@ export function mayKnowElsewhere(error: ClientError, tried: number, endpoints: n
 
 const tokenCodes: ReadonlySet<ErrorCode> = new Set(["etcd/invalid-token", "etcd/auth-revision-old", "etcd/user-empty"]);
 
-/** Whether a new token may help: the request was refused for what it said about the user, and has done nothing. */
+/** Whether the request was rejected for its credentials, without effect, so that a new token may help. */
 export function isTokenRefusal(error: ClientError): boolean {
   return tokenCodes.has(error.code);
 }

@@ -80,7 +80,7 @@ export function createClient(options: ClientOptions, ports: ClientPorts = {}): C
 /** Made by `createClient`. */
 export class Client implements AsyncDisposable {
   readonly #caller: Caller;
-  // The parts are made when they are first asked for: a program that uses few of them starts sooner.
+  // The parts are created lazily, so that a program that uses few of them starts faster.
   #text: Keyspace<string, string> | undefined;
   #bytes: Keyspace<Uint8Array, Uint8Array> | undefined;
   #leases: Leases | undefined;
@@ -89,7 +89,7 @@ export class Client implements AsyncDisposable {
   #auth: Auth | undefined;
   readonly #endpoints: EndpointSet;
   readonly #tls: TlsOptions | undefined;
-  /** One stream for all watches that want the same of it. */
+  /** Watches with the same stream options share one stream. */
   readonly #hubs = new Map<string, WatchHub>();
 
   /** @internal */
@@ -166,8 +166,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Carries out a transaction: if all conditions hold, the one list, else the other, as one step. Operations and conditions may come
-   * from several keyspaces.
+   * Executes a transaction atomically: `success` if all conditions hold, and otherwise `failure`. Operations and
+   * conditions may come from several keyspaces.
    * @throws ClientError
    */
   txn<
@@ -185,14 +185,14 @@ export class Client implements AsyncDisposable {
     return traced(this.#caller.ports.tracer, "client.transact", (span) => runStm(this.#caller, block, options, span));
   }
 
-  /** Any method with one request and one answer, as messages of `@quorate/proto`; see `rpcs`. @throws ClientError */
+  /** Calls any unary method with messages of `@quorate/proto`; see `rpcs`. @throws ClientError */
   call<Request, Answer>(rpc: Rpc<Request, Answer>, request: Partial<Request>, options?: CallOptions): Promise<Answer> {
     return this.#caller.call(rpc, request, options);
   }
 
   /**
-   * Any method that answers with many messages, as they are on the wire; see `streamRpcs`. It begins again only before the first
-   * message. Leaving the loop ends it.
+   * Calls any server-streaming method; see `streamRpcs`. It is retried only before the first message. Leaving the loop
+   * cancels it.
    * @throws ClientError
    */
   async *stream<Request, Answer>(
@@ -207,8 +207,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * A stream of both directions, as bytes, for those who carry what others say. It is opened by `start`, and again, elsewhere if need
-   * be, whenever it breaks.
+   * A bidirectional stream of raw messages, for proxies. `start` opens it, and it reconnects whenever it breaks, to
+   * another endpoint if necessary.
    */
   keepStream(path: string, options: StreamOptions, hooks: PersistentStreamHooks): PersistentStream {
     const stream = new PersistentStream(this.#caller, path, options, hooks);
@@ -235,12 +235,15 @@ export class Client implements AsyncDisposable {
     return new Election(this.#ports(), name);
   }
 
-  /** How the endpoints have done. */
+  /** The health of each endpoint. */
   endpoints(): EndpointState[] {
     return this.#endpoints.states();
   }
 
-  /** Uses these endpoints from now on. What runs over one that is gone is cut, and goes on elsewhere. @throws ClientError */
+  /**
+   * Replaces the endpoints. Calls and streams on a removed one are interrupted, and continue on another. @throws
+   * ClientError
+   */
   setEndpoints(endpoints: string | readonly string[]): void {
     if (!this.#caller.isClosed) this.#endpoints.replace(this.#parse(endpoints));
   }

@@ -8,12 +8,12 @@ export interface Clock {
   after(delayMs: number, run: () => void): { cancel(): void };
 }
 
-/** Longest delay that Node's timers keep, 24.8 days. They make one millisecond of anything longer. */
+/** The longest delay of Node's timers, 24.8 days. They treat a longer one as one millisecond. */
 const delayMsMax = 2_147_483_647;
 
 /**
- * The time that is left for a call, as transports take it.
- * @returns undefined for what is not worth a bound: servers written in Node make a millisecond of more than 24.8 days.
+ * Converts the remaining time of a call to a timeout for the transport.
+ * @returns undefined above 24.8 days, which servers written in Node would treat as one millisecond.
  */
 export function boundedMs(leftMs: number | undefined): number | undefined {
   return leftMs === undefined || leftMs > delayMsMax ? undefined : Math.max(1, leftMs);
@@ -34,7 +34,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** Resolves after the delay, or as soon as one of the signals is aborted: the caller looks at the signals. */
+/** Resolves after the delay, or as soon as one of the signals is aborted. It never rejects. */
 export function pause(clock: Clock, delayMs: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
   return new Promise((resolve) => {
     if (signals.some((signal) => signal?.aborted)) return resolve();
@@ -49,8 +49,8 @@ export function pause(clock: Clock, delayMs: number, ...signals: (AbortSignal | 
 }
 
 /**
- * A time that a caller has given, in milliseconds. `Infinity` is a time without an end, and a negative one is over.
- * @throws ClientError "client/bad-option" for NaN: timers take it for no time, and comparisons for one without an end.
+ * Validates a duration in milliseconds. `Infinity` means no limit, and a negative one has already expired.
+ * @throws ClientError "client/bad-option" for NaN, which timers would treat as zero and comparisons as infinite.
  */
 export function checkedMs(name: string, ms: number): number {
   if (typeof ms === "number" && !Number.isNaN(ms)) return ms;

@@ -7,7 +7,7 @@ export type Bytes = string | Uint8Array;
 
 /** Turns values of a program into bytes of the store and back. */
 export interface Codec<T> {
-  /** @throws whatever it likes; the call is then refused before anything is sent. */
+  /** @throws any error, which fails the call before anything is sent. */
   encode(value: T): Uint8Array;
   /** Gets a view of a network buffer: copy what you keep. What it throws reaches the caller as "client/bad-value". */
   decode(bytes: Uint8Array): T;
@@ -73,7 +73,7 @@ export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
   };
 }
 
-/** Keys that all begin with `start` in the store and do not in the program. */
+/** A key codec that adds the prefix `start` when it encodes, and removes it when it decodes. */
 export function prefixed<T>(start: Bytes, rest: Codec<T>): Codec<T> {
   const head = new Uint8Array(toBytes(start));
   return {

@@ -6,7 +6,7 @@ import { failoverHeader, isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
 import type { Transport } from "./transport.js";
 
-/** Asks whether a member serves, with requests that every release of etcd knows. A refusal of the user counts as service. */
+/** Probes whether a member can serve, with requests that every etcd release knows. An auth error counts as success. */
 export async function probeEndpoint(
   { endpoint, transport }: Readonly<{ endpoint: Pick<Endpoint, "url">; transport: Pick<Transport, "unary"> }>,
   kind: ProbeKind,
@@ -28,7 +28,7 @@ export async function probeEndpoint(
   return isCutShort ? { reason: error.message, responds: false } : faultOf(error);
 }
 
-/** What a failure says against its endpoint. Nothing, if a healthy member would fail in the same way. */
+/** The failure to record for an endpoint, or undefined if a healthy member could return the same error. */
 export function faultOf(error: ClientError): EndpointFault | undefined {
   const { code, message: reason } = error;
   const isShared = ["etcd/leader-changed", "etcd/timeout-leader-failure", "etcd/too-many-requests"].includes(code);

@@ -6,7 +6,7 @@ import { faultOf, probeEndpoint } from "./endpoint-probe.js";
 import { detached } from "./tracing.js";
 import type { Transport } from "./transport.js";
 
-/** How an endpoint has done lately. */
+/** The recent health of an endpoint. */
 export type EndpointState = {
   readonly url: string;
   /** False after a failure of the connection or of the member, until it serves again. */
@@ -67,10 +67,10 @@ export class EndpointSet {
   }
 
   /**
-   * The next endpoint to ask.
-   * @param url asks this one and no other.
-   * @param not has just failed.
-   * @param excluded do not know the method.
+   * Picks the endpoint for the next attempt.
+   * @param url forces this endpoint.
+   * @param not the endpoint that has just failed.
+   * @param excluded endpoints that do not implement the method.
    * @throws ClientError "client/bad-endpoint" for a URL that is not among the client's.
    */
   pick(url?: string, not?: Connection, excluded?: readonly Connection[]): Connection {
@@ -85,7 +85,7 @@ export class EndpointSet {
     this.policy.succeeded(connection);
   }
 
-  /** Takes any error, and tells the policy what it says about the endpoint. */
+  /** Reports an error to the policy, if it reflects on the endpoint. */
   failed(connection: Connection, error: ClientError): void {
     const fault = faultOf(error);
     if (fault !== undefined) this.policy.failed(connection, fault);

@@ -4,7 +4,7 @@ import { ClientError } from "./client-error.js";
 
 /** Where a member listens for clients. */
 export type Endpoint = {
-  /** As it was given, apart from a login, and as errors name it. */
+  /** The URL as it was given, with its user name and password redacted. Errors show it. */
   readonly url: string;
   readonly isTls: boolean;
   /** Form of gRPC's name syntax: "dns:host:port", "unix:path". */
@@ -17,8 +17,8 @@ export type Endpoint = {
 const defaultPort = 2379;
 
 /**
- * The addresses in a comma list as people write it and shells hand it over: with blanks around them, quotes that an environment
- * file left in, and nothing where a variable was not set.
+ * Splits a comma-separated list. Ignores surrounding spaces, quotes left by an environment file, and empty items from
+ * unset variables.
  */
 export function splitEndpoints(list: string): string[] {
   const edges = /^[\s"']+|[\s"']+$/g;
@@ -28,9 +28,9 @@ export function splitEndpoints(list: string): string[] {
     .filter((one) => one !== "");
 }
 
-/** Signs that a word processor or a web page puts into an address. URL takes them for part of a name. */
+/** Finds an invisible or typographic character from copy and paste, which `URL` would accept as part of a name. */
 function strayCharacter(url: string): string | undefined {
-  if (/^[\x21-\x7e]*$/.test(url)) return undefined; // The other expression takes more than a millisecond to be made.
+  if (/^[\x21-\x7e]*$/.test(url)) return undefined; // Creating the Unicode pattern below takes more than a millisecond.
   return /(?![\x21-\x7e])[^\p{L}\p{M}\p{N}]/u.exec(url)?.[0];
 }
 
@@ -58,7 +58,7 @@ export function placeOf({ host, port }: Endpoint): SocketPlace {
   return port === undefined ? { path: host } : { host, port };
 }
 
-/** An address as it may be shown: people write logins into it, which are ignored, and messages end in logs. */
+/** Hides the user name and password of a URL. They are ignored anyway, and must not reach logs. */
 export function withoutLogin(url: string): string {
   return /^unix(?:s|-abstract)?:/i.test(url) ? url : url.replace(/(^|\/\/)[^/]*@/, "$1***@");
 }

@@ -5,8 +5,9 @@ import type { UnaryOutcome } from "./transport.js";
 export type Sent = Readonly<{ connection: Connection; outcome: UnaryOutcome }>;
 
 /**
- * Sends a read, and sends it elsewhere too when its endpoint becomes avoided. The first attempt goes on, because a large response
- * can itself be what delays the probes. Each endpoint gets it at most once. The first response wins, or else the last failure.
+ * Sends a read, and also sends it to another endpoint if the policy starts to avoid the first. The first attempt
+ * continues, because a large response can itself be what delays the probes. Each endpoint gets the read at most once.
+ * The result is the first response, or else the last failure.
  */
 export function hedgedRead(
   endpoints: EndpointSet,

@@ -1,4 +1,4 @@
-// The one door of the package.
+// The public API of the package.
 export { type Access, Auth, type RolePermission } from "./admin/auth.js";
 export { Cluster, type ClusterMember, type Membership } from "./admin/cluster.js";
 export {

@@ -1,6 +1,5 @@
 /**
- * What may be done when it is not known whether a request arrived. "read": nothing changes, ask again. "write": never repeat by
- * accident.
+ * Whether a request may be retried when its outcome is unknown. A "read" changes nothing, so it may. A "write" may not.
  */
 export type Effect = "read" | "write";
 

@@ -8,12 +8,12 @@ import { StatusCode } from "./status-code.js";
 import { detached, endCall, linkToCaller, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, DuplexStream } from "./transport.js";
 
-/** What the owner of a persistent stream is told. */
+/** The callbacks of a persistent stream. */
 export interface PersistentStreamHooks {
-  /** A new stream is there and knows nothing: say everything again. */
+  /** A new stream is open. The server has no state for it, so all requests must be sent again. */
   onOpen(): void;
   onMessage(message: Uint8Array): void;
-  /** What was said on the stream counts no longer. A new one comes by itself unless `isFinal`. */
+  /** The stream has broken, and its state on the server is lost. It is reopened unless `isFinal`. */
   onBroken(error: ClientError, isFinal: boolean): void;
   /** Whether the stream may now leave an endpoint that cannot serve, although it has not broken. Default: always. */
   mayMove?(): boolean;
@@ -42,7 +42,9 @@ const finalStatuses = new Set<number>([
 
 type Live = { stream: DuplexStream; connection: Connection; span: Span; token: string | undefined };
 
-/** A stream of both directions that is opened again, elsewhere if need be, whenever it breaks, until it is stopped. */
+/**
+ * A bidirectional stream that is reopened whenever it breaks, on another endpoint if necessary, until it is stopped.
+ */
 export class PersistentStream {
   readonly #caller: Caller;
   readonly #path: string;
@@ -56,7 +58,7 @@ export class PersistentStream {
   #failed: Connection | undefined;
   /** The endpoints that did not know the method, since a stream last worked. */
   #unknowing: Connection[] = [];
-  /** Callbacks of streams before this one count no longer. */
+  /** Increases for each stream, so that callbacks of earlier ones are ignored. */
   #generation = 0;
   #failures = 0;
   #renewals = 0;
@@ -100,12 +102,12 @@ export class PersistentStream {
     this.#links.delete(user);
   }
 
-  /** Only while it is open: what a stream before was told is to be said in `onOpen`. */
+  /** Drops the message unless the stream is open. Use `onOpen` to send requests again. */
   send(message: Uint8Array): void {
     this.#live?.stream.send(message);
   }
 
-  /** No more messages for now, apart from those already on their way. A stream that is opened anew is not held up. */
+  /** Pauses delivery, apart from messages in flight. A reopened stream is not paused. */
   pause(): void {
     this.#live?.stream.pause();
   }
@@ -114,7 +116,7 @@ export class PersistentStream {
     this.#live?.stream.resume();
   }
 
-  /** Ends the stream without a word to the hooks. `start` opens it again. */
+  /** Closes the stream without calling the hooks. `start` opens it again. */
   stop(): void {
     this.#generation += 1;
     this.#timer?.cancel();
@@ -125,7 +127,7 @@ export class PersistentStream {
     this.#endLive(undefined);
   }
 
-  /** The member answers: the next break is the first one again. */
+  /** Records that the member has responded, which resets the backoff. */
   proved(): void {
     if (this.#live === undefined || (this.#failures === 0 && this.#timer === undefined)) return;
     this.#failures = 0;
@@ -136,7 +138,7 @@ export class PersistentStream {
     this.#caller.ports.endpoints.succeeded(this.#live.connection);
   }
 
-  /** Leaves a stream that is not what it should be and opens another. */
+  /** Abandons a misbehaving stream and opens another. */
   restart(why: ClientError): void {
     if (this.#state === "open") this.#broken(this.#generation, why);
   }
@@ -170,7 +172,7 @@ export class PersistentStream {
       this.#live = { stream, connection, span, token };
       if (this.#options.endpoint === undefined) this.#leaveWhenDown(connection);
     } catch (error) {
-      // No token, or no such endpoint: the same fate as a stream that could not be opened.
+      // A failed login or an unknown endpoint is handled like a stream that could not be opened.
       if (!(error instanceof ClientError)) throw error;
       this.#broken(generation, error);
       return;

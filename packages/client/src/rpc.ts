@@ -1,7 +1,7 @@
 import * as proto from "@quorate/proto";
 import { type Effect, effectOf, type MethodPath } from "./method-effects.js";
 
-/** One method of etcd's API whose request and answer are single messages. */
+/** A unary method. */
 export type Rpc<Request, Answer> = {
   /** As "/etcdserverpb.KV/Put". */
   readonly path: string;
@@ -10,7 +10,7 @@ export type Rpc<Request, Answer> = {
   readonly effect: Effect;
 };
 
-/** @param codecs are asked for when a method is used: a program that uses few of them starts without the others. */
+/** @param codecs is called lazily, so that a program loads only the codecs of the methods that it uses. */
 function rpc<Request, Answer>(
   path: MethodPath,
   codecs: () => readonly [proto.MessageCodec<Request>, proto.MessageCodec<Answer>],
@@ -28,7 +28,7 @@ function rpc<Request, Answer>(
   };
 }
 
-/** The methods with one request and one answer, for `client.call`: what has no method of its own, and answers in full. */
+/** The unary methods, for `client.call`. It serves for methods that have no wrapper, and returns full responses. */
 export const rpcs = {
   range: rpc("/etcdserverpb.KV/Range", () => [proto.RangeRequest, proto.RangeResponse]),
   put: rpc("/etcdserverpb.KV/Put", () => [proto.PutRequest, proto.PutResponse]),
@@ -66,7 +66,7 @@ export const rpcs = {
   hashKv: rpc("/etcdserverpb.Maintenance/HashKV", () => [proto.HashKVRequest, proto.HashKVResponse]),
   moveLeader: rpc("/etcdserverpb.Maintenance/MoveLeader", () => [proto.MoveLeaderRequest, proto.MoveLeaderResponse]),
   downgrade: rpc("/etcdserverpb.Maintenance/Downgrade", () => [proto.DowngradeRequest, proto.DowngradeResponse]),
-  /** Quorate's own: requests that members remember, one of them with its spans, and what is wrong in the cluster. */
+  /** Quorate's extensions: retained request traces and cluster diagnostics. */
   traces: rpc("/quoratepb.Insight/Traces", () => [proto.TracesRequest, proto.TracesResponse]),
   trace: rpc("/quoratepb.Insight/Trace", () => [proto.TraceRequest, proto.TraceResponse]),
   changes: rpc("/quoratepb.Insight/Changes", () => [proto.ChangesRequest, proto.ChangesResponse]),
@@ -125,10 +125,10 @@ export const rpcs = {
   ]),
 } as const;
 
-/** One method of etcd's API whose answer is a stream of messages. */
+/** A server-streaming method. */
 export type StreamRpc<Request, Answer> = Omit<Rpc<Request, Answer>, "effect">;
 
-/** The methods that answer one request with many messages and change nothing, for `client.stream`. */
+/** The read-only server-streaming methods, for `client.stream`. */
 export const streamRpcs = {
   rangeStream: {
     path: "/etcdserverpb.KV/RangeStream",

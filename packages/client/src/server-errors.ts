@@ -1,6 +1,6 @@
 import { StatusCode } from "./status-code.js";
 
-/** What is known about a refusal by its text: etcd's clients recognise errors by it, and so does this one. */
+/** A server error that is recognized by its message, as in etcd's own clients. */
 type Known = readonly [message: string, code: `etcd/${string}`, happened?: "may have run"];
 
 const known = [
@@ -14,7 +14,7 @@ const known = [
   ["etcdserver: invalid sort option", "etcd/invalid-sort"],
   ["etcdserver: mvcc: required revision has been compacted", "etcd/compacted"],
   ["etcdserver: mvcc: required revision is a future revision", "etcd/future-revision"],
-  // A member that finds the quota exceeded while it applies an entry has carried it out, and answers this all the same.
+  // A member that finds the quota exceeded during apply returns this error although it has executed the request.
   ["etcdserver: mvcc: database space exceeded", "etcd/no-space", "may have run"],
   ["etcdserver: request is too large", "etcd/request-too-large"],
   ["etcdserver: too many requests", "etcd/too-many-requests"],
@@ -80,7 +80,7 @@ const known = [
   ["raft proposal dropped", "etcd/proposal-dropped", "may have run"],
 ] as const satisfies readonly Known[];
 
-/** A refusal known by its text. */
+/** An error that is recognized by its message. */
 export type KnownServerCode = (typeof known)[number][1];
 
 /** A failure that is known by its status only. */
@@ -103,7 +103,7 @@ export type StatusServerCode =
 
 const byMessage = new Map<string, Known>(known.map((one) => [one[0], one]));
 
-/** Statuses by which a server refuses before it does anything, unless the text is known to mean more. */
+/** Statuses with which a server rejects a request before it has any effect, unless the message is known otherwise. */
 const refusals = new Set<number>([
   StatusCode.InvalidArgument,
   StatusCode.NotFound,

@@ -18,16 +18,16 @@ import { StatusCode } from "./status-code.js";
 import { endCall, noteEndpoint, startCall } from "./tracing.js";
 import type { CallFailure, ReadStream } from "./transport.js";
 
-/** Messages kept for a reader who is slower than the member; then the member is held up. */
+/** The number of messages that are buffered for a slow consumer before the stream is paused. */
 const keptMessagesMax = 8;
 const attemptsMax = 5;
 
-/** A request whose answer is several messages. "once": a stream of both directions that is asked one thing. */
+/** A request with a streamed response. "once" is a bidirectional stream on which only this request is sent. */
 export type StreamRequest = { readonly path: string; readonly message: Uint8Array; readonly kind: "server" | "once" };
 
 /**
- * Reads what a member streams. Before the first message the request is repeated like a read; afterwards a failure is the reader's
- * to judge. Leaving the loop cancels the stream.
+ * Reads a server stream. Before the first message the request is retried like a read, and afterwards a failure is
+ * thrown. Leaving the loop cancels the stream.
  * @throws ClientError
  */
 export async function* readStream(
@@ -154,7 +154,7 @@ function openOnce(
   return queue;
 }
 
-/** The error of a stream that ended, seen from this side. Streams that are opened this way change nothing. */
+/** The error with which a stream has ended, if any. These streams only read. */
 function streamError(
   caller: Caller,
   failure: CallFailure | undefined,

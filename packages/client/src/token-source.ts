@@ -1,6 +1,6 @@
 import type { ClientError } from "./client-error.js";
 
-/** Who the client is. */
+/** The credentials of the client. */
 export type Credentials =
   | { readonly user: string; readonly password: string }
   /** A token that was got elsewhere. It is not renewed. */
@@ -14,8 +14,8 @@ export type Authenticate = (
 ) => Promise<string | undefined>;
 
 /**
- * Keeps one token for all calls. It is fetched by the first call that needs it, once however many wait, and again after a
- * member has refused it.
+ * Holds one auth token for all calls. The first call that needs it logs in, and concurrent calls share that login. The
+ * token is fetched again after a member has rejected it.
  */
 export class TokenSource {
   readonly #credentials: Credentials | undefined;
@@ -34,7 +34,7 @@ export class TokenSource {
     return this.#credentials !== undefined && "user" in this.#credentials;
   }
 
-  /** The token if no fetch is needed, so that the usual call waits for nothing. */
+  /** Whether `current` can be used without a login. */
   get isReady(): boolean {
     return this.#isKnown || !this.canRenew;
   }

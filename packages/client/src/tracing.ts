@@ -102,7 +102,7 @@ function headersOf(active: Context): ReadonlyMap<string, string> {
   return headers;
 }
 
-/** Notes where an attempt goes; a later one overwrites it. */
+/** Sets the span's endpoint attributes. A later attempt overwrites them. */
 export function noteEndpoint(span: Span, endpoint: Endpoint, attempt: number): void {
   span.setAttribute("server.address", endpoint.host);
   if (endpoint.port !== undefined) span.setAttribute("server.port", endpoint.port);
@@ -118,7 +118,9 @@ export function startAttempt(tracer: Tracer, call: Span, endpoint: Endpoint, rea
   return { span, headers: headersOf(trace.setSpan(context.active(), span)) };
 }
 
-/** Ends the span. A refusal is named and is no failure of the span; a broken connection or a lost answer is. */
+/**
+ * Ends the span. A rejection only sets `error.type`. A broken connection or a lost response also sets the error status.
+ */
 export function endCall(span: Span, error: ClientError | undefined): void {
   if (!span.isRecording()) return span.end();
   if (error === undefined) span.setAttributes(conventions.status(0));

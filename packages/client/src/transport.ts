@@ -40,15 +40,15 @@ export interface ReadStream {
 
 /** A stream that is written, too. */
 export interface DuplexStream extends ReadStream {
-  /** Keeps order. What is sent after the end is dropped without a word: `onEnd` has told it. */
+  /** Sends in order. Messages are dropped after the stream has ended, which `onEnd` reports. */
   send(message: Uint8Array): void;
   endSending(): void;
 }
 
 /**
- * Carries calls to one endpoint: method path and bytes go in, bytes come out. It knows no message, retries nothing and never
- * throws; failures are answers. The one in this package speaks gRPC over HTTP/2 in Node; one for browsers, over the JSON
- * gateway, fits behind the same interface.
+ * Carries calls to one endpoint, as method paths and bytes. It does not parse messages, retry or throw: failures are
+ * returned as outcomes. This package implements it with gRPC over HTTP/2. An implementation for browsers could use the
+ * JSON gateway.
  */
 export interface Transport {
   unary(path: string, message: Uint8Array, settings: CallSettings): Promise<UnaryOutcome>;

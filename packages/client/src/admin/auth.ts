@@ -44,7 +44,10 @@ export class Auth {
     return { isEnabled: answer.enabled, revision: answer.authRevision };
   }
 
-  /** @param password `undefined`: the user comes by certificate only. @throws ClientError "etcd/user-exists", "client/bad-option" */
+  /**
+   * @param password if undefined, the user can authenticate only by certificate. @throws ClientError
+   * "etcd/user-exists", "client/bad-option"
+   */
   async addUser(name: string, password: string | undefined, options: CallOptions = {}): Promise<void> {
     if (password !== undefined) checkPassword(password);
     const request = { name, password: password ?? "", options: { noPassword: password === undefined } };

@@ -19,7 +19,7 @@ export type ClusterMember = {
 /** Members as they are after the call. */
 export type Membership = { readonly header: Header; readonly members: readonly ClusterMember[] };
 
-/** Who belongs to the cluster. */
+/** Lists and changes the members of the cluster. */
 export class Cluster {
   readonly #caller: Caller;
 
@@ -27,7 +27,7 @@ export class Cluster {
     this.#caller = caller;
   }
 
-  /** @param options `serializable`: what the asked member knows, without the leader. @throws ClientError */
+  /** @param options `serializable` reads the member's local view, without the leader. @throws ClientError */
   async members(options: CallOptions & { readonly serializable?: boolean } = {}): Promise<Membership> {
     checkCallOptions(options);
     const linearizable = options.serializable !== true;

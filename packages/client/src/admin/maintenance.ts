@@ -13,13 +13,13 @@ import { rpcs } from "../rpc.js";
 import { StatusCode } from "../status-code.js";
 import { readSnapshot, type SnapshotChunk } from "./snapshot.js";
 
-/** What is wrong with a member. A number is an alarm without a name. */
+/** The kind of an alarm. A number is an alarm type that this client does not know. */
 export type AlarmKind = "no-space" | "corrupt" | number;
 
 /** An alarm that is on. */
 export type Alarm = { readonly memberId: bigint; readonly alarm: AlarmKind };
 
-/** How a member is doing. */
+/** The status of a member. */
 export type MemberStatus = {
   readonly header: Header;
   readonly version: string;
@@ -46,12 +46,12 @@ export type KeysHash = {
   readonly hashRevision: bigint;
 };
 
-/** How an endpoint answers. */
+/** The result of an endpoint's health check. */
 export type EndpointHealth = {
   readonly endpoint: string;
   readonly isHealthy: boolean;
   readonly tookMs: number;
-  /** Why not. */
+  /** Why the endpoint is unhealthy. */
   readonly error: ClientError | undefined;
 };
 
@@ -64,7 +64,7 @@ const alarmNumbers = { "no-space": AlarmType.NOSPACE, corrupt: AlarmType.CORRUPT
 /** Work whose length depends on the amount of data: no deadline unless one is given. */
 const patient = { timeoutMs: Number.POSITIVE_INFINITY } as const;
 
-/** Care of members. Most calls are about one member: name it with `endpoint`. */
+/** etcd's Maintenance service. Most calls concern one member, which the option `endpoint` selects. */
 export class Maintenance {
   readonly #caller: Caller;
 
@@ -95,7 +95,10 @@ export class Maintenance {
     };
   }
 
-  /** Asks every endpoint for a key, as `etcdctl endpoint health` does: it takes a leader and a quorum to answer. Does not throw. */
+  /**
+   * Reads a key from every endpoint, as `etcdctl endpoint health` does. That needs a leader and a quorum. Does not
+   * throw.
+   */
   async health(options: Omit<CallOptions, "endpoint"> = {}): Promise<EndpointHealth[]> {
     const { clock, endpoints } = this.#caller.ports;
     const check = async (endpoint: string): Promise<EndpointHealth> => {
@@ -105,7 +108,7 @@ export class Maintenance {
         await this.#caller.call(rpcs.range, { key: new TextEncoder().encode("health") }, { ...options, endpoint });
       } catch (caught) {
         if (!(caught instanceof ClientError)) throw caught;
-        // A member that refuses the user has found out so with a quorum.
+        // A member needs a quorum to deny the permission, so it is healthy.
         if (caught.code !== "etcd/permission-denied") error = caught;
       }
       return { endpoint, isHealthy: error === undefined, tookMs: clock.nowMs() - startMs, error };
@@ -171,16 +174,15 @@ export class Maintenance {
   }
 
   /**
-   * The member's database, to be written to a file piece by piece: one that etcd's tools restore. A
-   * member of Quorate sends its own SQLite database instead when it is asked with the metadata
-   * `quorate-snapshot-format: sqlite`.
+   * Streams the member's database in chunks, which form a file that etcd's tools can restore. With the metadata
+   * `quorate-snapshot-format: sqlite`, a Quorate member sends its SQLite database instead.
    * @throws ClientError "client/snapshot-damaged"
    */
   snapshot(options: StreamOptions = {}): AsyncGenerator<SnapshotChunk, void, undefined> {
     return readSnapshot(this.#caller, options);
   }
 
-  /** Asks the leader to let another lead. @throws ClientError "etcd/not-leader" when another member was asked. */
+  /** Transfers the leadership. @throws ClientError "etcd/not-leader" if the request went to a follower. */
   async moveLeader(target: bigint, options: CallOptions = {}): Promise<void> {
     await this.#caller.call(rpcs.moveLeader, { targetID: target }, options);
   }

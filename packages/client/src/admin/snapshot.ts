@@ -6,23 +6,23 @@ import { ClientError } from "../client-error.js";
 import { streamPaths } from "../rpc.js";
 import { readStream } from "../server-stream.js";
 
-/** A piece of a snapshot. */
+/** A chunk of a snapshot. */
 export type SnapshotChunk = {
   readonly bytes: Uint8Array;
-  /** Bytes still to come after this piece, the digest's included in what is left over at the end. */
+  /** The bytes of the database that follow this chunk. */
   readonly remainingBytes: bigint;
   /** Storage version of the member; empty if it says none. */
   readonly version: string;
-  /** The last piece is the SHA-256 digest of all others: 32 bytes. etcd's tools expect it at the end of the file. */
+  /** The last chunk is the 32-byte SHA-256 digest of all others, which etcd's tools expect at the end of the file. */
   readonly isDigest: boolean;
 };
 
 const digestBytes = 32;
 
 /**
- * A member's database as it streams it, the digest as its last piece. Written one after the other, the pieces are the file that
- * `etcdctl snapshot save` writes.
- * @throws ClientError "client/snapshot-damaged" when the stream ends early or its digest does not fit what came before.
+ * Streams a member's database, followed by its digest. Concatenated, the chunks are the file that `etcdctl snapshot
+ * save` writes.
+ * @throws ClientError "client/snapshot-damaged" if the stream ends early or the digest does not match.
  */
 export async function* readSnapshot(
   caller: Caller,
@@ -31,7 +31,7 @@ export async function* readSnapshot(
   const message = SnapshotRequest.encode({});
   const hash = createHash("sha256");
   let isWhole = false;
-  // One message is kept back: which one is the digest shows only when nothing comes after it.
+  // The digest is the message after the one that reports no remaining bytes.
   for await (const bytes of readStream(caller, { path: streamPaths.snapshot, message, kind: "server" }, options)) {
     const { blob, remainingBytes, version } = SnapshotResponse.decode(bytes);
     if (isWhole) {

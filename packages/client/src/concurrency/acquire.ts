@@ -20,7 +20,7 @@ type Request = Readonly<{
 
 type Acquired = Readonly<{ place: Place; tenure: Tenure; release(): Promise<void> }>;
 
-/** Waits to be first in a line, for a lock or an election. A failure releases whatever the call has created. */
+/** Waits to be first in the queue of a lock or an election. A failure releases whatever the call has created. */
 export async function acquire({ caller, leases }: LinePorts, request: Request): Promise<Acquired> {
   const { line, signal, timeoutMs } = request;
   const late = new AbortController();
@@ -30,14 +30,15 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
       : caller.ports.clock.after(checkedMs("timeoutMs", timeoutMs), () => late.abort());
   const given = follow(signal);
   try {
-    // The tenure reports a loss of the call's own lease. Until there is one, the wait fails with it.
+    // Once the lock is held, `Tenure` reports a loss of the call's own lease. Before that, the loss fails the wait.
     const lease =
       "ownTtlSeconds" in request.lease
         ? await leases.hold({ ttlSeconds: request.lease.ownTtlSeconds, signal, timeoutMs, onLost: () => {} })
         : request.lease;
     const belongsTo = lease === request.lease ? "caller" : "own";
     const claim = new Claim(caller, line, lease);
-    // No other call knows an own lease, and its revocation also makes delayed requests fail.
+    // No other call shares this lease, and revoking it deletes the key and fails delayed requests, so no cleanup is
+    // needed.
     if (belongsTo === "own") claim.forget();
     const leave = () => (belongsTo === "own" ? lease.release() : claim.leave());
     try {
@@ -69,7 +70,7 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
   }
 }
 
-/** The requests of a wait have the client's timeout, whose end is not the deadline of the wait. */
+/** Reports the timeout of a single request as "client/unreachable", since the deadline of the wait has not passed. */
 function withoutDeadline(error: unknown): unknown {
   if (!(error instanceof ClientError) || error.code !== "client/deadline") return error;
   const { mayHaveRun, method, endpoint } = error;

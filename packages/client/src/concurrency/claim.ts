@@ -15,18 +15,20 @@ const lateRequestMs = 600_000;
 type Entered = Place & { readonly value: Uint8Array };
 
 /**
- * The use of the key `NAME/LEASE` by one call of `lock` or `campaign`. Calls that share a lease take
- * turns with that key, and each creates it anew. A lease thus never has a second key in a line,
- * which a process that takes over the lease would neither adopt nor delete.
+ * One call of `lock` or `campaign`, and its use of the owner key `NAME/LEASE`.
+ *
+ * Calls that share a lease use that key one after the other, and each creates it anew. So a lease never has a second
+ * key in the queue, which a process that takes over the lease would neither adopt nor delete. A request without a
+ * response may still create the key later, so such requests are counted, and the cleanup deletes the key if it appears.
  */
 export class Claim {
   readonly #caller: Caller;
   readonly #line: WaitingLine;
   readonly #lease: HeldLease;
   readonly #key: string;
-  /** The claims on the key in this client, oldest first. Only the first sends requests. */
+  /** This client's acquisitions of the key, oldest first. Only the first sends requests. */
   readonly #queue: Set<Claim>;
-  /** Aborted when this claim becomes the first. */
+  /** Aborted when this acquisition becomes the first. */
   readonly #turn = new AbortController();
   /** Interrupts the cleanup's wait for a late request when another call needs the key. */
   #wanted: AbortController | undefined;
@@ -102,13 +104,13 @@ export class Claim {
     }
   }
 
-  /** The key was deleted, or goes with its lease. The holder may never call `leave`. */
+  /** Called when the key was deleted or its lease was lost. It cleans up, because the holder may never call `leave`. */
   lost(): void {
     if (!this.#lease.quietSignal.aborted) this.#revision = undefined;
     void detached(() => this.#cleanUp());
   }
 
-  /** Ends the claim without deleting the key. The next call takes over what is left to clean up. */
+  /** Ends the acquisition without deleting the key. The next one inherits the pending cleanup. */
   forget(): void {
     if (!this.#queue.delete(this)) return;
     const [next] = this.#queue;

@@ -11,16 +11,16 @@ import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
 import { type LinePorts, type Place, WaitingLine } from "./queue.js";
 
-/** One place in an election that was won. Disposing of it resigns. */
+/** The leadership of an election. Disposing of it resigns. */
 export type Leadership = AsyncDisposable & {
   /**
    * Aborted when the lead is lost: with its lease, or because somebody has deleted its key. If it is never read, the loss goes to
    * the lease's `signal` and `onLost`, and is otherwise an unhandled rejection.
    */
   readonly signal: AbortSignal;
-  /** Of the leader's key: grows from leader to leader. */
+  /** The create revision of the leader's key, which increases from leader to leader. */
   readonly revision: bigint;
-  /** Says something new to those who observe. @throws ClientError "client/not-leader" */
+  /** Publishes a new value to observers. @throws ClientError "client/not-leader" */
   proclaim(value: Bytes, options?: CallOptions): Promise<void>;
   /** Lets the next one lead. @throws ClientError */
   resign(): Promise<void>;
@@ -77,13 +77,13 @@ export class Election {
     };
   }
 
-  /** Who leads and what it says; `undefined` while nobody does. @throws ClientError */
+  /** The leader's key and value, or undefined if there is no leader. @throws ClientError */
   async leader(options: CallOptions = {}): Promise<Entry<string, Uint8Array> | undefined> {
     const sort = { by: "create", order: "ascend" } as const;
     return (await this.#line.space.read(prefix(""), { ...options, sort, limit: 1 })).entries[0];
   }
 
-  /** The leader, and again whenever that or its value changes. What changes faster than it is read is left out. */
+  /** Yields the leader, and again whenever the leader or its value changes. A slow consumer may miss changes. */
   observe(options: CallOptions = {}): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
     const returned = new AbortController();
     return interruptible(this.#observe(options, returned.signal), () => returned.abort());

@@ -9,13 +9,16 @@ import { acquire } from "./acquire.js";
 import { type LinePorts, WaitingLine } from "./queue.js";
 import type { Tenure } from "./tenure.js";
 
-/** What can be asked of a lock. */
+/** The options of a lock. */
 export type LockOptions = Pick<CallOptions, "signal"> & {
   /** Waits at most so long, in milliseconds. Default: for ever. */
   readonly timeoutMs?: number | undefined;
-  /** The lock goes when its holder has been gone for so long. Default 15. Not used with `lease`. */
+  /** The TTL of the lock's lease, which frees the lock if its holder dies. Default 15. Ignored with `lease`. */
   readonly ttlSeconds?: number | undefined;
-  /** A lease that is held already: several locks can live with one. Calls that share it still exclude each other. It is not released with the lock. */
+  /**
+   * An existing lease, which several locks can share. Calls that share it still exclude each other. It is not released
+   * with the lock.
+   */
   readonly lease?: HeldLease | undefined;
 };
 
@@ -24,8 +27,9 @@ export class Lock implements AsyncDisposable {
   /** The key that stands for it in the store. */
   readonly key: Uint8Array;
   /**
-   * Grows from holder to holder: a fencing token. Send it along with what the lock protects, and refuse older ones there; or make it
-   * a condition of transactions: the key's create revision. `client.transact` does that with `lock`.
+   * The create revision of the key, which is a fencing token: it increases from holder to holder. Send it to the
+   * protected resource, which should reject older ones, or compare it in a transaction, as `client.transact` does with
+   * `lock`.
    */
   readonly revision: bigint;
   readonly #release: () => Promise<void>;

@@ -9,15 +9,16 @@ import type { WatchOptions } from "../watch/watch.js";
 const guardAgainMs = 1_000;
 const endsGuard: ReadonlySet<ErrorCode> = new Set(["client/closed", "etcd/permission-denied"]);
 
-/** What lines of waiters need of their client. */
+/** The dependencies of a `WaitingLine`. */
 export type LinePorts = KeyspacePorts & { readonly leases: Leases };
 
-/** A place in a line: the part of its key behind the name, and when it was taken. */
+/** A waiter's key, relative to the queue's prefix, and its create revision, which is its position. */
 export type Place = { readonly key: string; readonly createRevision: bigint };
 
 /**
- * A line of waiters: keys under `<name>/`, one per waiter, in the order of their creation. Who created the oldest key is first.
- * The same keys as etcd's own lock and election services use, so both kinds of clients can stand in one line.
+ * The queue of a lock or an election: one key under `<name>/` for each waiter, ordered by create revision. The owner of
+ * the oldest key holds the lock. etcd's lock and election services use the same keys, so their clients can share a
+ * queue.
  */
 export class WaitingLine {
   readonly space: Keyspace<string, Uint8Array>;
@@ -34,8 +35,8 @@ export class WaitingLine {
 
   /**
    * Waits until every older key is gone.
-   * @returns a revision at which the place was there, and the first.
-   * @throws ClientError "client/lock-lost" if the own key goes first.
+   * @returns a revision at which the key existed and was the first.
+   * @throws ClientError "client/lock-lost" if the key itself is deleted first.
    */
   async waitForTurn(place: Place, signal: AbortSignal, beforeWaiting?: () => void): Promise<bigint> {
     for (;;) {
@@ -57,17 +58,17 @@ export class WaitingLine {
   }
 
   /**
-   * Tells when a place that was won is gone while it is still used: its lease was revoked, or somebody has deleted the key. The
-   * next in line is served at that moment, long before the next renewal of the lease would show it.
-   * @param since the revision at which the place was there.
-   * @returns ends the watch.
+   * Calls `onGone` when the holder's key is deleted, directly or with its lease. The next waiter takes over at that
+   * moment, long before a renewal of the lease would reveal the loss.
+   * @param since a revision at which the key existed.
+   * @returns a function that ends the watch.
    */
   guard(place: Place, since: bigint, onGone: (error: ClientError) => void): () => void {
     const ended = new AbortController();
     detached(() => this.#waitUntilGone(place, since, ended.signal)).then(
       () => onGone(sessionOver(place.key)),
       (error: unknown) => {
-        // Ended, or not allowed to look: a loss still shows with the lease.
+        // The watch was ended or is not permitted. A loss of the lease is still reported by the lease.
         if (!(error instanceof ClientError)) throw error;
       },
     );
@@ -95,14 +96,14 @@ export class WaitingLine {
     }
   }
 
-  /** @returns false when the history that would tell has been compacted. */
+  /** Waits for the first event. @returns false if the start revision has been compacted. */
   async waitForEvent(target: string | Span<string>, options: WatchOptions): Promise<boolean> {
     // A member that is cut off from the leader would stay silent about the event.
     const watch = this.space.watch(target, { ...options, hasLeader: options.hasLeader ?? true });
     try {
       for await (const _event of watch) return true;
     } catch (error) {
-      // What happened since was compacted away: look at the line again.
+      // After a compaction, the caller reads the queue again.
       if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
     } finally {
       watch.cancel();

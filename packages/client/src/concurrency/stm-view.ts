@@ -10,7 +10,10 @@ import type { Keyspace } from "../kv/keyspace.js";
 import type { Operation } from "../kv/operation.js";
 import { rpcs } from "../rpc.js";
 
-/** Reads of a run, all as of one revision, and its writes, which happen together at the end or not at all. */
+/**
+ * One attempt of a software transaction (STM). All reads see one revision, and the writes are committed atomically at
+ * the end.
+ */
 export interface StmView {
   /** Sees what this run has written. Each call returns its own copy. @throws ClientError */
   get<K, V>(space: Keyspace<K, V>, key: K): Promise<V | undefined>;
@@ -27,7 +30,7 @@ export class View implements StmView {
   readonly #reads = new Map<string, KeyValue>();
   readonly #caller: Caller;
   readonly #options: () => CallOptions;
-  /** The read that is fixing the revision. Reads that start meanwhile wait for it. Never rejects. */
+  /** The first read, which determines the revision. Reads that start meanwhile wait for it. Never rejects. */
   #first: Promise<unknown> | undefined;
   #revision: bigint | undefined;
   #pendingReads = 0;

@@ -13,7 +13,7 @@ import { commitTxn } from "../kv/txn.js";
 import type { Lock } from "./lock.js";
 import { type StmView, View } from "./stm-view.js";
 
-/** What can be asked of a block that is run as a transaction. */
+/** The options of `transact`. */
 export type StmOptions = CallOptions & {
   /** Runs the block at most so often before it gives up with "client/conflict". Default 32. */
   readonly runsMax?: number | undefined;
@@ -78,7 +78,7 @@ export async function runStm<T>(
     try {
       result = await runBlock(view);
     } catch (error) {
-      // The snapshot was compacted away under the run: a newer one is as good.
+      // The snapshot's revision was compacted during the attempt, so it is repeated at a newer one.
       if (error instanceof ClientError && error.code === "etcd/compacted") continue;
       throw error;
     }

@@ -2,12 +2,12 @@ import { ClientError } from "../client-error.js";
 import type { HeldLease } from "../lease/held-lease.js";
 import type { Place, WaitingLine } from "./queue.js";
 
-/** What a place is held with. "own": the lease is the place's alone, and nobody else hears of its end. */
+/** The lease of the key. "own" means that it was granted for this lock alone, so nothing else reports its loss. */
 type TenureLease = { readonly lease: HeldLease; readonly belongsTo: "own" | "caller" };
 
 /**
- * The time in which a place at the head of a line is held. It ends when it is given up, or is lost with its lease or its key. A loss
- * aborts `signal`. If nobody has asked for that, it is reported as a loss of the caller's lease, or else as an unhandled rejection.
+ * Tracks a held lock or leadership until it is released, or lost with its lease or key. A loss aborts `signal`. If the
+ * holder has never read `signal`, the loss is reported through the caller's lease, or else as an unhandled rejection.
  */
 export class Tenure {
   readonly #controller = new AbortController();
@@ -15,7 +15,7 @@ export class Tenure {
   readonly #belongsTo: TenureLease["belongsTo"];
   readonly #endGuard: () => void;
   readonly #onLeaseLost = () => {
-    // A lease of the caller's tells of its loss itself.
+    // The caller's lease reports its own loss.
     this.#lose(this.#lease.quietSignal.reason as ClientError, this.#belongsTo === "caller");
   };
   #isWatched = false;
@@ -47,7 +47,7 @@ export class Tenure {
     return this.#controller.signal;
   }
 
-  /** What happens to the place from here on is meant. */
+  /** Stops tracking, so that the intended deletion of the key is not reported as a loss. */
   end(): void {
     this.#isOver = true;
     this.#endGuard();
@@ -58,7 +58,7 @@ export class Tenure {
     if (this.#isOver) return;
     this.end();
     this.#controller.abort(error);
-    // Who closes the client knows that nothing is held any more.
+    // Closing the client is an intended loss.
     if (!isHeard && !this.#isWatched && error.code !== "client/closed") void Promise.reject(error);
   }
 }

@@ -7,7 +7,7 @@ import { type Endpoint, placeOf } from "../endpoint.js";
 /** Certificates in PEM form: the text itself, its bytes, or a file to read it from. */
 export type Pem = string | Uint8Array | { readonly file: string };
 
-/** How members prove who they are, and how this client does. */
+/** The TLS settings of the client. */
 export type TlsOptions = {
   /**
    * Who may sign the members' certificates: roots, intermediate authorities, or the certificates themselves. Default: the
@@ -19,15 +19,15 @@ export type TlsOptions = {
   readonly key?: Pem;
   /** The name that the members' certificates must have, instead of the host of the endpoint. */
   readonly serverName?: string;
-  /** Accepts any certificate. The connection is then secret from those who only listen, and from nobody else. */
+  /** Accepts any server certificate. The connection is then protected only against passive eavesdropping. */
   readonly insecureSkipVerify?: boolean;
 };
 
-/** Signs of life asked for while calls or streams are open. */
+/** HTTP/2 keepalive pings, which are sent while calls or streams are open. */
 export type KeepAlivePings = {
   readonly everyMs: number;
   readonly timeoutMs: number;
-  /** Also while nothing is open. Members take that for an attack unless they are told to expect it. */
+  /** Also pings an idle connection. Members treat that as abuse unless they are configured to allow it. */
   readonly withoutCalls?: boolean;
 };
 
@@ -72,7 +72,7 @@ function readPem(pem: Pem | undefined, name: string): TlsFile | undefined {
   return { name: pem.file, bytes: readRereadable(pem.file) };
 }
 
-/** Longest time that grpc-js keeps for its pings: it hands them to timers that make a millisecond of anything longer. */
+/** The longest ping interval. grpc-js passes it to Node's timers, which treat a longer one as one millisecond. */
 const pingMsMax = 2_147_483_647;
 
 /** Settings of one connection. */
@@ -82,7 +82,8 @@ export function channelOptions(
   pings: KeepAlivePings | undefined,
 ): ChannelOptions {
   return {
-    // Retries are the client's own: it knows which requests may be repeated. Without grpc's, `getPeer` tells what was sent.
+    // The client retries by itself, as it knows which requests are safe. With grpc-js's retries off, `getPeer` also
+    // reveals whether a request was sent.
     "grpc.enable_retries": 0,
     // A connection belongs to one client, so that closing it closes what it opened.
     "grpc.use_local_subchannel_pool": 1,

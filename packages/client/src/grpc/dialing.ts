@@ -20,7 +20,7 @@ const closableScheme = "quorate";
 /** The channel option with the channel's `SocketSignals`. */
 export const closedOption = "quorate.closed";
 
-/** What grpc-js is to connect to for a place. */
+/** The grpc-js target for an address. */
 export function dialTarget(place: SocketPlace): string {
   experimental.registerResolver(closableScheme, ClosableAddresses);
   return `${closableScheme}:${innerTarget(place)}`;

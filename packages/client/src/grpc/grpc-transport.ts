@@ -164,8 +164,9 @@ class GrpcTransport implements Transport {
   }
 
   /**
-   * Waits for a connection without a call, so that one that ends meanwhile is known to have sent nothing: grpc-js does not tell
-   * whether a call that was cancelled had left. A refused connection ends the wait, too: the call then fails with the reason.
+   * Waits for a connection before starting the call, so that a call that ends meanwhile is known to be unsent. grpc-js
+   * does not report whether a cancelled call was sent. A refused connection also ends the wait, and the call then fails
+   * with the reason.
    */
   #connect(settings: CallSettings): Promise<CallFailure | undefined> {
     const channel = this.#client.getChannel();
@@ -216,7 +217,7 @@ class GrpcTransport implements Transport {
     call.on("data", (message: Uint8Array) => {
       if (!isOver) handlers.onMessage(message);
     });
-    // An error may come beside messages that are still buffered; they are dropped, as if the cut had come a moment earlier.
+    // Messages that are still buffered when an error arrives are dropped, as if the stream had broken a moment earlier.
     call.on("error", (error: ServiceError) => end(this.#explained(toFailure(error, call.getPeer(), this.#target))));
     call.on("end", () => end(undefined));
     if (signal?.aborted === true) abort();
@@ -244,8 +245,8 @@ function toDeadline(settings: CallSettings): { deadline?: number } {
 }
 
 /**
- * grpc-js names the other side's address once a call has its HTTP/2 stream, and the channel's target before: a call that still
- * says the target has sent nothing.
+ * Converts an error of grpc-js. `getPeer` returns the channel's target until a call has its HTTP/2 stream, and the
+ * server's address afterwards. So a call whose peer is still the target has sent nothing.
  */
 function toFailure(error: ServiceError | null, peer: string, target: string): CallFailure {
   const wasSent = peer !== target;
@@ -257,7 +258,7 @@ function toFailure(error: ServiceError | null, peer: string, target: string): Ca
   return { status: error.code ?? grpcStatus.UNKNOWN, message, wasSent: wasSent && !isRefused };
 }
 
-/** What a closed channel answers; grpc-js would throw. */
+/** A stream that fails because the channel is closed. grpc-js would throw instead. */
 function closedStream(handlers: StreamHandlers): DuplexStream {
   queueMicrotask(() => handlers.onEnd(closedFailure));
   const nothing = () => {};

@@ -12,7 +12,7 @@ export class HostResolver implements experimental.Resolver {
   readonly #host: string;
   readonly #port: number;
   readonly #listener: experimental.ResolverListener;
-  /** A lookup and the pause after it. That of an IP address never ends. */
+  /** Set during a lookup and the pause after it. It stays set for an IP address, which needs no further lookup. */
   #round: { isRepeated: boolean; timer?: NodeJS.Timeout } | undefined;
 
   constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener) {

@@ -5,7 +5,7 @@ import { encodeCopy } from "../codec.js";
 import { type Span, wireRange } from "../span.js";
 import type { Codecs } from "./entry.js";
 
-/** How a stored number or value stands to the given one. */
+/** The operator of a comparison. The stored value is on its left. */
 export type Relation = "=" | "!=" | "<" | ">";
 
 /** One condition of a transaction. Over a span it must hold for every key there is in it. */

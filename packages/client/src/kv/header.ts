@@ -1,15 +1,15 @@
 import type { ResponseHeader } from "@quorate/proto";
 
-/** Who answered, and in what state. */
+/** The response header: the member that responded, and its state. */
 export type Header = {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** Of the store, when the answer was made. */
+  /** The store's revision at the time of the response. */
   readonly revision: bigint;
   readonly raftTerm: bigint;
 };
 
-/** The header of an answer. */
+/** The header of a response. */
 export function headerOf(answer: { header: ResponseHeader | undefined }): Header {
   const header = answer.header;
   if (header === undefined) return { clusterId: 0n, memberId: 0n, revision: 0n, raftTerm: 0n };

@@ -18,11 +18,11 @@ import { type Span, wireRange } from "../span.js";
 import { afterWrite, type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 
-/** What can be asked of a read. */
+/** The options of a read. */
 export type ReadOptions = {
   /** Reads as of this revision. Default: the latest. */
   readonly revision?: bigint | undefined;
-  /** From the asked member's own state: fast, without the leader, and perhaps old. */
+  /** Reads the member's local state without the leader. That is faster, but may be stale. */
   readonly serializable?: boolean | undefined;
   /** At most so many entries. */
   readonly limit?: number | undefined;
@@ -38,37 +38,37 @@ export type ReadOptions = {
   readonly maxCreateRevision?: bigint | undefined;
 };
 
-/** The answer to a read. */
+/** The result of a read. */
 export type ReadResult<K, V> = {
   readonly header: Header;
   readonly entries: readonly Entry<K, V>[];
-  /** Keys in the range, however few were asked for. */
+  /** The number of keys in the range, regardless of the limit. */
   readonly count: bigint;
   /** Whether the limit cut something off. */
   readonly more: boolean;
 };
 
-/** What can be asked of a put. */
+/** The options of a put. */
 export type PutOptions = {
-  /** The lease that the key lives with. Default: none, also if it had one. */
+  /** The lease to attach the key to. By default the key has none afterwards, even if it had one. */
   readonly lease?: bigint | undefined;
   /** Keeps the lease that the key has; the key must exist. */
   readonly keepLease?: boolean | undefined;
-  /** Answers with what was there before. */
+  /** Returns the previous entry. */
   readonly previous?: boolean | undefined;
 };
 
-/** The answer to a put. */
+/** The result of a put. */
 export type PutResult<K, V> = {
   readonly header: Header;
   /** What was there before, if that was asked for and there was something. */
   readonly previous: Entry<K, V> | undefined;
 };
 
-/** What can be asked of a delete. */
+/** The options of a delete. */
 export type DeleteOptions = { readonly previous?: boolean | undefined };
 
-/** The answer to a delete. */
+/** The result of a delete. */
 export type DeleteResult<K, V> = {
   readonly header: Header;
   readonly deleted: bigint;
@@ -229,7 +229,7 @@ export class Operations<K, V> {
   }
 }
 
-/** An answer that does not fit its request. What was asked for may have been done. */
+/** The error for a response that does not match its request, which may have been executed. */
 export function strangeResponse(): ClientError {
   return new ClientError({
     code: "client/bad-answer",

@@ -10,22 +10,22 @@ import { type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 import { type ReadOptions, rangeRequest } from "./operation.js";
 
-/** What can be asked of a walk over many keys. All of them are read at one revision. */
+/** The options of a paginated read. All pages are read at one revision. */
 export type PageOptions = Omit<StreamOptions, "timeoutMs"> &
   Pick<ReadOptions, "revision" | "serializable" | "keysOnly"> & {
     /** Entries per request. Default 1,000. */
     readonly pageSize?: number | undefined;
-    /** For each request, not for the walk. */
+    /** The timeout of each request. */
     readonly timeoutMs?: number | undefined;
   };
 
-/** Neighbours in a walk. */
+/** One page of consecutive entries. */
 export type Page<K, V> = {
   readonly header: Header;
   /** The one revision of all pages. */
   readonly revision: bigint;
   readonly entries: readonly Entry<K, V>[];
-  /** Keys from the first of this page to the end of the walk. */
+  /** The number of keys from the start of this page to the end of the range. */
   readonly remaining: bigint;
 };
 
@@ -75,7 +75,7 @@ export async function* streamEntries<K, V>(
     }
     return;
   } catch (error) {
-    // An unknown method is answered before the first message, so nothing is read twice.
+    // This error comes before the first message, so no entry is yielded twice.
     if (!(error instanceof ClientError) || error.code !== "etcd/unimplemented") throw error;
   }
   for await (const page of readPages(caller, target, options, codecs)) yield* page.entries;

@@ -3,7 +3,7 @@ import { checkCallOptions, checked } from "../checks.js";
 import type { CallOptions } from "../call-options.js";
 import { ClientError } from "../client-error.js";
 
-/** What a held lease does with itself. */
+/** The operations that a `HeldLease` delegates to its client. */
 export type HeldLeaseActions = {
   /** Ends the renewals. */
   readonly forget: () => void;
@@ -14,9 +14,9 @@ export type HeldLeaseActions = {
 };
 
 /**
- * A lease that this client keeps alive until it is released, or lost: it expired, was revoked, or no member could be reached for
- * its whole lifetime. A loss is loud. It aborts `signal` and calls `onLost`; if nobody has asked for either, it is an unhandled
- * rejection, which ends a Node process that does not say otherwise.
+ * A lease that this client keeps alive until it is released or lost. It is lost if it expires, is revoked, or no
+ * renewal is confirmed for a whole TTL. A loss aborts `signal` and calls `onLost`. If the application uses neither, the
+ * loss is an unhandled rejection, which by default ends a Node process.
  */
 export class HeldLease implements AsyncDisposable {
   readonly id: bigint;
@@ -60,7 +60,7 @@ export class HeldLease implements AsyncDisposable {
     return this.#actions.renewals?.() ?? AbortSignal.abort();
   }
 
-  /** @internal Whether its owner hears of a loss, or has given it up. */
+  /** @internal Whether the application will be notified of a loss, or has given the lease up. */
   get isHeard(): boolean {
     return this.#isWatched || this.#isGivenUp || this.#onLost !== undefined;
   }
@@ -103,7 +103,7 @@ export class HeldLease implements AsyncDisposable {
     this.#controller.abort(error);
     this.#ended.abort(errorForLocks);
     this.#onLost?.(error);
-    // Who closes the client knows that its leases are not renewed any more.
+    // Closing the client is an intended loss.
     const isExpected = error.code === "client/closed" || this.isHeard;
     if (!isExpected) void Promise.reject(error);
   }

@@ -11,17 +11,17 @@ import { StatusCode } from "../status-code.js";
 type Kept = {
   readonly id: bigint;
   ttlMs: number;
-  /** The lease certainly lives until here: so long after the moment its last confirmed renewal was sent. */
+  /** The lease certainly exists until this time: one TTL after its last confirmed renewal was sent. */
   aliveUntilMs: number;
   timer: { cancel(): void } | undefined;
-  /** Runs while a renewal awaits its response, and replaces the stream. */
+  /** A timeout for the response to a renewal. When it fires, the stream is replaced. */
   silence: { cancel(): void } | undefined;
   /** One for each `HeldLease` with this ID. */
   readonly listeners: Set<LeaseListener>;
   readonly ended: AbortController;
 };
 
-/** Who is told about a lease. */
+/** Receives the events of a lease. */
 export type LeaseListener = {
   /** Called once, when it is gone or may be. `isReleased`: another holder in this client is revoking it. */
   readonly lost: (error: ClientError, isReleased: boolean) => void;
@@ -35,7 +35,9 @@ const renewalsPerTtl = 3;
 /** A stream gets at least this long to respond before it is replaced. */
 const silenceMinMs = 1_000;
 
-/** Renews leases, all on one stream. Each is lost at the latest when its time has passed without a renewal that was confirmed. */
+/**
+ * Renews all leases of a client on one stream. A lease counts as lost when a TTL passes without a confirmed renewal.
+ */
 export class KeepAliveHub {
   readonly #caller: Caller;
   readonly #stream: PersistentStream;

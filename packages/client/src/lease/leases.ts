@@ -13,7 +13,7 @@ import { KeepAliveHub, type LeaseListener } from "./keep-alive-hub.js";
 /** A lease as it was granted. */
 export type GrantedLease = { readonly header: Header; readonly id: bigint; readonly ttlSeconds: number };
 
-/** How a lease stands. */
+/** The current state of a lease. */
 export type LeaseState = {
   readonly header: Header;
   readonly id: bigint;
@@ -24,13 +24,13 @@ export type LeaseState = {
   readonly keys: readonly Uint8Array[];
 };
 
-/** What can be asked of a grant. */
+/** The options of a grant. */
 export type GrantOptions = CallOptions & {
   /** Default: a random one. */
   readonly id?: bigint | undefined;
 };
 
-/** What can be asked of a lease that is kept alive. */
+/** The options of a lease that is kept alive. */
 export type HoldOptions = GrantOptions & {
   readonly ttlSeconds: number;
   /** Called once if the lease is lost; not when it is released. */
@@ -39,7 +39,7 @@ export type HoldOptions = GrantOptions & {
   readonly onRenewed?: ((renewal: { readonly header: Header; readonly ttlSeconds: number }) => void) | undefined;
 };
 
-/** A time that no number of 64 bits holds is sent as one that members refuse by name, and not as a short one. */
+/** Clamps a huge TTL to a value that members reject as too large, so that it does not overflow into a short one. */
 function wholeSeconds(ttlSeconds: number): bigint {
   if (typeof ttlSeconds !== "number" || Number.isNaN(ttlSeconds)) {
     const found = typeof ttlSeconds === "number" ? "NaN" : `of type ${typeof ttlSeconds}`;
@@ -58,7 +58,7 @@ const undoPausesMs = [0, 1_000, 5_000];
 /** Renewals of a new lease that may be slow before it is returned with the time that it has left. */
 const refreshesMax = 3;
 
-/** Not from the port `random`: clients with the same seed would take each other's leases for their own. */
+/** Does not use the injected `random`, because clients with the same seed would choose the same IDs. */
 function newLeaseId(): bigint {
   const [bits = 0n] = crypto.getRandomValues(new BigUint64Array(1));
   return (bits >> 2n) | (1n << 62n);
@@ -69,7 +69,7 @@ function tooSlow(id: bigint, cause?: unknown): ClientError {
   return new ClientError({ code: "client/lease-lost", message, mayHaveRun: true, cause });
 }
 
-/** Leases: keys that go away with whoever put them. */
+/** Grants, renews and revokes leases. */
 export class Leases {
   readonly #caller: Caller;
   readonly #hub: KeepAliveHub;
@@ -140,7 +140,7 @@ export class Leases {
     return headerOf(await this.#caller.call(rpcs.leaseRevoke, { ID: id }, options));
   }
 
-  /** How a lease stands. One that does not exist is no error. @throws ClientError */
+  /** The state of a lease. A missing lease is not an error. @throws ClientError */
   async state(id: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseState> {
     checkCallOptions(options);
     const answer = await this.#caller.call(rpcs.leaseTimeToLive, { ID: id, keys: options.keys ?? false }, options);
@@ -219,7 +219,7 @@ export class Leases {
     }
   }
 
-  /** To revoke twice does no harm: a lease that is gone is what was wanted. */
+  /** Revokes with retries. That is safe, since a lease that is already gone counts as success. */
   async #revokeReleased(id: bigint, options: CallOptions | undefined): Promise<void> {
     const others = this.#hub.revoking(id);
     try {

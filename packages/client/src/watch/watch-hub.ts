@@ -11,15 +11,15 @@ import type { Watcher } from "./watcher.js";
 const compactedText = "etcdserver: mvcc: required revision has been compacted";
 
 /**
- * Watchers that share a stream. A watcher knows the revision it needs next; whenever the stream breaks, all of them are created
- * again from there on another one, so that each event is delivered once.
+ * Multiplexes watchers on one stream. Each watcher tracks the next revision that it needs. When the stream breaks, all
+ * are created again from there on a new stream, so that each event is delivered exactly once.
  */
 export class WatchHub {
   readonly #caller: Caller;
   readonly #options: StreamOptions;
   readonly #stream: PersistentStream;
   readonly #watchers = new Set<Watcher>();
-  /** Created on this stream and not answered yet. Members answer in order. */
+  /** Watchers whose create request has no response yet. Members respond in order. */
   #creating: Watcher[] = [];
   readonly #byId = new Map<bigint, Watcher>();
   readonly #onEmpty: () => void;
@@ -37,7 +37,7 @@ export class WatchHub {
     });
   }
 
-  /** Watchers that are not over. */
+  /** The number of active watchers. */
   get size(): number {
     return this.#watchers.size;
   }
@@ -50,7 +50,7 @@ export class WatchHub {
     else this.#stream.start();
   }
 
-  /** The watcher wants no more. */
+  /** Cancels a watcher. */
   remove(watcher: Watcher): void {
     if (!this.#watchers.delete(watcher)) return;
     this.#stream.unlink(watcher);
@@ -58,7 +58,7 @@ export class WatchHub {
     if (this.#watchers.size === 0) this.#stop();
   }
 
-  /** The watcher's reader is too slow: the member forgets it until `resume`. */
+  /** Cancels a watcher on the member until `resume`, because its consumer is too slow. */
   suspend(watcher: Watcher): void {
     watcher.isSuspended = true;
     this.#cancelOnStream(watcher);
@@ -69,7 +69,7 @@ export class WatchHub {
     if (this.#watchers.has(watcher) && this.#stream.isOpen) this.#create(watcher);
   }
 
-  /** Asks how far the stream is; the answer goes to all watchers, and only when all of them have caught up. */
+  /** Requests a progress notification. The member sends it to all watchers, once all have caught up. */
   requestProgress(): void {
     if (this.#stream.isOpen) this.#progress?.requestForApplication();
   }
@@ -110,7 +110,7 @@ export class WatchHub {
   #cancelOnStream(watcher: Watcher): void {
     const id = watcher.id;
     if (id === undefined) {
-      // Not answered yet: its place in the queue stays, and the id is given back as soon as it is known.
+      // The watch has no ID yet. A placeholder keeps its position in the queue, and is cancelled when the ID arrives.
       const at = this.#creating.indexOf(watcher);
       if (at >= 0) this.#creating[at] = watcher.ghost();
       return;
@@ -175,7 +175,7 @@ export class WatchHub {
       this.#byId.delete(response.watchId);
       watcher.id = undefined;
       if (response.compactRevision > 0n) {
-        // Members keep the id, and are silent about progress, until it is given back.
+        // A member keeps a compacted watch, and sends no progress notifications, until the client cancels it.
         this.#sendCancel(response.watchId);
         this.#fail(watcher, this.#compacted(watcher, response.compactRevision, headerOf(response)));
       } else this.#refused(watcher, response);
@@ -197,7 +197,7 @@ export class WatchHub {
     }
   }
 
-  /** A watch that a member does not want, or wants no longer, for a reason other than compaction. */
+  /** Handles a watch that the member has rejected or cancelled for a reason other than compaction. */
   #refused(watcher: Watcher, response: WatchResponse): void {
     const { cancelReason: reason } = response;
     const header = headerOf(response);

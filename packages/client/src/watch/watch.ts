@@ -13,7 +13,7 @@ import { StatusCode } from "../status-code.js";
 import type { WatchHub } from "./watch-hub.js";
 import { Watcher, type WatcherSink } from "./watcher.js";
 
-/** What can be asked of a watch. `timeoutMs` ends it, with "client/deadline". */
+/** The options of a watch. `timeoutMs` ends it with "client/deadline". */
 export type WatchOptions = StreamOptions & {
   /** Begins with the events of this revision. Default: what comes from now on. */
   readonly startRevision?: bigint | undefined;
@@ -23,11 +23,14 @@ export type WatchOptions = StreamOptions & {
   readonly only?: "put" | "delete" | undefined;
   /** Also gives batches without events now and then: everything up to their revision has been delivered. */
   readonly progress?: boolean | undefined;
-  /** Fails after so long without a member. Default: never, once it has begun; before that, the client's time for a call. */
+  /**
+   * Fails after this long without a connection. By default a started watch never does, and the start has the client's
+   * timeout.
+   */
   readonly giveUpAfterMs?: number | undefined;
   /** So many events wait for a slow reader; further ones wait in the member's history. Default 10,000. */
   readonly bufferedEventsMax?: number | undefined;
-  /** Lets members split answers that are larger than one request may be. They are put together again here. */
+  /** Lets members split responses that exceed the request size limit. The client reassembles them. */
   readonly fragment?: boolean | undefined;
 };
 
@@ -52,7 +55,7 @@ export type WatchEvent<K, V> =
 /** Events that came together: one or more whole revisions, in order. */
 export type WatchBatch<K, V> = {
   readonly events: readonly WatchEvent<K, V>[];
-  /** Who sent it, and the store's revision then. */
+  /** The member that sent the batch, and its revision at that time. */
   readonly header: Header;
 };
 
@@ -62,9 +65,9 @@ type RawBatch = { readonly events: readonly Event[]; readonly header: Header };
 export type WatchPorts = { readonly hub: WatchHub; readonly clock: Clock; readonly timeoutMs: number };
 
 /**
- * Changes as they happen: an async iterable to be read once, event by event or by `batches`. It goes on over broken connections,
- * on other members too, with no event missing and none twice. It ends when it is cancelled; what it cannot overcome it throws, a
- * compaction among it ("etcd/compacted", with `compactRevision`).
+ * An async iterable of changes, which can be read once, by event or by `batches`. It resumes after a broken connection,
+ * also on another member, without missing or repeating an event. It ends when it is cancelled, and throws unrecoverable
+ * errors, such as "etcd/compacted" with `compactRevision`.
  */
 export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDisposable {
   /** The store's revision when the watch began. Rejects when it never did. */
@@ -88,7 +91,7 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
     this.#signal = options.signal;
     const waitingMax = options.bufferedEventsMax ?? 10_000;
     this.ready = new Promise((resolve, reject) => Object.assign(this.#started, { resolve, reject }));
-    this.ready.catch(() => {}); // the reader gets the same error; who does not wait for the beginning need not handle it twice
+    this.ready.catch(() => {}); // The iterator throws the same error, so the application need not await `ready`.
     this.#queue = new AsyncQueue({
       onRead: (batch) => this.#afterRead(batch, waitingMax),
       onReturn: () => this.cancel(),
@@ -125,7 +128,9 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
     else ports.hub.add(this.#watcher);
   }
 
-  /** Where to go on after what has been read: the `startRevision` of a later watch. 0n while the watch has not begun. */
+  /**
+   * The `startRevision` with which a later watch continues after the consumed events. 0n before the watch has started.
+   */
   get resumeRevision(): bigint {
     const [oldest] = this.#unfinished;
     return oldest ?? this.#watcher.nextRevision;

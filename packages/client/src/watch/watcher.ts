@@ -9,13 +9,13 @@ export type WatcherRequest = Pick<
   "key" | "rangeEnd" | "filters" | "prevKv" | "progressNotify" | "fragment"
 >;
 
-/** Whom a watcher tells. */
+/** Receives the output of a watcher. */
 export interface WatcherSink {
   /** Once, when the first member has created the watch. */
   started(revision: bigint): void;
   /** Whole revisions, each event once, in order. No events: all up to the header's revision has been delivered. */
   batch(events: readonly Event[], header: Header): void;
-  /** Nothing more comes. */
+  /** The watch has failed and ended. */
   failed(error: ClientError): void;
   /** Too much is waiting to be read. */
   readonly isFull: boolean;
@@ -24,7 +24,7 @@ export interface WatcherSink {
 /** How long a watcher waits for a member. */
 export type Patience = { readonly toStartMs: number; readonly toGoOnMs: number };
 
-/** One watch, as it goes from stream to stream. */
+/** The state of one watch, which outlives the streams that it runs on. */
 export class Watcher {
   /** Its id on the present stream, once it was created there. */
   id: bigint | undefined;
@@ -35,7 +35,7 @@ export class Watcher {
   isSuspended = false;
   renewals = 0;
   silentSinceMs = 0;
-  /** Stands in the queue of the created for a watcher that does not wait any more. */
+  /** This only stands in for a cancelled watcher whose create request still awaits its response. */
   readonly isGhost: boolean;
   readonly #request: WatcherRequest;
   readonly #sink: WatcherSink;
@@ -74,7 +74,7 @@ export class Watcher {
   }
 
   created(revision: bigint): void {
-    // From now on the beginning is fixed: what happens between here and a first event must not be lost with the stream.
+    // Fixes the start revision, so that events before the first delivery are not lost if the stream breaks.
     if (this.#next === 0n) this.#next = revision + 1n;
     this.#createdRevision = revision;
     this.#isConnected = true;
@@ -84,7 +84,7 @@ export class Watcher {
     this.#sink.started(revision);
   }
 
-  /** @param isPart more of the same answer follows: nothing is delivered until it is whole. */
+  /** Buffers the fragments of a response, and delivers the events when the last one has arrived. */
   receive(events: readonly Event[], part: { readonly header: Header; readonly isPart: boolean }): void {
     for (const event of events) {
       if ((event.kv?.modRevision ?? 0n) >= this.#next) this.#fragments.push(event);
@@ -92,7 +92,7 @@ export class Watcher {
     if (part.isPart || this.#fragments.length === 0) return;
     const whole = this.#fragments;
     this.#fragments = [];
-    // All events of a revision come in one answer, so the next one is the first that can be missing.
+    // A response holds all events of its revisions, so the watch can resume at the next revision.
     this.#next = (whole[whole.length - 1]?.kv?.modRevision ?? 0n) + 1n;
     this.#sink.batch(whole, part.header);
   }
@@ -104,7 +104,7 @@ export class Watcher {
   }
 
   /**
-   * Whether the stream's progress to this revision is news for this watcher, and covers it. In etcd, the
+   * Whether a progress notification for the whole stream advances this watcher, and is valid for it. In etcd, the
    * response to an earlier progress request can arrive after the creation, ahead of the watcher's history.
    */
   mayAdvanceTo(revision: bigint): boolean {
@@ -127,7 +127,7 @@ export class Watcher {
     this.#isConnected = false;
   }
 
-  /** Part of an answer without the rest is worth nothing: it comes again. */
+  /** Discards an incomplete response. Its events are sent again after the watcher is created again. */
   forgetFragments(): void {
     this.#fragments = [];
   }

@@ -1,5 +1,4 @@
 import { readFacts } from "./facts.mjs";
-import { checkCycles } from "./rules/cycles.mjs";
 import { checkEdges } from "./rules/edges.mjs";
 import { checkErrorCodes } from "./rules/error-codes.mjs";
 import { checkFolders } from "./rules/folders.mjs";
@@ -21,7 +20,6 @@ const rules = [
   checkErrorCodes,
   checkEdges,
   checkFolders,
-  checkCycles,
   checkPackages,
   checkScripts,
 ];

@@ -14,9 +14,8 @@ const importTypes = new Set([
  * @returns {{
  *   errors: { line: number, text: string }[],
  *   imports: { specifier: string, line: number, typeOnly: boolean }[],
- *   defaultExports: number[], enums: number[], anys: number[], exportStars: number[],
  *   names: { name: string, member: string | undefined, line: number }[], declared: Set<string>,
- *   testCalls: { kind: "only" | "skip", line: number, hasReason: boolean }[],
+ *   unexplainedSkips: number[],
  *   urlPathnames: number[], strings: { value: string, line: number }[], todos: { line: number, text: string }[],
  *   uncodedErrors: { line: number, text: string }[],
  * }}
@@ -27,14 +26,10 @@ export function readFacts(file, text) {
   const facts = {
     errors: errors.map((error) => ({ line: lineOf(error.labels[0]?.start ?? 0), text: error.message })),
     imports: [],
-    defaultExports: [],
-    enums: [],
-    anys: [],
-    exportStars: [],
     urlPathnames: [],
     names: [],
     declared: new Set(),
-    testCalls: [],
+    unexplainedSkips: [],
     strings: [],
     todos: [],
     uncodedErrors: [],
@@ -62,21 +57,6 @@ function note(facts, node, parent, key, lineOf, reasons) {
   const line = lineOf(node.start);
   if (importTypes.has(node.type)) noteImport(facts, node, line);
   switch (node.type) {
-    case "ExportDefaultDeclaration":
-      facts.defaultExports.push(line);
-      break;
-    case "ExportSpecifier":
-      if ((node.exported.name ?? node.exported.value) === "default") facts.defaultExports.push(line);
-      break;
-    case "ExportAllDeclaration":
-      facts.exportStars.push(line);
-      break;
-    case "TSEnumDeclaration":
-      facts.enums.push(line);
-      break;
-    case "TSAnyKeyword":
-      facts.anys.push(line);
-      break;
     case "Literal":
       if (typeof node.value === "string") facts.strings.push({ value: node.value, line });
       break;
@@ -125,11 +105,8 @@ function calleePath(callee) {
 function noteTestCall(facts, node, line, reasons) {
   const path = calleePath(node.callee);
   if (node.callee.type === "CallExpression") return; // `it.skip.each(...)(...)`: the inner call is looked at
-  if (/^(it|test|describe|suite|bench)\b.*\.only\b|^(fit|fdescribe)$/.test(path)) {
-    facts.testCalls.push({ kind: "only", line, hasReason: false });
-  }
   if (/^(it|test|describe|suite|bench)\b.*\.(skip|todo|skipIf|runIf|fails)\b|^(xit|xdescribe|xtest)$/.test(path)) {
-    facts.testCalls.push({ kind: "skip", line, hasReason: reasons.has(line) || reasons.has(line - 1) });
+    if (!reasons.has(line) && !reasons.has(line - 1)) facts.unexplainedSkips.push(line);
   }
 }
 

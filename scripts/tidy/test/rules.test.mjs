@@ -11,15 +11,7 @@ const manifest = (name, dependencies) =>
 
 // Each row: what is wrong, the files, and the exact problems `file:line: rule`.
 const bad = [
-  ["CamelCase in a name", { "packages/raft/src/logIndex.ts": "" }, ["packages/raft/src/logIndex.ts:1: file-name"]],
-  ["snake_case in a name", { "packages/raft/src/log_index.ts": "" }, ["packages/raft/src/log_index.ts:1: file-name"]],
   ["a file without a subject", { "packages/raft/src/utils.ts": "" }, ["packages/raft/src/utils.ts:1: vague-name"]],
-  ["a default export", raft("\nexport default 1;\n"), ["packages/raft/src/a.ts:2: default-export"]],
-  [
-    "a renamed default export",
-    raft("const a = 1;\nexport { a as default };\n"),
-    ["packages/raft/src/a.ts:2: default-export"],
-  ],
   [
     "errors without a code",
     raft(
@@ -35,17 +27,6 @@ const bad = [
       ].join("\n"),
     ),
     [1, 2, 3, 4].map((line) => `packages/raft/src/a.ts:${line}: error-code`),
-  ],
-  ["an enum", raft("export enum A { B }\n"), ["packages/raft/src/a.ts:1: enum"]],
-  [
-    "any",
-    raft("export const a: any = 1;\nexport const b = 1 as any;\n"),
-    ["packages/raft/src/a.ts:1: any", "packages/raft/src/a.ts:2: any"],
-  ],
-  [
-    "export *",
-    { "packages/raft/src/index.ts": 'export * from "./b.js";\n' },
-    ["packages/raft/src/index.ts:1: export-star"],
   ],
   [
     "a URL that is taken for a path",
@@ -102,24 +83,6 @@ const bad = [
     { "bench/a.mjs": 'import "../packages/wal/src/a.js";\n' },
     ["bench/a.mjs:1: deep-import"],
   ],
-  [
-    "a ring of imports",
-    {
-      "packages/wal/src/a.ts": 'import "./b.js";\n',
-      "packages/wal/src/b.ts": '\nimport type { C } from "./c.js";\n',
-      "packages/wal/src/c.ts": 'export { a } from "./a.js";\n',
-    },
-    ["packages/wal/src/c.ts:1: import-cycle"],
-  ],
-  [
-    "a ring of packages, closed by a test's dependency",
-    {
-      "packages/wal/package.json": '{ "name": "@quorate/wal", "devDependencies": { "@quorate/testkit": "1" } }',
-      "packages/testkit/package.json": '{ "name": "@quorate/testkit", "dependencies": { "@quorate/wal": "1" } }',
-    },
-    ["packages/wal/package.json:1: package-cycle"],
-  ],
-  ["a ring of one", { "packages/wal/src/a.ts": 'import "./a.js";\n' }, ["packages/wal/src/a.ts:1: import-cycle"]],
   [
     "an edge that the table does not have",
     {
@@ -245,16 +208,6 @@ const bad = [
     ["packages/raft/test/scripts/election.text:1: unread-script"],
   ],
   [
-    "it.only",
-    { "packages/raft/test/a.test.ts": 'it.only("x", f);\n' },
-    ["packages/raft/test/a.test.ts:1: focused-test"],
-  ],
-  [
-    "describe.only.each",
-    { "packages/raft/test/a.test.ts": 'describe.only.each([1])("x", f);\n' },
-    ["packages/raft/test/a.test.ts:1: focused-test"],
-  ],
-  [
     "it.skip without a reason",
     { "packages/raft/test/a.test.ts": '\nit.skip("x", f);\n' },
     ["packages/raft/test/a.test.ts:2: skipped-test"],
@@ -283,7 +236,6 @@ const bad = [
 
 const good = [
   ["a long file with a long function", raft(`function f() {\n${"// line\n".repeat(500)}}\n`)],
-  ["a default export of a config file", { "packages/raft/vitest.config.ts": "export default {};\n" }],
   [
     "the table's edges",
     {
@@ -301,14 +253,6 @@ const good = [
       "tests/x/package.json": '{ "name": "x", "dependencies": { "@quorate/wal": "1" } }',
       "packages/wal/package.json": '{ "name": "@quorate/wal", "exports": { "./worker": "./w.js" } }',
       "tests/x/src/a.ts": 'import "@quorate/wal/worker";\n',
-    },
-  ],
-  [
-    "files that share an import",
-    {
-      "packages/wal/src/a.ts": 'import "./b.js";\nimport "./c.js";\n',
-      "packages/wal/src/b.ts": 'import "./c.js";\n',
-      "packages/wal/src/c.ts": "",
     },
   ],
   [

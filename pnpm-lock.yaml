@@ -20,6 +20,9 @@ importers:
       better-sqlite3:
         specifier: 13.2.0
         version: 13.2.0
+      koffi:
+        specifier: 3.3.6
+        version: 3.3.6
     devDependencies:
       '@biomejs/biome':
         specifier: 2.6.8
@@ -60,10 +63,6 @@ importers:
       vitest:
         specifier: 5.1.1
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(@vitest/coverage-v8@5.1.1)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
-    optionalDependencies:
-      koffi:
-        specifier: 3.3.6
-        version: 3.3.6
 
   apps/console:
     dependencies:
@@ -125,6 +124,9 @@ importers:
       diff:
         specifier: 9.0.0
         version: 9.0.0
+      fastest-levenshtein:
+        specifier: 1.0.16
+        version: 1.0.16
 
   apps/server:
     dependencies:
@@ -182,6 +184,12 @@ importers:
       better-sqlite3:
         specifier: 13.2.0
         version: 13.2.0
+      fastest-levenshtein:
+        specifier: 1.0.16
+        version: 1.0.16
+      koffi:
+        specifier: 3.3.6
+        version: 3.3.6
       reflect-metadata:
         specifier: 0.2.2
         version: 0.2.2
@@ -204,10 +212,6 @@ importers:
       '@types/better-sqlite3':
         specifier: 9.6.0
         version: 9.6.0
-    optionalDependencies:
-      koffi:
-        specifier: 3.3.6
-        version: 3.3.6
 
   bench:
     devDependencies:
@@ -319,6 +323,9 @@ importers:
       '@quorate/proto':
         specifier: workspace:*
         version: link:../proto
+      it-pushable:
+        specifier: 3.2.4
+        version: 3.2.4
     devDependencies:
       '@opentelemetry/api':
         specifier: 1.10.0
@@ -568,6 +575,9 @@ importers:
       '@quorate/common':
         specifier: workspace:*
         version: link:../common
+      it-pushable:
+        specifier: 3.2.4
+        version: 3.2.4
       ws:
         specifier: 8.23.4
         version: 8.23.4
@@ -2477,6 +2487,10 @@ packages:
     resolution: {integrity: sha512-TPV53d4eegLMHKXNwUJKS9UMDaQ2tdH0F7N+044Tdc8B39h3sXyxl4vghCkMAa3EqJLVceErgnP8zPpBz7VUhQ==}
     engines: {node: '>=20'}
 
+  fastest-levenshtein@1.0.16:
+    resolution: {integrity: sha512-eRnCtTTtGZFpQCwhJiUOuxPQWRXVKYDn0b2PeHfXL6/Zi53SLAzAHfVhVWK2AryC/WH05kGfxhFIPvTF0SXQzg==}
+    engines: {node: '>= 4.9.1'}
+
   fd-package-json@2.0.0:
     resolution: {integrity: sha512-jKmm9YtsNXN789RS/0mSzOC1NUq9mkVd65vbSSVsKdjGvYXBuE4oWe2QOEoFeRmJg+lPuZxpmrfFclNhoRMneQ==}
 
@@ -2522,6 +2536,9 @@ packages:
 
   isarray@1.0.0:
     resolution: {integrity: sha512-VLghIWNM6ELQzo7zwmcg0NmTVyWKYjvIeM83yjp0wRDTmUnrM678fQbcKBo6n2CJEF0szoG//ytg+TKla89ALQ==}
+
+  it-pushable@3.2.4:
+    resolution: {integrity: sha512-WSD7Ss4oCRfDZJT4ldLWr0Bom/muY90xxoJ5PQnU3uSKf0kxCOeehqZtiJX1ARqn+ymXGh1bxpDW9bDNHp2ivQ==}
 
   jiti@2.7.0:
     resolution: {integrity: sha512-AC/7JofJvZGrrneWNaEnJeOLUx+JlGt7tNa0wZiRPT4MY1wmfKjt2+6O2p2uz2+skll8OZZmJMNqeke7kKbNgQ==}
@@ -2671,6 +2688,10 @@ packages:
 
   oxc-resolver@11.25.0:
     resolution: {integrity: sha512-Vp+2ppX2xLMTzSytdNcFWH+D8hgmx/3VP0y0/c8bXan/N7qZQljNOR6ds8ylcfjO9BeiadEolrOZsOiFaDh3DQ==}
+
+  p-defer@4.0.1:
+    resolution: {integrity: sha512-Mr5KC5efvAK5VUptYEIopP1bakB85k2IWXaRC0rsh1uwn1L6M0LVml8OIQ4Gudg4oyZakf7FmeRLkMMtZW1i5A==}
+    engines: {node: '>=12'}
 
   package-manager-detector@1.10.0:
     resolution: {integrity: sha512-FlC7wr4YYRfVyk1E3u3qwi7Vh6qVvPowYkHQSDEoSKCN0o0F7w0TzNfJSBb/1rwEQbU3c96Exx/2vMYiCIx+wQ==}
@@ -4247,6 +4268,8 @@ snapshots:
       mnemonist: 0.40.8
       safe-regex2: 5.1.2
 
+  fastest-levenshtein@1.0.16: {}
+
   fd-package-json@2.0.0:
     dependencies:
       walk-up-path: 4.0.0
@@ -4290,6 +4313,10 @@ snapshots:
   is-fullwidth-code-point@3.0.0: {}
 
   isarray@1.0.0: {}
+
+  it-pushable@3.2.4:
+    dependencies:
+      p-defer: 4.0.1
 
   jiti@2.7.0: {}
 
@@ -4490,6 +4517,8 @@ snapshots:
       '@oxc-resolver/binding-wasm32-wasi': 11.25.0
       '@oxc-resolver/binding-win32-arm64-msvc': 11.25.0
       '@oxc-resolver/binding-win32-x64-msvc': 11.25.0
+
+  p-defer@4.0.1: {}
 
   package-manager-detector@1.10.0: {}
 

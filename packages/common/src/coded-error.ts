@@ -27,6 +27,16 @@ export function withCode<Base extends Error>(
   return Object.assign(error, { code });
 }
 
+/** The message of anything that was thrown. */
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
+}
+
+/** Anything that was thrown, as an `Error`. */
+export function toError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : withCode("error/not-an-error", new Error(String(thrown)));
+}
+
 /** `JSON.parse`, whose `SyntaxError` has the code "json/malformed". */
 export function parseJsonText(text: string): unknown {
   try {

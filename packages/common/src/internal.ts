@@ -14,7 +14,7 @@ export {
 export { assertNever } from "./assert.js";
 export { ByteSlab } from "./byte-slab.js";
 export { copyBytes, equalBytes, prefixEnd } from "./bytes.js";
-export { parseJsonText, systemCodeOf, withCode } from "./coded-error.js";
+export { messageOf, parseJsonText, systemCodeOf, toError, withCode } from "./coded-error.js";
 export { consoleErrorLogger } from "./console-logger.js";
 export { conversionGrowthMax, quotaForConverted } from "./converted-size.js";
 export { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";
@@ -33,6 +33,8 @@ export {
   quoteGoText,
 } from "./go-text.js";
 export { grpcCodes } from "./grpc-codes.js";
+export { tableCrc32c } from "./crc32c-table.js";
+export { formatId } from "./format-id.js";
 export { interruptible } from "./interruptible.js";
 export type { MetricLabels } from "./meter.js";
 export {
@@ -72,5 +74,5 @@ export { certificatesIn, whyClientCertificateFails } from "./tls/certificate-pro
 export { commonNameOf, matchesHostname, subjectAltNames } from "./tls/names.js";
 export { verificationErrorOf } from "./tls/openssl-verdict.js";
 export { findIncompatibilities } from "./tls/verify-peer.js";
-export { varintLength, writeVarint } from "./varint.js";
+export { VarintReader, varintLength, writeVarint } from "./varint.js";
 export type { Context, Span } from "@opentelemetry/api";

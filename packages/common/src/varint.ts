@@ -27,3 +27,26 @@ export function writeVarint(out: Uint8Array, position: number, value: number): n
   out[at++] = rest;
   return at;
 }
+
+/** Reads varints one after another. It does not validate them, and a value above 2^53 loses precision. */
+export class VarintReader {
+  readonly #bytes: Uint8Array;
+  /** The position of the next varint. Advance it to skip other content. */
+  at: number;
+
+  constructor(bytes: Uint8Array, at = 0) {
+    this.#bytes = bytes;
+    this.at = at;
+  }
+
+  /** @returns NaN if the bytes end before the varint does. */
+  next(): number {
+    let value = 0;
+    for (let scale = 1; this.at < this.#bytes.length; scale *= 128) {
+      const byte = this.#bytes[this.at++] as number;
+      value += (byte & 127) * scale;
+      if (byte < 128) return value;
+    }
+    return Number.NaN;
+  }
+}

@@ -1,4 +1,5 @@
 import { CodedError } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import type { LineFacts } from "./journal-entry.js";
 import { type JournalSocket, JournalWriter } from "./journal-writer.js";
 import { openLogFile } from "./log-file.js";
@@ -77,7 +78,7 @@ function connect(open: () => JournalSocket): JournalSocket {
   try {
     return open();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw new LogOutputError({ code: "telemetry/log-output", output: "systemd/journal", reason }, { cause: error });
   }
 }

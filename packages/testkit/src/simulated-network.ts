@@ -9,6 +9,7 @@ import {
   type PeerStatus,
   type SnapshotSource,
 } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import { type LinkFault, SimulatedLink } from "./simulated-link.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 import { type SnapshotRoute, SnapshotTravel } from "./snapshot-travel.js";
@@ -314,7 +315,7 @@ export class SimulatedNetwork {
           receiver.answer(end.member, question).then(
             (answer) => answered(answer.length, () => resolve(answer)),
             (error: unknown) => {
-              const reason = error instanceof Error ? error.message : String(error);
+              const reason = messageOf(error);
               answered(reason.length, () => reject(new PeerError({ code: "peer/refused", member: to, reason })));
             },
           );

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { checkNodeVersion, type Clock, type Logger, withDefaultPorts } from "@quorate/common";
-import { checkOptions, checkPath } from "@quorate/common/internal";
+import { checkOptions, checkPath, messageOf } from "@quorate/common/internal";
 import { type LockFile, lockFileNatively } from "./file-lock.js";
 import { WalError } from "./wal-error.js";
 
@@ -93,7 +93,7 @@ function tryLock(path: string, lockFile: LockFile = lockFileNatively): Directory
     const release = lockFile(path);
     return release && { path, release };
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     const reason = existsSync(dirname(path)) ? message : `the directory ${dirname(path)} does not exist`;
     throw new WalError({ code: "wal/lock-failed", path, reason }, { cause: error });
   }

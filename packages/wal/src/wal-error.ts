@@ -1,5 +1,5 @@
 import { CodedError, type LogIndex } from "@quorate/common";
-import { isNoSpace } from "@quorate/common/internal";
+import { isNoSpace, messageOf } from "@quorate/common/internal";
 
 /** The details of every error of this package. `file` is a path, and `offset` a byte offset in that file. */
 export type WalFault =
@@ -39,7 +39,7 @@ export class WalError extends CodedError<WalFault> {}
 export function ioError(operation: string, file: string, cause: unknown): WalError {
   if (cause instanceof WalError) return cause;
   if (isNoSpace(cause)) return new WalError({ code: "wal/no-space", file, operation }, { cause });
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   return new WalError({ code: "wal/io", file, operation, reason }, { cause });
 }
 

@@ -18,6 +18,7 @@ function readBundles(app) {
 function leftOutside(app) {
   const code = readBundles(app);
   const asked = new Set([...code.matchAll(/(?:^import .*?|require\(|import\()"([^"]+)"/gm)].map((match) => match[1]));
+  asked.add("koffi"); // `loadSystemCalls` asks for it through a `require` of its own.
   return Object.entries(readManifest(app).dependencies).filter(([name]) => asked.has(name));
 }
 
@@ -29,8 +30,6 @@ describe("the package that users install", () => {
     const api = "@opentelemetry/api";
     outside[api] = readManifest("apps/server").dependencies[api];
     assert.deepEqual(readManifest(".").dependencies, outside);
-    // Asked for only by settings that need it, wherever that is.
-    assert.deepEqual(readManifest(".").optionalDependencies, readManifest("apps/server").optionalDependencies);
   });
 
   it("has the licences of what the bundles contain", () => {

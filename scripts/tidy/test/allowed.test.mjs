@@ -41,7 +41,7 @@ describe("main", () => {
     try {
       const write = (path) => {
         mkdirSync(dirname(join(root, path)), { recursive: true });
-        writeFileSync(join(root, path), "export default 1;\n");
+        writeFileSync(join(root, path), "// TODO tidy up\n");
       };
       for (const folder of ["src/gen", "node_modules/x", "dist", "testdata", "test/fixtures", "src"])
         write(`tests/x/${folder}/a.ts`);
@@ -49,7 +49,10 @@ describe("main", () => {
       assert.deepEqual([...readTree(root).keys()], ["tests/x/src/a.ts"]);
       const main = fileURLToPath(new URL("../main.mjs", import.meta.url));
       const run = spawnSync(process.execPath, [main, root], { encoding: "utf8" });
-      assert.match(run.stdout, /^tests\/x\/src\/a\.ts:1: default-export: export by name\ntidy: 1 files, 1 problems, /);
+      assert.match(
+        run.stdout,
+        /^tests\/x\/src\/a\.ts:1: todo: needs an issue number: TODO tidy up\ntidy: 1 files, 1 problems, /,
+      );
       assert.equal(run.status, 1);
     } finally {
       rmSync(root, { recursive: true });

@@ -61,7 +61,7 @@ const bad = [
   [
     "a core that knows its callers",
     {
-      "apps/server/src/core/a.ts": '\nimport type { Front } from "../front/front.js";\nimport "../config/b.js";\n',
+      "apps/server/src/core/a.ts": '\nimport type { Front } from "../api/grpc/front.js";\nimport "../config/b.js";\n',
     },
     ["apps/server/src/core/a.ts:2: folder-edge", "apps/server/src/core/a.ts:3: folder-edge"],
   ],

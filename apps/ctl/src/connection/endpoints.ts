@@ -1,5 +1,6 @@
 import { ClientError } from "@quorate/client";
 import { parseEndpoint, withoutLogin } from "@quorate/client/internal";
+import { messageOf } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../frame/global-flags.js";
@@ -45,7 +46,7 @@ async function discover(domain: string, globals: GlobalValues, world: World): Pr
       const targets = await world.resolveService(name);
       return { urls: targets.map(({ host, port }) => `${scheme}://${host}:${port}`), problem: undefined };
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       return { urls: [], problem: `error querying DNS SRV records for ${name}: ${reason}` };
     }
   };

@@ -1,3 +1,5 @@
+import { VarintReader } from "@quorate/common/internal";
+
 const varintType = 0;
 const lengthType = 2;
 
@@ -9,25 +11,17 @@ export type WireField = Readonly<{ number: number; start: number; contentStart: 
  * with the number 0 and extends to the end, so that the message's decoder can handle it.
  */
 export function* wireFields(bytes: Uint8Array): Generator<WireField> {
-  let at = 0;
-  const varint = (): number => {
-    let value = 0;
-    for (let scale = 1, byte = 128; byte > 127; scale *= 128) {
-      byte = bytes[at++] ?? 0;
-      value += (byte & 127) * scale;
-    }
-    return value;
-  };
-  while (at < bytes.length) {
-    const start = at;
-    const tag = varint();
+  const reader = new VarintReader(bytes);
+  while (reader.at < bytes.length) {
+    const start = reader.at;
+    const tag = reader.next();
     const type = tag % 8;
-    const value = varint();
-    const end = type === lengthType ? at + value : at;
-    if ((type !== varintType && type !== lengthType) || !(end <= bytes.length)) {
+    const value = reader.next();
+    const end = type === lengthType ? reader.at + value : reader.at;
+    if ((type !== varintType && type !== lengthType) || Number.isNaN(value) || end > bytes.length) {
       return yield { number: 0, start, contentStart: bytes.length, end: bytes.length };
     }
-    yield { number: Math.floor(tag / 8), start, contentStart: at, end };
-    at = end;
+    yield { number: Math.floor(tag / 8), start, contentStart: reader.at, end };
+    reader.at = end;
   }
 }

@@ -1,3 +1,4 @@
+import { distance } from "fastest-levenshtein";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { Command } from "./command.js";
@@ -100,18 +101,4 @@ const nearAtMost = 2;
 function isNear(word: string, name: string): boolean {
   // A name as short as "du" would be near every short word.
   return name.startsWith(word) || (name.length > nearAtMost && distance(word, name) <= nearAtMost);
-}
-
-/** The Levenshtein distance: the number of characters to insert, remove or replace. */
-function distance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_one, index) => index);
-  for (let at = 0; at < from.length; at += 1) {
-    const next = [at + 1];
-    for (let index = 0; index < to.length; index += 1) {
-      const replaced = (row[index] ?? 0) + (from[at] === to[index] ? 0 : 1);
-      next.push(Math.min(replaced, (row[index + 1] ?? 0) + 1, (next[index] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[to.length] ?? 0;
 }

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/common/internal";
 import { DatadirError, type DatadirFault } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
@@ -18,7 +19,7 @@ export function failureText(error: unknown): string {
   if (error instanceof Error && "syscall" in error && error.syscall === "uv_cwd") {
     return "the working directory has been deleted: change to another one, or give absolute paths";
   }
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }
 
 /** Uses the message of etcd's tools where they have one for the same error. */

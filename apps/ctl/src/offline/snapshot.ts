@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { formatGoBytes } from "@quorate/common/internal";
+import { formatGoBytes, formatId } from "@quorate/common/internal";
 import { restoreSnapshot, statusOf } from "@quorate/datadir";
 import { checkIntegrity, checkTarget } from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
@@ -103,9 +103,9 @@ const restore = defineCommand({
       log.info("Trimming membership information from the backend...");
       for (const { id, peerUrls } of identity.members) {
         log.info("added member", {
-          "cluster-id": hex(identity.cluster),
+          "cluster-id": formatId(identity.cluster),
           "local-member-id": "0",
-          "added-peer-id": hex(id),
+          "added-peer-id": formatId(id),
           "added-peer-peer-urls": peerUrls,
           "added-peer-is-learner": false,
         });
@@ -124,8 +124,6 @@ const restore = defineCommand({
     return undefined;
   },
 });
-
-const hex = (id: bigint): string => id.toString(16);
 
 export const snapshot = defineCommand({
   name: "snapshot",

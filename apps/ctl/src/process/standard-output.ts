@@ -1,5 +1,6 @@
 import { writeSync } from "node:fs";
 import { isatty } from "node:tty";
+import { messageOf } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { ClosedPipe, type OutputStream } from "../world.js";
@@ -32,7 +33,7 @@ function writeSome(descriptor: number, bytes: Uint8Array): number {
     const code = error instanceof Error && "code" in error ? error.code : undefined;
     if (code === "EPIPE") throw new ClosedPipe("nobody reads the output any more", { cause: error });
     if (code !== "EAGAIN") {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       throw new CommandFailure(ExitCode.Error, `cannot write the output: ${why}`, { cause: error });
     }
     // The pipe is full, and another process has made it non-blocking. Sleep, and let the caller retry.

@@ -1,6 +1,6 @@
 import { createSecureContext } from "node:tls";
 import { readTlsFiles } from "@quorate/common";
-import { parseGoDuration } from "@quorate/common/internal";
+import { messageOf, parseGoDuration } from "@quorate/common/internal";
 import { isSecure, type MemberUrl } from "@quorate/datadir/internal";
 import type { ReadFile } from "./config-file.js";
 import type { LogLine } from "./log-line.js";
@@ -249,7 +249,7 @@ function whyUnusable(paths: AllPaths, readFile: ReadFile): string | undefined {
     if (revocationFile !== "") loadRevocations(revocationFile, readFile);
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

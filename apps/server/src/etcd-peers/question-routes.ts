@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/common/internal";
 import {
   HashKVRequest,
   HashKVResponse,
@@ -106,7 +107,7 @@ async function promote(idText: string, local: QuestionAnswerer): Promise<Respons
 }
 
 function refusal(error: unknown, known: readonly EtcdRefusal[]): Response {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   const { status = 500, text = message } = known.find(({ code }) => message.endsWith(code)) ?? {};
   return errorText(status, `${text}\n`);
 }

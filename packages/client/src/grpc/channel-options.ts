@@ -1,6 +1,13 @@
 import type { ChannelOptions } from "@grpc/grpc-js";
 import { clientContext, type ClientTls, readTlsFiles } from "@quorate/common";
-import { authorityOf, readRereadable, serverNameOf, type TlsFile, trustedBySystem } from "@quorate/common/internal";
+import {
+  authorityOf,
+  messageOf,
+  readRereadable,
+  serverNameOf,
+  type TlsFile,
+  trustedBySystem,
+} from "@quorate/common/internal";
 import { ClientError } from "../client-error.js";
 import { type Endpoint, placeOf } from "../endpoint.js";
 
@@ -59,7 +66,7 @@ export function channelTls(endpoint: Endpoint, tls: TlsOptions | undefined): Cha
       cert: material.cert,
     };
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw new ClientError({ code: "client/bad-option", message: `cannot use the certificates: ${why}`, cause: error });
   }
 }

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/common/internal";
 import type { KeyValue } from "@quorate/proto";
 import { ClientError } from "../client-error.js";
 import type { Codec } from "../codec.js";
@@ -72,7 +73,7 @@ function decoded<T>(decode: () => T, what: string, key: Uint8Array): T {
     const shown = new TextDecoder().decode(key);
     throw new ClientError({
       code: "client/bad-value",
-      message: `the ${what} stored under "${shown}" cannot be decoded: ${error instanceof Error ? error.message : error}`,
+      message: `the ${what} stored under "${shown}" cannot be decoded: ${messageOf(error)}`,
       cause: error,
     });
   }

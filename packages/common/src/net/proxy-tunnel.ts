@@ -1,9 +1,10 @@
 import type { Socket } from "node:net";
+import { domainToASCII } from "node:url";
 import { type HostPort, joinHostPort } from "./address.js";
 import type { HttpProxy } from "./proxy-rules.js";
 import { authorityOf } from "./server-address.js";
 
-const responseBytesMax = 65_536;
+const maxHeaderSize = 65_536;
 
 /**
  * Asks the proxy at the other end of a socket for a tunnel to a server (RFC 9110 section 9.3.6). The proxy resolves the name.
@@ -14,49 +15,44 @@ export function openTunnel(
   { proxy, server }: { proxy: HttpProxy; server: HostPort },
   signal: AbortSignal,
 ): Promise<Socket> {
+  // Loaded on use, because most programs have no proxy.
+  const http = process.getBuiltinModule("node:http");
+  const authority = authorityOf(/[^!-~]/.test(server.host) ? { ...server, host: domainToASCII(server.host) } : server);
   return new Promise((resolve, reject) => {
-    let received = Buffer.alloc(0);
-    const stopWaiting = (): void => {
-      socket.off("readable", read).off("end", closed).off("close", closed);
-      signal.removeEventListener("abort", aborted);
-    };
     const fail = (reason: string): void => {
-      stopWaiting();
       socket.destroy();
-      reject(proxyError(proxy, `no tunnel to ${authorityOf(server)}: ${reason}`));
+      reject(proxyError(proxy, `no tunnel to ${authority}: ${reason}`));
     };
-    const closed = (): void => fail("the proxy closed the connection");
-    const aborted = (): void => fail("the proxy did not respond");
-    const read = (): void => {
-      for (let chunk = socket.read(); chunk !== null; chunk = socket.read())
-        received = Buffer.concat([received, chunk]);
-      const text = received.toString("latin1");
-      const end = /\r?\n\r?\n/.exec(text);
-      if (end === null && text.length <= responseBytesMax) return;
-      const status = /^HTTP\/1\.\d (\d{3}[ -~]{0,100})/.exec(text)?.[1];
-      if (end === null || status?.startsWith("2") !== true) {
-        fail(status?.trim() ?? "the response is not HTTP");
-        return;
-      }
-      stopWaiting();
+    socket.on("error", () => {}); // The request reports it, and later the caller.
+    const request = http.request({
+      method: "CONNECT",
+      path: authority,
+      headers: { Host: authority, ...authorization(proxy) },
+      createConnection: () => socket,
+      maxHeaderSize,
+      insecureHTTPParser: true, // Like Go, accept lines that end without a carriage return.
+      signal,
+    });
+    request.removeHeader("Connection"); // Node would ask the proxy to close the connection.
+    request.on("error", ({ code }: NodeJS.ErrnoException) => {
+      if (signal.aborted) fail("the proxy did not respond");
+      else fail(code?.startsWith("HPE_") ? "the response is not HTTP" : "the proxy closed the connection");
+    });
+    request.on("connect", ({ statusCode = 0, statusMessage = "" }, _socket, early) => {
+      if (Math.floor(statusCode / 100) !== 2)
+        return fail(`${statusCode} ${/^[ -~]{0,100}/.exec(statusMessage)}`.trim());
       // An HTTP/2 server speaks first, so its bytes may have come with the proxy's.
-      const early = received.subarray(end.index + end[0].length);
       if (early.length > 0) socket.unshift(early);
       resolve(socket);
-    };
-    socket.on("error", () => {}); // "close" follows
-    if (signal.aborted) return aborted();
-    signal.addEventListener("abort", aborted);
-    socket.on("readable", read).on("end", closed).on("close", closed);
-    socket.write(connectRequest(authorityOf(server), proxy));
+    });
+    request.end();
   });
 }
 
-function connectRequest(authority: string, { credentials }: HttpProxy): string {
-  const lines = [`CONNECT ${authority} HTTP/1.1`, `Host: ${authority}`];
-  if (credentials !== undefined)
-    lines.push(`Proxy-Authorization: Basic ${Buffer.from(credentials).toString("base64")}`);
-  return `${lines.join("\r\n")}\r\n\r\n`;
+function authorization({ credentials }: HttpProxy): Record<string, string> {
+  return credentials === undefined
+    ? {}
+    : { "Proxy-Authorization": `Basic ${Buffer.from(credentials).toString("base64")}` };
 }
 
 /** A failure that names the proxy, which its user may not know of, and never its credentials. */

@@ -74,6 +74,17 @@ describe("dial through a proxy", () => {
     );
   });
 
+  it.each(["HTTP/1.1 200 OK\n\n", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"])(
+    "accepts %j, and keeps the tunnel after a later abort",
+    async (response) => {
+      const proxy = await respond(`${response}early`);
+      const dialing = new AbortController();
+      const socket = await dial(place, { signal: dialing.signal, proxy, lookUp: literalsOnly });
+      dialing.abort();
+      expect(await text(socket)).toBe("early");
+    },
+  );
+
   it.each([
     ["407 Proxy Authentication Required", "HTTP/1.1 407 Proxy Authentication Required\r\n\r\n"],
     ["the response is not HTTP", "x".repeat(70_000)],
@@ -82,6 +93,13 @@ describe("dial through a proxy", () => {
     const proxy = { ...(await respond(response)), credentials: "ann:secret" };
     const message = `HTTP proxy ${host}:${proxy.port}: no tunnel to db.test:2379: ${reason}`;
     await expect(dial(place, { signal, proxy })).rejects.toMatchObject({ code: "EPROXY", message });
+  });
+
+  it("sends an international name in its ASCII form", async () => {
+    const proxy = await respond("HTTP/1.1 403 Forbidden\r\n\r\n");
+    await expect(dial({ ...place, host: "例え.test" }, { signal, proxy })).rejects.toThrow(
+      "no tunnel to xn--r8jz45g.test:2379: 403 Forbidden",
+    );
   });
 
   it("names a proxy that is down, and does not go around it", async () => {

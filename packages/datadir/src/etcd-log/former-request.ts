@@ -1,4 +1,4 @@
-import { parseJsonText } from "@quorate/common/internal";
+import { parseJsonText, VarintReader } from "@quorate/common/internal";
 import type { InternalRaftRequest } from "@quorate/proto";
 
 /** The field numbers of a request of the v2 API, which etcd 3.5 and earlier also wrote to the log. */
@@ -126,29 +126,20 @@ function meaningOf(fields: readonly Field[]): Meaning | undefined {
 /** Parses the fields of a protobuf message without a schema. Returns undefined if it is malformed. */
 export function readFields(data: Uint8Array): Field[] | undefined {
   const fields: Field[] = [];
-  let at = 0;
-  const varint = (): number => {
-    let value = 0;
-    for (let factor = 1; ; factor *= 128) {
-      const byte = data[at++];
-      if (byte === undefined) return Number.NaN;
-      value += (byte & 0x7f) * factor;
-      if (byte < 0x80) return value;
-    }
-  };
-  while (at < data.length) {
-    const tag = varint();
+  const reader = new VarintReader(data);
+  while (reader.at < data.length) {
+    const tag = reader.next();
     const field = Math.floor(tag / 8);
     const wireType = tag % 8;
     if (wireType === 0) {
-      const value = varint();
+      const value = reader.next();
       if (Number.isNaN(value)) return undefined;
       fields.push({ field, value, bytes: undefined });
     } else if (wireType === 2) {
-      const length = varint();
-      if (!(at + length <= data.length)) return undefined;
-      fields.push({ field, value: length, bytes: data.subarray(at, at + length) });
-      at += length;
+      const length = reader.next();
+      if (!(reader.at + length <= data.length)) return undefined;
+      fields.push({ field, value: length, bytes: data.subarray(reader.at, reader.at + length) });
+      reader.at += length;
     } else return undefined;
   }
   return fields;

@@ -1,4 +1,4 @@
-import { joinHostPort } from "@quorate/common/internal";
+import { joinHostPort, messageOf } from "@quorate/common/internal";
 import { parseUrls } from "./member-url.js";
 
 /** Finds the address of a host, or all of them. @throws the resolver's error. */
@@ -21,7 +21,7 @@ export async function whyDifferent(
     const [[one], [other]] = unpaired(...resolved, (a, b) => a.some((url) => b.includes(url)));
     return one === undefined ? undefined : `resolved urls: "${one[0]}" != "${other?.[0]}"`;
   } catch (error) {
-    return `failed to resolve host: ${error instanceof Error ? error.message : String(error)}`;
+    return `failed to resolve host: ${messageOf(error)}`;
   }
 }
 

@@ -1,4 +1,4 @@
-import { isNoSpace } from "@quorate/common/internal";
+import { isNoSpace, messageOf } from "@quorate/common/internal";
 import type { MvccFault } from "../mvcc-error.js";
 import { corruptionOf } from "./verify/corruption.js";
 import { backupPath, probeSpace } from "./file/files.js";
@@ -99,7 +99,7 @@ export function isDamage(error: unknown): boolean {
 
 /** Describes a job's error for the callers that requested the job. */
 export function failureFault(path: string, error: unknown): MvccFault {
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   switch (failureKindOf(error)) {
     case "no-space":
       return { code: "mvcc/no-space", path, reason };

@@ -1,6 +1,7 @@
 // Reads and events as plain values. The store itself returns encoded records, which a server frames
 // without copying. Bytes returned from here are copies, so callers may keep and change them.
 import { assert, type Revision } from "@quorate/common";
+import { VarintReader } from "@quorate/common/internal";
 import type { Change, KeyMeta, Mvcc, RangeQuery, RangeResult } from "../mvcc.js";
 import { parseRecord } from "../record/record.js";
 import { kvTag, prevKvTag, typeTag } from "../watch/event-list.js";
@@ -67,12 +68,9 @@ function eventOf(kind: Change["kind"], record: Uint8Array, previous: Uint8Array 
 
 /** The length-delimited protobuf field that starts at `start`. */
 function fieldAt(message: Uint8Array, start: number): { tag: number | undefined; bytes: Uint8Array; end: number } {
-  let at = start + 1;
-  let length = 0;
-  for (let scale = 1; ; scale *= 128) {
-    const byte = message[at++];
-    assert(byte !== undefined, "a field has a length");
-    length += (byte & 127) * scale;
-    if (byte < 128) return { tag: message[start], bytes: message.subarray(at, at + length), end: at + length };
-  }
+  const reader = new VarintReader(message, start + 1);
+  const length = reader.next();
+  assert(!Number.isNaN(length), "a field has a length");
+  const end = reader.at + length;
+  return { tag: message[start], bytes: message.subarray(reader.at, end), end };
 }

@@ -2,7 +2,7 @@
 // a client's request can be wrapped, and later located, without decoding it.
 import type { AuthRevision, Identity } from "@quorate/auth";
 import { assert } from "@quorate/common";
-import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
+import { ByteSlab, varintLength, VarintReader, writeVarint } from "@quorate/common/internal";
 import { readV2Request } from "@quorate/datadir/internal";
 
 /**
@@ -240,13 +240,9 @@ function readSignature(data: Uint8Array, start: number, view: EntryView): void {
 }
 
 function readVarint(data: Uint8Array, start: number): number {
-  let value = 0;
-  for (let at = start, factor = 1; at < data.length; at++, factor *= 128) {
-    const byte = data[at] as number;
-    value += (byte & 0x7f) * factor;
-    if (byte < 0x80) return value;
-  }
-  assert(false, "a number ends inside its entry");
+  const value = new VarintReader(data, start).next();
+  assert(!Number.isNaN(value), "a number ends inside its entry");
+  return value;
 }
 
 function varint64Length(high: number, low: number): number {

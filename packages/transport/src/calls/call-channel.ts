@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { checkBytes, checkType, type Clock } from "@quorate/common";
-import { checkNumber, invalidArgument, withCode } from "@quorate/common/internal";
+import { checkNumber, invalidArgument, messageOf, withCode } from "@quorate/common/internal";
 import { Code } from "../grpc/status.js";
 import { answerWindowDefault, CallConnection, type CallPings } from "./call-connection.js";
 import type { CallOutcome, CallRequest, StreamRequest } from "./call-outcome.js";
@@ -82,7 +82,7 @@ class Channel implements CallChannel {
       try {
         fresh = await this.#connect();
       } catch (error) {
-        return unsent(Code.Unavailable, error instanceof Error ? error.message : String(error));
+        return unsent(Code.Unavailable, messageOf(error));
       }
       if (signal?.aborted === true) return unsent(Code.Canceled, "cancelled before there was a connection");
       const leftMs = timeoutMs === undefined ? undefined : timeoutMs - (this.#clock.monotonicMs() - startMs);
@@ -121,7 +121,7 @@ class Channel implements CallChannel {
       if (!fresh.isIdle) return await this.#begin(stream, request); // Other calls have used up its stream limit.
       throw withCode("transport/refused", new Error(fresh.refusal));
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       stream.fail({ status: Code.Unavailable, message, wasSent: false });
     }
   }

@@ -12,6 +12,7 @@ import {
 import {
   commonNameOf as commonNameIn,
   joinHostPort,
+  messageOf,
   unmappedAddress,
   verificationErrorOf,
 } from "@quorate/common/internal";
@@ -155,7 +156,7 @@ export class TlsAcceptor {
     try {
       return this.refusalOf(socket);
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   }
 

@@ -2,7 +2,7 @@
 // statement (where its data came from). The receiver checks them before it handles the call, so that members of
 // different clusters, incompatible versions or conflicting data never exchange Raft messages.
 import type { ClusterId, LogFields, MemberId } from "@quorate/common";
-import { joinHostPort, type OriginJudge } from "@quorate/common/internal";
+import { formatId, joinHostPort, type OriginJudge } from "@quorate/common/internal";
 import type { CallInfo } from "../grpc/call.js";
 import { Code, type Status } from "../grpc/status.js";
 
@@ -48,9 +48,9 @@ export function callHeaders(
   origins?: OriginJudge,
 ): readonly (readonly [string, string])[] {
   return [
-    [name.cluster, hex(identity.cluster)],
+    [name.cluster, formatId(identity.cluster)],
     callerHeader(identity.self),
-    [name.to, hex(to)],
+    [name.to, formatId(to)],
     [name.version, identity.version.server],
     [name.minCluster, identity.version.minCluster],
     ...(origins === undefined ? [] : [[name.origin, origins.claim()] as const]),
@@ -62,7 +62,7 @@ export const clusterTrailer: string = name.cluster;
 
 /** The header that names the caller. */
 export function callerHeader(from: MemberId): readonly [string, string] {
-  return [name.from, hex(from)];
+  return [name.from, formatId(from)];
 }
 
 /** The result of checking a caller. A rejection has the status for the caller and the fields for the log. */
@@ -102,8 +102,8 @@ export function admit(
     status: { code: Code.FailedPrecondition, message: words[why] },
     from: given.from.slice(0, 16),
     fields: {
-      "local-member-id": hex(identity.self),
-      "local-member-cluster-id": hex(identity.cluster),
+      "local-member-id": formatId(identity.self),
+      "local-member-cluster-id": formatId(identity.cluster),
       "local-member-server-version": identity.version.server,
       "local-member-server-minimum-cluster-version": identity.version.minCluster,
       "remote-peer-server-name": given.from.slice(0, 64),
@@ -127,20 +127,15 @@ function refusalOf(
   if (theirs === undefined || theirMin === undefined) return "malformed";
   const [ours, ourMin] = [parseVersion(version.server) ?? 0, parseVersion(version.minCluster) ?? 0];
   if (ours < theirMin || theirs < ourMin) return "version";
-  if (given.cluster !== hex(cluster)) return "cluster";
+  if (given.cluster !== formatId(cluster)) return "cluster";
   if (isRemoved(from)) return "removed";
-  return given.to === hex(self) && from !== self ? undefined : "member";
+  return given.to === formatId(self) && from !== self ? undefined : "member";
 }
 
 /** The rejection reason in a peer's status, or undefined for any other failure. */
 export function refusalIn(status: Status): Refusal | undefined {
   if (status.code !== Code.FailedPrecondition) return undefined;
   return (Object.keys(words) as Refusal[]).find((refusal) => words[refusal] === status.message);
-}
-
-/** Formats an ID in hexadecimal, as etcd does in logs and headers. */
-export function hex(id: bigint): string {
-  return id.toString(16);
 }
 
 function parseId(text: string): MemberId | undefined {

@@ -1,19 +1,19 @@
 import type { Logger, MemberId } from "@quorate/common";
-import { hex } from "./handshake.js";
+import { formatId } from "@quorate/common/internal";
 
 // These messages are etcd's. Entry points wait for them, and monitors count them.
 
 type Link = Readonly<{ self: MemberId; peer: MemberId }>;
 
-const fieldsOf = ({ self, peer }: Link) => ({ "local-member-id": hex(self), "remote-peer-id": hex(peer) });
+const fieldsOf = ({ self, peer }: Link) => ({ "local-member-id": formatId(self), "remote-peer-id": formatId(peer) });
 
 /** Call this only once the peer has accepted this member: scripts conclude that it is still a member. */
 export function logLinkUp(logger: Logger, link: Link): void {
-  logger.info("peer became active", { "peer-id": hex(link.peer) });
+  logger.info("peer became active", { "peer-id": formatId(link.peer) });
   logger.info("established TCP streaming connection with remote peer", fieldsOf(link));
 }
 
 export function logLinkLost(logger: Logger, link: Link, error: string): void {
   logger.warn("lost TCP streaming connection with remote peer", { ...fieldsOf(link), error });
-  logger.warn("peer became inactive (message send to peer failed)", { "peer-id": hex(link.peer), error });
+  logger.warn("peer became inactive (message send to peer failed)", { "peer-id": formatId(link.peer), error });
 }

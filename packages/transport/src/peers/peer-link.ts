@@ -9,11 +9,11 @@ import {
   type Random,
   type Timer,
 } from "@quorate/common";
-import { RefusalLog } from "@quorate/common/internal";
+import { formatId, RefusalLog } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
 import { backoffMs, partly } from "./backoff.js";
 import { capabilitiesHeader, encodeDeclaration } from "./declaration.js";
-import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
+import { callHeaders, type PeerIdentity, type Refusal } from "./handshake.js";
 import { type LaneChoice, LaneStream, laneHeader, peerMethods, type StreamEnd } from "./lane-stream.js";
 import { logLinkLost, logLinkUp } from "./link-log.js";
 import { MessageQueue } from "./message-queue.js";
@@ -103,7 +103,7 @@ export class PeerLink {
     this.member = member;
     this.urls = urls;
     this.host = host;
-    this.toLabel = { To: hex(member) };
+    this.toLabel = { To: formatId(member) };
     this.ordered = { name: "ordered", queue: new MessageQueue(host.limits), stream: undefined };
     this.urgent = { name: "urgent", queue: new MessageQueue(host.limits), stream: undefined };
     const { limits } = host;
@@ -219,8 +219,8 @@ export class PeerLink {
     this.failures = 0;
     this.rejections = 0;
     this.host.logger.info("updated remote peer", {
-      "local-member-id": hex(this.host.identity.self),
-      "updated-remote-peer-id": hex(this.member),
+      "local-member-id": formatId(this.host.identity.self),
+      "updated-remote-peer-id": formatId(this.member),
       "updated-remote-peer-urls": urls,
     });
     this.down("its URLs have changed");
@@ -376,7 +376,7 @@ export class PeerLink {
     this.activeSinceMs = undefined;
     const { identity, logger, metrics } = this.host;
     metrics.linked(identity.self, this.member, false);
-    if (this.isClosed) return logger.info("stopped remote peer", { "remote-peer-id": hex(this.member) });
+    if (this.isClosed) return logger.info("stopped remote peer", { "remote-peer-id": formatId(this.member) });
     metrics.sendFailures.add(1, this.toLabel);
     logLinkLost(logger, { self: identity.self, peer: this.member }, reason);
     this.host.linkLost(this.member);
@@ -396,8 +396,8 @@ export class PeerLink {
     this.host.metrics.sendFailures.add(1, this.toLabel);
     this.hasOverflown = true;
     this.overflowLog.add("the peer receives too slowly", {
-      "local-member-id": hex(this.host.identity.self),
-      "remote-peer-id": hex(this.member),
+      "local-member-id": formatId(this.host.identity.self),
+      "remote-peer-id": formatId(this.member),
       "remote-peer-active": true,
       "queued-bytes": this.queuedBytes,
     });

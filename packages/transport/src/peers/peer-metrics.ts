@@ -1,5 +1,5 @@
 import type { Counter, Gauge, Histogram, MemberId, Meter } from "@quorate/common";
-import { hex } from "./handshake.js";
+import { formatId } from "@quorate/common/internal";
 
 /** The metrics of the peer network. Their labels are member IDs in hexadecimal. */
 export class PeerMetrics {
@@ -59,7 +59,7 @@ export class PeerMetrics {
 
   /** Records that the link from `local` to `remote` went up or down. */
   linked(local: MemberId, remote: MemberId, isUp: boolean): void {
-    const labels = { Local: hex(local), Remote: hex(remote) };
+    const labels = { Local: formatId(local), Remote: formatId(remote) };
     this.active.set(isUp ? 1 : 0, labels);
     if (!isUp) this.disconnected.add(1, labels);
   }
@@ -70,7 +70,7 @@ export class PeerMetrics {
     peer: MemberId,
   ): (end: Readonly<{ isGood: boolean; tookMs: number }>) => void {
     const metrics = this.snapshots[direction];
-    const labels = direction === "send" ? { To: hex(peer) } : { From: hex(peer) };
+    const labels = direction === "send" ? { To: formatId(peer) } : { From: formatId(peer) };
     metrics.running.set(1, labels); // There is at most one transfer per peer.
     return ({ isGood, tookMs }) => {
       metrics.running.set(0, labels);

@@ -16,14 +16,14 @@ import {
   type SnapshotSource,
   type Timer,
 } from "@quorate/common";
-import { checkArray } from "@quorate/common/internal";
+import { checkArray, formatId } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
 import type { GrpcServices } from "../grpc/registry.js";
 import { checkLimits } from "../limits.js";
 import { checkParts, lengthOf } from "../grpc/message-writer.js";
 import { readFrames } from "./batch.js";
 import { commonDeclaration } from "./declaration.js";
-import { callHeaders, hex, type PeerIdentity, type Refusal } from "./handshake.js";
+import { callHeaders, type PeerIdentity, type Refusal } from "./handshake.js";
 import { type LaneChoice, peerMethods } from "./lane-stream.js";
 import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
 import { defaultPeerLimits, type PeerLimits } from "./peer-limits.js";
@@ -123,19 +123,23 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     if (this.isStopped) return;
     const others = peers.filter(({ member }) => member !== this.identity.self);
     const wanted = new Set(others.map((peer) => peer.member));
-    const local = { "local-member-id": hex(this.identity.self) };
+    const local = { "local-member-id": formatId(this.identity.self) };
     for (const [member, link] of this.links) {
       if (wanted.has(member)) continue;
       this.links.delete(member);
       link.close();
       this.cancelSnapshots(member);
-      this.logger.info("removed remote peer", { ...local, "removed-remote-peer-id": hex(member) });
+      this.logger.info("removed remote peer", { ...local, "removed-remote-peer-id": formatId(member) });
     }
     for (const { member, urls } of others) {
       const link = this.links.get(member);
       if (link === undefined) {
         this.links.set(member, new PeerLink(member, urls, this));
-        this.logger.info("added remote peer", { ...local, "remote-peer-id": hex(member), "remote-peer-urls": urls });
+        this.logger.info("added remote peer", {
+          ...local,
+          "remote-peer-id": formatId(member),
+          "remote-peer-urls": urls,
+        });
       } else link.setUrls(urls);
     }
     this.service.dropRemoved();
@@ -158,7 +162,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     if (link?.isUp === true) return link.send(parts, length, urgency);
     if (this.service.reply(to, parts, length, urgency)) return true;
     // Each dropped message counts, as in etcd: its alert for members that are down asks for the rate.
-    if (link !== undefined) this.metrics.sendFailures.add(1, { To: hex(to) });
+    if (link !== undefined) this.metrics.sendFailures.add(1, { To: formatId(to) });
     return false;
   }
 
@@ -265,7 +269,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   batch(from: MemberId, bytes: Buffer): void {
-    const label = { From: hex(from) };
+    const label = { From: formatId(from) };
     this.metrics.received.add(bytes.length, label);
     const isWhole = readFrames(bytes, (message) => this.receiver()?.message(from, message));
     if (!isWhole) this.metrics.receiveFailures.add(1, label);
@@ -299,7 +303,12 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
 
   refused(by: MemberId, refusal: Refusal, peerCluster?: string): void {
     const { self, cluster } = this.identity;
-    logRefused(this.logger, refusal, { self: hex(self), cluster: hex(cluster), peer: hex(by), peerCluster });
+    logRefused(this.logger, refusal, {
+      self: formatId(self),
+      cluster: formatId(cluster),
+      peer: formatId(by),
+      peerCluster,
+    });
     if (refusal === "removed" && !this.isStopped) this.options.onRemoved?.(by);
   }
 }

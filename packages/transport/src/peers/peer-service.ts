@@ -1,11 +1,12 @@
 import { AssertionError, type MemberId } from "@quorate/common";
+import { formatId, messageOf } from "@quorate/common/internal";
 import type { StreamCall } from "../grpc/call.js";
 import type { GrpcServices } from "../grpc/registry.js";
 import { toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";
 import { batchHeadBytes, framedBytes, readFrames, sealBatch, writeFrame } from "./batch.js";
 import { capabilitiesHeader, decodeDeclaration, encodeDeclaration } from "./declaration.js";
-import { admit, clusterTrailer, hex } from "./handshake.js";
+import { admit, clusterTrailer } from "./handshake.js";
 import { type LaneChoice, laneHeader, peerMethods } from "./lane-stream.js";
 import type { IncomingCall, IncomingStream, IncomingUnary } from "./peer-calls.js";
 import { probeAnswer } from "./prober.js";
@@ -119,7 +120,7 @@ export class PeerService {
       this.refused.set(key, nowMs);
       for (const line of refusingLines[admission.refusal]) logger.warn(line, admission.fields);
     }
-    call.fail(admission.status, toMetadata({ [clusterTrailer]: hex(identity.cluster) }));
+    call.fail(admission.status, toMetadata({ [clusterTrailer]: formatId(identity.cluster) }));
     return undefined;
   }
 
@@ -132,8 +133,8 @@ export class PeerService {
     if (before !== undefined) this.drop(key, before, "another stream of the same member has come");
     this.inbound.set(key, call);
     this.declarations.set(call, decodeDeclaration(call.metadata.get(capabilitiesHeader)));
-    const label = { From: hex(from) };
-    const fields = { "local-member-id": hex(this.host.identity.self), "remote-peer-id": hex(from), lane };
+    const label = { From: formatId(from) };
+    const fields = { "local-member-id": formatId(this.host.identity.self), "remote-peer-id": formatId(from), lane };
     call.onMessage((batch) => {
       this.host.metrics.received.add(batch.length, label);
       if (readFrames(batch, (message) => this.host.receiver()?.message(from, message))) return;
@@ -210,7 +211,7 @@ export class PeerService {
       (error: unknown) => {
         done();
         if (error instanceof AssertionError) throw error;
-        call.fail({ code: Code.Aborted, message: error instanceof Error ? error.message : String(error) });
+        call.fail({ code: Code.Aborted, message: messageOf(error) });
       },
     );
   }

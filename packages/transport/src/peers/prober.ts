@@ -1,6 +1,5 @@
 import { type Clock, type Logger, type MemberId, PeerError, type Timer } from "@quorate/common";
-import { withCode } from "@quorate/common/internal";
-import { hex } from "./handshake.js";
+import { formatId, withCode } from "@quorate/common/internal";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 
@@ -76,11 +75,11 @@ export class Prober {
     if (this.isStopped) return;
     this.last = result;
     const { metrics, logger } = this.ports;
-    metrics.roundTrip.record(result.roundTripMs / 1000, { To: hex(this.member) });
+    metrics.roundTrip.record(result.roundTripMs / 1000, { To: formatId(this.member) });
     if (!(Math.abs(result.clockDifferenceMs) > this.limits.clockDifferenceMsMax)) return;
     logger.warn("prober found high clock drift", {
       ...tripper,
-      "remote-peer-id": hex(this.member),
+      "remote-peer-id": formatId(this.member),
       "clock-drift": `${Math.abs(result.clockDifferenceMs) / 1000}s`,
       rtt: `${result.roundTripMs / 1000}s`,
     });
@@ -91,7 +90,7 @@ export class Prober {
     const fault = error instanceof PeerError ? error.fault : undefined;
     this.ports.logger.warn("prober detected unhealthy status", {
       ...tripper,
-      "remote-peer-id": hex(this.member),
+      "remote-peer-id": formatId(this.member),
       rtt: "0s",
       error: fault !== undefined && "reason" in fault ? fault.reason : error.message,
     });

@@ -1,7 +1,6 @@
 import { AssertionError, free, giveAway, type MemberId, type PeerReceiver } from "@quorate/common";
-import { equalBytes, type SnapshotSink } from "@quorate/common/internal";
+import { equalBytes, formatId, type SnapshotSink } from "@quorate/common/internal";
 import { Code } from "../grpc/status.js";
-import { hex } from "./handshake.js";
 import type { IncomingStream } from "./peer-calls.js";
 import type { ServiceHost } from "./service-host.js";
 import { crcOffer, createDigest, type SnapshotDigest } from "./snapshot-digest.js";
@@ -102,7 +101,7 @@ class SnapshotReceive {
     // Copy the bytes, because the view is valid only during this callback. `giveAway` lets the sink free the copy.
     const frame = decodeSenderFrame(giveAway(Buffer.from(bytes)));
     if (typeof frame === "string") {
-      this.host.metrics.receiveFailures.add(1, { From: hex(this.from) });
+      this.host.metrics.receiveFailures.add(1, { From: formatId(this.from) });
       this.call.fail({ code: Code.DataLoss, message: frame });
       return this.cancel();
     }
@@ -157,8 +156,8 @@ class SnapshotReceive {
     this.digests.set(from, this.running[0] as Digest);
     const digestFrom = (this.running[0] as Digest).from;
     host.logger.info("receiving database snapshot", {
-      "local-member-id": hex(host.identity.self),
-      "remote-snapshot-sender-id": hex(from),
+      "local-member-id": formatId(host.identity.self),
+      "remote-snapshot-sender-id": formatId(from),
       "incoming-snapshot-bytes": sizeBytes,
       "received-bytes": this.takenBytes,
     });
@@ -177,7 +176,7 @@ class SnapshotReceive {
       digest.upTo = offset + length;
     }
     await sink.write(data);
-    this.host.metrics.received.add(length, { From: hex(this.from) });
+    this.host.metrics.received.add(length, { From: formatId(this.from) });
     this.takenBytes += length;
     this.call.send(encodeReceiverFrame({ kind: "taken", receivedBytes: this.takenBytes }));
     if (this.waitingBytes > 0 && this.waiting.length === 0) this.resume();
@@ -213,8 +212,8 @@ class SnapshotReceive {
     this.sink = undefined;
     this.metric?.({ isGood: true, tookMs: host.clock.monotonicMs() - this.startMs });
     host.logger.info("received and saved database snapshot", {
-      "local-member-id": hex(host.identity.self),
-      "remote-snapshot-sender-id": hex(this.from),
+      "local-member-id": formatId(host.identity.self),
+      "remote-snapshot-sender-id": formatId(this.from),
       "incoming-snapshot-bytes": this.sizeBytes,
     });
     this.over();
@@ -229,8 +228,8 @@ class SnapshotReceive {
     if (this.sink !== undefined) {
       this.metric?.({ isGood: false, tookMs: this.host.clock.monotonicMs() - this.startMs });
       this.host.logger.warn("failed to receive database snapshot", {
-        "local-member-id": hex(this.host.identity.self),
-        "remote-snapshot-sender-id": hex(this.from),
+        "local-member-id": formatId(this.host.identity.self),
+        "remote-snapshot-sender-id": formatId(this.from),
         "received-bytes": this.takenBytes,
         error: message,
       });

@@ -8,10 +8,9 @@ import {
   type SnapshotSource,
   type Timer,
 } from "@quorate/common";
-import { withCode } from "@quorate/common/internal";
+import { formatId, withCode } from "@quorate/common/internal";
 import { Code, type Status } from "../grpc/status.js";
 import { backoffMs } from "./backoff.js";
-import { hex } from "./handshake.js";
 import { peerMethods } from "./lane-stream.js";
 import type { OutgoingStream, StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
@@ -65,7 +64,7 @@ export class SnapshotSender {
   /** Runs the transfer and closes the source. Never rejects. @returns whether the peer has stored the snapshot. */
   async run(): Promise<boolean> {
     const { logger, clock } = this.ports;
-    const fields = { "remote-peer-id": hex(this.member), bytes: this.source.sizeBytes };
+    const fields = { "remote-peer-id": formatId(this.member), bytes: this.source.sizeBytes };
     const startMs = clock.monotonicMs();
     logger.info("sending database snapshot", fields);
     const end = this.ports.metrics.snapshotBegins("send", this.member);
@@ -146,7 +145,7 @@ export class SnapshotSender {
         if (this.outcome !== undefined) return;
         const data = piece.subarray(at, at + snapshotChunkBytes);
         call.write(giveAway(encodeSenderFrame({ kind: "chunk", offset, data })));
-        this.ports.metrics.sent.add(data.length, { To: hex(this.member) });
+        this.ports.metrics.sent.add(data.length, { To: formatId(this.member) });
         offset += data.length;
         this.hash.update(data);
         this.digests.set(offset, this.hash.copy());

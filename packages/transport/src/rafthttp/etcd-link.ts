@@ -1,7 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { AssertionError, type MemberId, PeerError, type PeerStatus, type Timer } from "@quorate/common";
-import { parseJsonText, withCode } from "@quorate/common/internal";
-import { hex } from "../peers/handshake.js";
+import { formatId, parseJsonText, withCode } from "@quorate/common/internal";
 import { logRefused } from "../peers/refusal-lines.js";
 import { logLinkLost, logLinkUp } from "../peers/link-log.js";
 import { Prober, probeAnswer } from "../peers/prober.js";
@@ -46,7 +45,7 @@ export class EtcdLink {
   constructor(member: MemberId, urls: readonly string[], host: LinkHost) {
     this.member = member;
     this.host = host;
-    this.toLabel = { To: hex(member) };
+    this.toLabel = { To: formatId(member) };
     this.pipeline = new Pipeline((message) => this.post(message), host.limits.queueBytesMax);
     this.setUrls(urls);
     this.dialAfter(0);
@@ -148,7 +147,7 @@ export class EtcdLink {
     if (this.activeSinceMs !== undefined) return this.down(reason);
     // Quorate's own protocol reports on its peers.
     if (this.isClosed || this.program?.kind === "quorate") return;
-    this.host.warn("failed to dial remote peer", { "remote-peer-id": hex(this.member), error: reason });
+    this.host.warn("failed to dial remote peer", { "remote-peer-id": formatId(this.member), error: reason });
   }
 
   /** Detects the peer's program. For etcd, it then reads the peer's streams until they fail, and always throws. */
@@ -182,21 +181,21 @@ export class EtcdLink {
   private async openStream(kind: StreamKind, opened: IncomingMessage[]): Promise<IncomingMessage> {
     const response = await this.client.open({
       method: "GET",
-      path: `/raft/stream/${kind}/${hex(this.host.self)}`,
-      headers: { ...this.host.headers(), "x-raft-to": hex(this.member) },
+      path: `/raft/stream/${kind}/${formatId(this.host.self)}`,
+      headers: { ...this.host.headers(), "x-raft-to": formatId(this.member) },
       timeoutMs: this.host.limits.connectMs,
     });
     opened.push(response);
     const { statusCode, headers } = response;
     const cluster = headers["x-etcd-cluster-id"];
-    const isOwnCluster = cluster === hex(this.host.cluster);
+    const isOwnCluster = cluster === formatId(this.host.cluster);
     if (statusCode === 200 && isOwnCluster) return response;
     if (statusCode === 410 && isOwnCluster && !this.isClosed) this.host.owner.wasRemoved(this.member);
     const isMismatch = cluster !== undefined && !isOwnCluster;
     const isIncompatible = statusCode === 412 && (await this.reasonIn(response)) === "incompatible version";
     if ((isMismatch || isIncompatible) && !this.isClosed) {
-      const own = { self: hex(this.host.self), cluster: hex(this.host.cluster) };
-      const parties = { ...own, peer: hex(this.member), peerCluster: cluster?.toString() };
+      const own = { self: formatId(this.host.self), cluster: formatId(this.host.cluster) };
+      const parties = { ...own, peer: formatId(this.member), peerCluster: cluster?.toString() };
       logRefused(this.host, isIncompatible ? "version" : "cluster", parties);
     }
     throw withCode(
@@ -234,7 +233,7 @@ export class EtcdLink {
     this.reported = program;
     if (program.kind === "quorate") this.dropOutbound();
     this.host.logger.info("detected the program of a remote peer", {
-      "remote-peer-id": hex(this.member),
+      "remote-peer-id": formatId(this.member),
       program: program.kind,
       version: program.version,
     });

@@ -1,6 +1,5 @@
 import { AssertionError, type MemberId } from "@quorate/common";
-import { withCode } from "@quorate/common/internal";
-import { hex } from "../peers/handshake.js";
+import { formatId, withCode } from "@quorate/common/internal";
 import { refusingLines } from "../peers/refusal-lines.js";
 import { type BodyWait, readWhole, withoutStalls } from "./bodies.js";
 import type { EtcdLink, StreamKind } from "./etcd-link.js";
@@ -86,8 +85,8 @@ export class RaftRoutes {
       if (!(error instanceof Refusal)) throw error;
       const { status, message } = error;
       const fields = {
-        "local-member-id": hex(this.host.self),
-        "local-member-cluster-id": hex(this.host.cluster),
+        "local-member-id": formatId(this.host.self),
+        "local-member-cluster-id": formatId(this.host.cluster),
         "remote-peer-id": (call.headers.get("x-server-from") ?? "").slice(0, 16),
         "remote-peer-cluster-id": (call.headers.get("x-etcd-cluster-id") ?? "").slice(0, 16),
         "url.path": call.path.slice(0, 64),
@@ -111,7 +110,7 @@ export class RaftRoutes {
     if (this.host.owner.isRemoved(from)) throw new Refusal(410, "removed member");
     const link = this.links.get(from);
     if (link === undefined) throw new Refusal(404, "error sender not found");
-    if (call.headers.get("x-raft-to") !== hex(this.host.self)) throw new Refusal(412, "to field mismatch");
+    if (call.headers.get("x-raft-to") !== formatId(this.host.self)) throw new Refusal(412, "to field mismatch");
     link.heardFromEtcd(versionOf(call));
     if (link.program?.kind !== "etcd") throw new Refusal(503, "this peer ran Quorate a moment ago");
     return new Response(link.attach(kind), { headers: this.headers() });
@@ -177,7 +176,7 @@ export class RaftRoutes {
     if (!(theirs >= rankOf("3.0.0") && theirMin <= rankOf(owner.version()))) {
       throw new Refusal(412, "incompatible version");
     }
-    if (headers.get("x-etcd-cluster-id") !== hex(cluster)) throw new Refusal(412, "cluster ID mismatch");
+    if (headers.get("x-etcd-cluster-id") !== formatId(cluster)) throw new Refusal(412, "cluster ID mismatch");
     const from = (/^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : 0n) as MemberId;
     if (from === 0n || from === self) throw new Refusal(method === "GET" ? 404 : 400, "invalid from");
     if (headers.has(quorateHeader) || owner.hasOwnLink(from)) {
@@ -210,7 +209,7 @@ export class RaftRoutes {
   }
 
   private headers(): Record<string, string> {
-    return { "x-etcd-cluster-id": hex(this.host.cluster), "x-server-version": this.host.owner.version() };
+    return { "x-etcd-cluster-id": formatId(this.host.cluster), "x-server-version": this.host.owner.version() };
   }
 }
 

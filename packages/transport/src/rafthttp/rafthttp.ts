@@ -1,6 +1,5 @@
 import { type ClusterId, type MemberId, type PeerAddress, PeerError, type PeerStatus } from "@quorate/common";
-import { withCode } from "@quorate/common/internal";
-import { hex } from "../peers/handshake.js";
+import { formatId, withCode } from "@quorate/common/internal";
 import type { PeerTls } from "../peers/peer-client.js";
 import { defaultPeerLimits, type PeerLimits } from "../peers/peer-limits.js";
 import { PeerMetrics } from "../peers/peer-metrics.js";
@@ -58,21 +57,22 @@ export class Rafthttp {
       warn,
       error: limited("error"),
       headers: () => ({
-        "x-server-from": hex(self),
+        "x-server-from": formatId(self),
         "x-server-version": owner.version(),
         "x-min-cluster-version": "3.0.0",
-        "x-etcd-cluster-id": hex(cluster),
+        "x-etcd-cluster-id": formatId(cluster),
         "x-peerurls": options.peerUrls.join(","),
         [quorateHeader]: "true",
       }),
       deliver: (from, message, way) => {
         const problem = this.isStopped ? "the member stops" : owner.message(from, message, way);
         // A caller chooses its ID, so only listed ones become labels.
-        const label = { From: this.links.has(from) && !this.unlisted.has(from) ? hex(from) : "0" };
+        const label = { From: this.links.has(from) && !this.unlisted.has(from) ? formatId(from) : "0" };
         metrics.received.add(message.length, label);
         if (problem === undefined) return undefined;
         metrics.receiveFailures.add(1, label);
-        if (way === "stream") warn("dropped a Raft message of etcd", { "remote-peer-id": hex(from), error: problem });
+        if (way === "stream")
+          warn("dropped a Raft message of etcd", { "remote-peer-id": formatId(from), error: problem });
         return problem;
       },
     };

@@ -1,27 +1,28 @@
+import { pushable } from "it-pushable";
+
 type FlowControl = Readonly<{ pause(): void; resume(): void }>;
 
 /** Turns the messages that a stream pushes into an async iterator. The stream is paused while any are unread. */
 export class Inbox {
   readonly #flow: FlowControl;
-  readonly #messages: Uint8Array[] = [];
+  // The wrapper makes an empty message count too: the library counts an array of bytes by its length.
+  readonly #messages = pushable<{ message: Uint8Array }>({ objectMode: true });
   #end: { error?: unknown } | undefined;
   #isAborted = false;
-  #wake: (() => void) | undefined;
 
   constructor(flow: FlowControl) {
     this.#flow = flow;
   }
 
   push(message: Uint8Array): void {
-    this.#messages.push(message);
+    this.#messages.push({ message });
     this.#flow.pause();
-    this.#wake?.();
   }
 
   /** The reader gets the unread messages first, and then the error if there is one. */
   end(outcome: { error?: unknown } = {}): void {
     this.#end ??= outcome;
-    this.#wake?.();
+    this.#messages.end();
   }
 
   /** As `end`, but unread messages are discarded. */
@@ -29,19 +30,20 @@ export class Inbox {
     if (this.#isAborted) return;
     this.#isAborted = true;
     this.#end = outcome;
-    this.#wake?.();
+    this.#messages.end();
   }
 
   async *read<T>(decode: (message: Uint8Array) => T): AsyncGenerator<T> {
-    while (this.#end === undefined || this.#messages.length > 0) {
-      if (this.#messages.length === 0) {
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-          this.#flow.resume();
-        });
-      }
-      for (const message of this.#messages.splice(0)) if (!this.#isAborted) yield decode(message);
+    this.#resumeIfEmpty();
+    for await (const { message } of this.#messages) {
+      if (this.#isAborted) break;
+      yield decode(message);
+      this.#resumeIfEmpty();
     }
-    if ("error" in this.#end) throw this.#end.error;
+    if (this.#end !== undefined && "error" in this.#end) throw this.#end.error;
+  }
+
+  #resumeIfEmpty(): void {
+    if (this.#end === undefined && this.#messages.readableLength === 0) this.#flow.resume();
   }
 }

@@ -1,3 +1,4 @@
+import { VarintReader } from "@quorate/common/internal";
 import { codecOf, jsonCodecOf, messages } from "@quorate/proto";
 
 /** The nested message types that can be larger than a chunk. Any other field is converted in one step. */
@@ -94,19 +95,9 @@ function containerOf(frame: Frame, { number }: Field): string | undefined {
 
 /** Undefined if the field's tag or length has not been received yet. */
 function fieldAt(bytes: Uint8Array, at: number): Field | undefined {
-  const tag = varintAt(bytes, at);
-  const value = tag && varintAt(bytes, tag.end);
-  if (tag === undefined || value === undefined) return undefined;
-  const isDelimited = tag.value % 8 === 2;
-  return { number: Math.floor(tag.value / 8), start: value.end, end: value.end + (isDelimited ? value.value : 0) };
-}
-
-function varintAt(bytes: Uint8Array, from: number): { value: number; end: number } | undefined {
-  let value = 0;
-  for (let at = from, scale = 1; at < bytes.length; scale *= 128) {
-    const byte = bytes[at++] as number;
-    value += (byte & 127) * scale;
-    if (byte < 128) return { value, end: at };
-  }
-  return undefined;
+  const reader = new VarintReader(bytes, at);
+  const [tag, value] = [reader.next(), reader.next()];
+  if (Number.isNaN(value)) return undefined;
+  const isDelimited = tag % 8 === 2;
+  return { number: Math.floor(tag / 8), start: reader.at, end: reader.at + (isDelimited ? value : 0) };
 }

@@ -1,5 +1,5 @@
 import type { LogFields } from "@quorate/common";
-import { formatGoDuration, joinHostPort, quoteGoBytes } from "@quorate/common/internal";
+import { formatGoDuration, joinHostPort, quoteGoBytes, VarintReader } from "@quorate/common/internal";
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -154,12 +154,7 @@ function trailingCount(end: Uint8Array): number {
 }
 
 function varintAt(bytes: Uint8Array, from: number): number {
-  let value = 0;
-  for (let at = from, scale = 1; at < bytes.length; at++, scale *= 128) {
-    value += ((bytes[at] as number) & 127) * scale;
-    if ((bytes[at] as number) < 128) break;
-  }
-  return value;
+  return new VarintReader(bytes, from).next() || 0;
 }
 
 /** Formats a transaction as etcd does, which has a special format in order to omit the values. */

@@ -1,3 +1,5 @@
+import { messageOf } from "@quorate/common/internal";
+
 /**
  * Wraps a function that reloads a value, so that the last good value is returned when a reload fails. `complain` is
  * called once for each new error.
@@ -16,7 +18,7 @@ export function keepLastGood<Value extends object>(
       lastProblem = undefined;
     } catch (error) {
       if (last === undefined) throw error;
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = messageOf(error);
       if (problem !== lastProblem) complain(problem);
       lastProblem = problem;
     }

@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
 import type { Clock, Timer } from "@quorate/common";
+import { toError } from "@quorate/common/internal";
 import type { FromCore, FrontState } from "../../core/contract/core-link.js";
 import { isSameService } from "../../core/contract/service-level.js";
 import { AnswerPacker } from "./packed-answers.js";
@@ -44,7 +45,7 @@ export class FrontLine {
     const maxYoungGenerationSizeMb = Math.min(youngGeneration.mebibytesMax, affordable);
     this.#worker = new Worker(threadFile, { workerData: data, name, resourceLimits: { maxYoungGenerationSizeMb } });
     this.#worker.on("message", ports.receive);
-    this.#worker.on("error", (error) => ports.failed(error instanceof Error ? error : new Error(String(error))));
+    this.#worker.on("error", (error) => ports.failed(toError(error)));
     this.#worker.on("exit", (code) => {
       this.#hasEnded = true;
       if (!this.#isEnding) ports.failed(new Error(`the thread "${name}" has ended with code ${code}`));

@@ -1,4 +1,5 @@
 import { AssertionError, type Clock, type Logger } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import { Mirror, type MirrorPlace, MvccError } from "@quorate/mvcc";
 import { recordsNeeded } from "@quorate/mvcc/internal";
 import { encodeRangeReply, lengthOf } from "@quorate/state-machine";
@@ -229,7 +230,7 @@ export class OwnReads {
   #pause(error: unknown): void {
     const { clock, logger } = this.#ports;
     logger.warn("a front thread cannot read the database; the main thread answers all reads for a while", {
-      error: error instanceof Error ? error.message : String(error),
+      error: messageOf(error),
     });
     this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
     this.close();

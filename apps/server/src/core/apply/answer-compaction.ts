@@ -1,3 +1,4 @@
+import { toError } from "@quorate/common/internal";
 import { type Mvcc, MvccError } from "@quorate/mvcc";
 import { isPassing } from "@quorate/mvcc/internal";
 import { CompactionRequest } from "@quorate/proto";
@@ -28,6 +29,6 @@ export function whenCompacted(
     if (isPassing(error)) return tell();
     // The member has stopped and has failed its pending requests. Its next start resumes the compaction.
     if (error instanceof MvccError && error.fault.code === "mvcc/closed") return;
-    ports.fatal(error instanceof Error ? error : new Error(String(error)));
+    ports.fatal(toError(error));
   });
 }

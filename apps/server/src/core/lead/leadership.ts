@@ -1,5 +1,5 @@
 import { assert, type Clock, type Logger, type MemberId, type PeerNetwork, type Timer } from "@quorate/common";
-import { formatGoDuration } from "@quorate/common/internal";
+import { formatGoDuration, formatId } from "@quorate/common/internal";
 import type { RaftNode, SoftState } from "@quorate/raft";
 import type { Fault } from "@quorate/state-machine";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
@@ -63,7 +63,7 @@ export class Leadership {
     const isNew = soft.leader !== undefined && soft.leader !== had.leader;
     if (this.isLeader && had.role !== "leader") {
       this.#electedAtMs = this.#clock.monotonicMs();
-      this.#logAsRaft(`${hex(this.#parts.member)} became leader`);
+      this.#logAsRaft(`${formatId(this.#parts.member)} became leader`);
     }
     this.#observe.leaderChanged({ isLeader: this.isLeader, hasLeader: soft.leader !== undefined, isNew });
     if (soft.role === "candidate" && had.role !== "candidate") this.#logElection();
@@ -98,8 +98,8 @@ export class Leadership {
     if (!this.isLeader) return tell({ code: "server/not-leader" });
     if (!raft.confState.voters.includes(to)) return tell({ code: "server/bad-leader-transferee" });
     if (to === member) return tell();
-    const fields = { "local-member-id": hex(member), "current-leader-member-id": hex(member) };
-    this.#logger.info("leadership transfer starting", { ...fields, "transferee-member-id": hex(to) });
+    const fields = { "local-member-id": formatId(member), "current-leader-member-id": formatId(member) };
+    this.#logger.info("leadership transfer starting", { ...fields, "transferee-member-id": formatId(to) });
     const timer = this.#clock.after(timeoutMs, () => {
       this.#moves = this.#moves.filter((move) => move.timer !== timer);
       tell({ code: "server/timed-out-transfer" });
@@ -121,7 +121,10 @@ export class Leadership {
 
   async #handOver(): Promise<void> {
     const { member, raft } = this.#parts;
-    const fields = { "local-member-id": hex(member), "current-leader-member-id": hex(this.#soft.leader) };
+    const fields = {
+      "local-member-id": formatId(member),
+      "current-leader-member-id": formatId(this.#soft.leader ?? 0n),
+    };
     if (!this.isLeader) {
       this.#logger.info("skipped leadership transfer; local server is not leader", fields);
       return;
@@ -168,9 +171,9 @@ export class Leadership {
       if (to !== leader) continue;
       timer.cancel();
       this.#logger.info("leadership transfer finished", {
-        "local-member-id": hex(this.#parts.member),
-        "old-leader-member-id": hex(this.#parts.member),
-        "new-leader-member-id": hex(to),
+        "local-member-id": formatId(this.#parts.member),
+        "old-leader-member-id": formatId(this.#parts.member),
+        "new-leader-member-id": formatId(to),
         took: formatGoDuration(this.#clock.monotonicMs() - startMs),
       });
       tell();
@@ -180,7 +183,7 @@ export class Leadership {
   /** Monitoring tools count this log line of etcd. It contains the term that ends. */
   #logElection(): void {
     const { member, raft } = this.#parts;
-    this.#logAsRaft(`${hex(member)} is starting a new election`, raft.term - 1);
+    this.#logAsRaft(`${formatId(member)} is starting a new election`, raft.term - 1);
   }
 
   /** Programs that were written for etcd take the IDs and the term from the text of its Raft library's lines. */
@@ -190,15 +193,18 @@ export class Leadership {
 
   #log(old: MemberId | undefined, leader: MemberId | undefined): void {
     assert(old !== leader, "a change of the leader changes it");
-    const fields = { "local-member-id": hex(this.#parts.member), "raft.term": this.#parts.raft.term };
-    if (leader === undefined) this.#logger.info("lost leader", { ...fields, "raft.leader": hex(old) });
-    else if (old === undefined) this.#logger.info("elected leader", { ...fields, "raft.leader": hex(leader) });
-    else this.#logger.info("changed leader", { ...fields, "raft.leader": hex(leader), "raft.leader.old": hex(old) });
-    const node = `raft.node: ${hex(this.#parts.member)}`;
-    if (leader === undefined) this.#logAsRaft(`${node} lost leader ${hex(old)}`);
-    else if (old === undefined) this.#logAsRaft(`${node} elected leader ${hex(leader)}`);
-    else this.#logAsRaft(`${node} changed leader from ${hex(old)} to ${hex(leader)}`);
+    const fields = { "local-member-id": formatId(this.#parts.member), "raft.term": this.#parts.raft.term };
+    if (leader === undefined) this.#logger.info("lost leader", { ...fields, "raft.leader": formatId(old ?? 0n) });
+    else if (old === undefined) this.#logger.info("elected leader", { ...fields, "raft.leader": formatId(leader) });
+    else
+      this.#logger.info("changed leader", {
+        ...fields,
+        "raft.leader": formatId(leader),
+        "raft.leader.old": formatId(old),
+      });
+    const node = `raft.node: ${formatId(this.#parts.member)}`;
+    if (leader === undefined) this.#logAsRaft(`${node} lost leader ${formatId(old ?? 0n)}`);
+    else if (old === undefined) this.#logAsRaft(`${node} elected leader ${formatId(leader)}`);
+    else this.#logAsRaft(`${node} changed leader from ${formatId(old)} to ${formatId(leader)}`);
   }
 }
-
-const hex = (id: MemberId | undefined): string => (id ?? 0n).toString(16);

@@ -1,4 +1,5 @@
 import type { Clock, LeaseId, Steps } from "@quorate/common";
+import { VarintReader } from "@quorate/common/internal";
 import { lengthOf, type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
@@ -173,20 +174,12 @@ export class LeaseRequests {
 
 /** The keys of an encoded `LeaseTimeToLiveResponse`, one at a time: decoded together, they take ten times its size. */
 function* keysIn(response: Uint8Array): Generator<Uint8Array> {
-  let at = 0;
-  const varint = (): number => {
-    let value = 0;
-    for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80) {
-      byte = response[at++] ?? 0;
-      value += (byte & 0x7f) * scale;
-    }
-    return value;
-  };
-  while (at < response.length) {
-    const [tag, value] = [varint(), varint()];
+  const reader = new VarintReader(response);
+  while (reader.at < response.length) {
+    const [tag, value] = [reader.next(), reader.next()];
     if (tag % 8 === 0) continue;
-    at += value;
-    if (tag >> 3 === 5) yield response.subarray(at - value, at);
+    reader.at += value;
+    if (tag >> 3 === 5) yield response.subarray(reader.at - value, reader.at);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Clock, Logger, MemberId, PeerNetwork, SpanContext } from "@quorate/common";
+import { formatId } from "@quorate/common/internal";
 import { type MemberRecord, memberIdOf } from "@quorate/datadir";
 import { MemberCondition } from "@quorate/proto";
 import type { ConfChange } from "@quorate/raft";
@@ -82,7 +83,7 @@ export class ChangeMembers implements RequestOwner {
     const obstacle = this.#options.strictReconfigCheck ? findObstacle(change, this.#health(absent)) : undefined;
     if (obstacle !== undefined) {
       const { message, fields, fault } = obstacle;
-      this.#ports.logger.warn(message, { "local-member-id": hex(this.#state.member), ...fields });
+      this.#ports.logger.warn(message, { "local-member-id": formatId(this.#state.member), ...fields });
       return this.#requests.fail(serial, fault);
     }
     this.#requests.enter(serial, this);
@@ -153,33 +154,29 @@ export class ChangeMembers implements RequestOwner {
 
   #log(change: MemberChange): void {
     const { logger } = this.#ports;
-    const local = { "cluster-id": hex(this.#state.cluster), "local-member-id": hex(this.#state.member) };
+    const local = { "cluster-id": formatId(this.#state.cluster), "local-member-id": formatId(this.#state.member) };
     switch (change.kind) {
       case "add":
         return logger.info("added member", {
           ...local,
-          "added-peer-id": hex(change.record.id),
+          "added-peer-id": formatId(change.record.id),
           "added-peer-peer-urls": change.record.peerURLs,
           "added-peer-is-learner": change.record.isLearner,
         });
       case "remove":
-        return logger.info("removed member", { ...local, "removed-remote-peer-id": hex(change.id) });
+        return logger.info("removed member", { ...local, "removed-remote-peer-id": formatId(change.id) });
       case "update":
         return logger.info("updated member", {
           ...local,
-          "updated-remote-peer-id": hex(change.record.id),
+          "updated-remote-peer-id": formatId(change.record.id),
           "updated-remote-peer-urls": change.record.peerURLs,
           "updated-remote-peer-is-learner": this.#state.membership.get(change.record.id)?.isLearner === true,
         });
       case "promote":
-        return logger.info("promote member", { ...local, "promoted-member-id": hex(change.id) });
+        return logger.info("promote member", { ...local, "promoted-member-id": formatId(change.id) });
       case "witness":
         if (change.witness === undefined) return logger.info("removed witness", local);
         return logger.info("added witness", { ...local, "witness-url": change.witness.url });
     }
   }
-}
-
-function hex(id: bigint): string {
-  return id.toString(16);
 }

@@ -1,4 +1,5 @@
 import type { Clock, Logger, MemberId, PeerNetwork, Timer } from "@quorate/common";
+import { formatId } from "@quorate/common/internal";
 import { MembershippbClusterVersionSetRequest as ClusterVersionSetRequest } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../lead/leadership.js";
@@ -77,7 +78,10 @@ export class ClusterVersion {
   applied(): void {
     const { clusterVersion } = this.#parts.state.membership;
     if (clusterVersion === this.#told) return;
-    const ids = { "cluster-id": hex(this.#parts.state.cluster), "local-member-id": hex(this.#parts.state.member) };
+    const ids = {
+      "cluster-id": formatId(this.#parts.state.cluster),
+      "local-member-id": formatId(this.#parts.state.member),
+    };
     if (this.#told === undefined) {
       this.#logger.info("set initial cluster version", { ...ids, "cluster-version": clusterVersion });
     } else this.#logger.info("updated cluster version", { ...ids, from: this.#told, to: clusterVersion });
@@ -117,7 +121,7 @@ export class ClusterVersion {
       const answer = await this.#network?.ask(member, question, { timeoutMs: askMs });
       return answer === undefined ? undefined : Buffer.from(answer).toString();
     } catch (error) {
-      const fields = { "remote-member-id": hex(member), error: String(error) };
+      const fields = { "remote-member-id": formatId(member), error: String(error) };
       const url = this.#parts.state.membership.get(member)?.peerURLs[0];
       this.#logger.warn("failed to reach the peer URL", { ...(url && { address: `${url}/version` }), ...fields });
       this.#logger.warn("failed to get version", fields);
@@ -162,8 +166,4 @@ function leastOf(versions: readonly (string | undefined)[]): string | undefined 
 function rankOf(version: string): number {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   return major * 1000 + minor;
-}
-
-function hex(id: bigint): string {
-  return id.toString(16);
 }

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/common";
-import { RefusalLog } from "@quorate/common/internal";
+import { RefusalLog, toError } from "@quorate/common/internal";
 import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import {
@@ -267,8 +267,7 @@ export class Reads {
 
   /** The revision was compacted or lies in the future, or a snapshot has replaced the database. */
   #fail(serial: number, error: unknown, note?: (fault: Fault) => void): void {
-    if (!(error instanceof MvccError))
-      return this.#ports.fatal(error instanceof Error ? error : new Error(String(error)));
+    if (!(error instanceof MvccError)) return this.#ports.fatal(toError(error));
     note?.(error.fault);
     this.#parts.requests.fail(serial, error.fault);
   }

@@ -1,4 +1,5 @@
 import type { Clock, Revision, Timer, Wait } from "@quorate/common";
+import { toError } from "@quorate/common/internal";
 import { type Mvcc, MvccError } from "@quorate/mvcc";
 import { internalsOf, isDamage } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
@@ -111,7 +112,7 @@ export class Pacer {
     } catch (error) {
       if (isDamage(error)) this.#ports.damaged?.(error as Error);
       if (error instanceof MvccError) job.abort(error.fault);
-      else this.#ports.fatal(error instanceof Error ? error : new Error(String(error)));
+      else this.#ports.fatal(toError(error));
     }
   }
 

@@ -1,4 +1,5 @@
 import type { Logger } from "@quorate/common";
+import { toError } from "@quorate/common/internal";
 import type { WatchHub } from "@quorate/mvcc";
 import type { Snapshot } from "@quorate/raft";
 import { type MemberState, reloadState } from "@quorate/state-machine";
@@ -83,7 +84,7 @@ export class InstallSnapshot {
         this.#logger.info("applied snapshot", fields);
       })
       // Without the new database this member has no usable state, because its log begins after the snapshot.
-      .catch((error: unknown) => this.#fatal(error instanceof Error ? error : new Error(String(error))))
+      .catch((error: unknown) => this.#fatal(toError(error)))
       .finally(() => {
         this.#installing = undefined;
         this.#observe.snapshotInstalling(false);

@@ -1,4 +1,5 @@
 import type { Clock, Logger, LogIndex, Timer } from "@quorate/common";
+import { toError } from "@quorate/common/internal";
 import { encodeMark } from "@quorate/datadir";
 import type { EntryId, Mvcc } from "@quorate/mvcc";
 import { isDamage, isPassing } from "@quorate/mvcc/internal";
@@ -229,7 +230,7 @@ export class LogCompaction {
         this.#isSaving = false;
         if (this.#isStopped || isDamage(error)) return; // The store reports its own failures.
         if (isPassing(error)) return; // The log keeps its entries, and a later entry triggers another attempt.
-        this.#fatal(error instanceof Error ? error : new Error(String(error)));
+        this.#fatal(toError(error));
       },
     );
   }

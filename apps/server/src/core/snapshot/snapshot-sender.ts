@@ -8,7 +8,7 @@ import {
   type Term,
   type Timer,
 } from "@quorate/common";
-import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
+import { formatGoBytes, formatGoDuration, formatId, messageOf } from "@quorate/common/internal";
 import type { Backup, Mvcc } from "@quorate/mvcc";
 import { type Copies, isDamage } from "@quorate/mvcc/internal";
 import type { ConfState, Envelope } from "@quorate/raft";
@@ -115,8 +115,8 @@ export class SnapshotSender {
         // The disk is full, or a snapshot replaces this member's own database: a later attempt may
         // succeed. If the store cannot go on at all, it ends the process itself.
         this.#ports.logger.warn("failed to create snapshot", {
-          "remote-peer-id": hex(to),
-          error: error instanceof Error ? error.message : String(error),
+          "remote-peer-id": formatId(to),
+          error: messageOf(error),
         });
       },
     );
@@ -170,8 +170,8 @@ export class SnapshotSender {
     const message: SnapshotMessage = { ...asked, snapshot: { index, term, confState, data: new Uint8Array(0) } };
     const startMs = this.#ports.clock.monotonicMs();
     const fields = {
-      from: hex(state.member),
-      to: hex(to),
+      from: formatId(state.member),
+      to: formatId(to),
       "snapshot-index": index,
       bytes: backup.sizeBytes,
       size: formatGoBytes(backup.sizeBytes),
@@ -231,5 +231,3 @@ export class SnapshotSender {
     this.#parts.inbox.push({ kind: "snapshot-status", peer, isDelivered: index !== undefined, index });
   }
 }
-
-const hex = (id: MemberId): string => id.toString(16);

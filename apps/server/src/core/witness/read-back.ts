@@ -1,6 +1,6 @@
 // Checks that both voters see the same witness store: one stores an object, and asks its peer to read it back.
 // The request and its response are JSON.
-import { messageOf } from "./witness-client.js";
+import { messageOf } from "@quorate/common/internal";
 import type { WitnessLink } from "./witness-link.js";
 
 /** `record` is the number of the latest record that the requesting member knows. */

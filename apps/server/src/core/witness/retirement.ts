@@ -1,6 +1,7 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import { finalRecord } from "./claims.js";
-import { messageOf, type WitnessClient } from "./witness-client.js";
+import type { WitnessClient } from "./witness-client.js";
 
 const retryMs = 10_000;
 const attemptsMax = 360;

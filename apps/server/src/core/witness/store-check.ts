@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import { MemberCondition } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
 import type { CorePorts } from "../contract/core-options.js";
@@ -8,7 +9,6 @@ import { PeerQuestion } from "../peers/peer-questions.js";
 import { microseconds } from "../tracing/microseconds.js";
 import { fromJson, type ReadBackAnswer, type ReadBackQuestion, readBack, toJson } from "./read-back.js";
 import type { VerifiedStore } from "./verified-store.js";
-import { messageOf } from "./witness-client.js";
 import type { WitnessLink } from "./witness-link.js";
 
 /** These do not grow with the election timeout, because the status must be at most two minutes old. */

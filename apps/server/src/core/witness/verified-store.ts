@@ -1,6 +1,6 @@
 import type { Logger } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
-import { messageOf } from "./witness-client.js";
 
 /** The JSON content of the file `witness`. `marks` are the store's fingerprints, as `identify` returns them. */
 type Note = Readonly<{ witness: string; marks: readonly string[] }>;

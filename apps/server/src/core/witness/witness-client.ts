@@ -137,7 +137,3 @@ export class WitnessClient {
     });
   }
 }
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

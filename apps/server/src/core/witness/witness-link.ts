@@ -1,8 +1,9 @@
 import type { Clock, Logger, MemberId } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import type { WitnessRecord } from "./claims.js";
 import type { StoredRecord } from "./record-format.js";
 import { StoreMismatch } from "./store-mismatch.js";
-import { messageOf, type WitnessClient } from "./witness-client.js";
+import type { WitnessClient } from "./witness-client.js";
 
 /**
  * In periods (about one election timeout each). The time between two reads grows within these bounds while nothing

@@ -1,6 +1,7 @@
 // What members exchange during a repair. The member that needs a copy repeats `PeerQuestion.repairCopy`
 // until the copy has arrived on a snapshot stream, or the source refuses.
 import { PeerError } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
 import { unknownQuestion } from "../../core/peers/peer-questions.js";
 import {
@@ -33,7 +34,7 @@ export function decodeCopyRequest(bytes: Uint8Array): number {
 /** Why a member does not take part in a repair, as the end of a sentence about that member. */
 export function whyNot(error: unknown): string {
   if (error instanceof MvccError && error.fault.code === "mvcc/no-space") return error.fault.reason;
-  if (!(error instanceof PeerError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof PeerError)) return messageOf(error);
   if (error.fault.code !== "peer/refused") return "it is unreachable";
   return error.fault.reason === unknownQuestion ? "its release does not support repairs" : error.fault.reason;
 }

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Revision, SpanContext, Tracer } from "@quorate/common";
-import { formatGoDuration } from "@quorate/common/internal";
+import { formatGoDuration, messageOf, toError } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
 import { type MemberState, MessageBuilder, requestedRevision } from "@quorate/state-machine";
@@ -267,7 +267,7 @@ export class MaintenanceJobs implements RequestOwner {
     work().catch((error: unknown) => {
       if (this.#isStopped) return;
       if (error instanceof MvccError) this.#parts.requests.fail(serial, error.fault);
-      else this.#fatal(error instanceof Error ? error : new Error(String(error)));
+      else this.#fatal(toError(error));
     });
   }
 
@@ -279,7 +279,7 @@ export class MaintenanceJobs implements RequestOwner {
     work().catch((error: unknown) => {
       if (!this.#snapshots.has(serial)) return;
       this.cancel(serial);
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       this.#logger.warn("failed to send database snapshot to client", { error: reason });
       const fault = error instanceof MvccError ? error.fault : ({ code: "mvcc/io", path: "", reason } as const);
       const isDisplaced = (error as { code?: unknown }).code === "mvcc/copy-cancelled";

@@ -1,5 +1,6 @@
 // Derives the key prefix to which a request's load is attributed. Prefixes are Latin-1 strings: one character for each
 // byte.
+import { VarintReader } from "@quorate/common/internal";
 import type { KeyRange } from "@quorate/mvcc";
 import { EntryField, fieldOf } from "@quorate/state-machine";
 import type { ToCore } from "../../core/contract/core-link.js";
@@ -85,20 +86,12 @@ function keyOfTxn(outermost: Uint8Array | undefined): Uint8Array | undefined {
 /** The first length-delimited field of a protobuf message with this number. It accepts any bytes. */
 function bytesField(message: Uint8Array | undefined, field: number): Uint8Array | undefined {
   if (message === undefined) return undefined;
-  let at = 0;
-  const varint = (): number => {
-    let value = 0;
-    for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80) {
-      byte = message[at++] ?? 0;
-      value += (byte & 0x7f) * scale;
-    }
-    return value;
-  };
-  while (at < message.length) {
-    const tag = varint();
-    const value = varint();
-    if (tag === field * 8 + 2) return message.subarray(at, at + value);
-    if (tag % 8 === 2) at += value;
+  const reader = new VarintReader(message);
+  while (reader.at < message.length) {
+    const tag = reader.next();
+    const value = reader.next();
+    if (tag === field * 8 + 2) return message.subarray(reader.at, reader.at + value);
+    if (tag % 8 === 2) reader.at += value;
     else if (tag % 8 !== 0) break;
   }
   return undefined;

@@ -1,12 +1,12 @@
 import type { MemberId } from "@quorate/common";
-import { formatGoDuration } from "@quorate/common/internal";
+import { formatGoDuration, messageOf } from "@quorate/common/internal";
 import { MemberCondition, WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
 import { type Fault, findWitnessFault, type WitnessAddress } from "@quorate/state-machine";
 import type { RpcCall } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
 import { fromJson, toJson } from "../../core/witness/read-back.js";
-import { messageOf, WitnessClient } from "../../core/witness/witness-client.js";
+import { WitnessClient } from "../../core/witness/witness-client.js";
 import { judgeProbes, type ProbeResult, probe } from "./probe.js";
 import type { WitnessStatus } from "./status.js";
 

@@ -1,6 +1,7 @@
 // Checks that an object store can be a witness, which needs an atomic create-if-absent that both voters see. The voters
 // race to create the same objects, and then compare what they read.
-import { messageOf, type WitnessClient } from "../../core/witness/witness-client.js";
+import { messageOf } from "@quorate/common/internal";
+import type { WitnessClient } from "../../core/witness/witness-client.js";
 
 const names = ["probe-1", "probe-2", "probe-3", "probe-4"];
 

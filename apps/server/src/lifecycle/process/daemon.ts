@@ -1,6 +1,7 @@
 // The life cycle of a member's process: it reads the settings, opens the logger, starts the member, and supervises it
 // until a signal or a failure. All access to the OS goes through `ProcessWorld`, so tests can simulate the process.
 import { type Clock, CodedError } from "@quorate/common";
+import { toError } from "@quorate/common/internal";
 import type { Resolve } from "@quorate/datadir/internal";
 import {
   type AppLogger,
@@ -259,6 +260,6 @@ function supervise(world: ProcessWorld, context: StartContext, member: RunningMe
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
     fail(world, logger, failure);
   };
-  ended().catch((error: unknown) => crash(world, context, error instanceof Error ? error : new Error(String(error))));
+  ended().catch((error: unknown) => crash(world, context, toError(error)));
   return () => stopped !== undefined || isFailed;
 }

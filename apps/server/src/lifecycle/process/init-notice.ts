@@ -1,13 +1,11 @@
 import type { Logger } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 
 /** A notification for the init system. @see sd_notify(3). */
 export type InitNotice = "READY=1" | "STOPPING=1" | `STATUS=${string}`;
 
 /** Notifies the init system. Rejects with a readable message if it cannot. */
-export type NotifyInit = ((notice: InitNotice) => Promise<void>) & {
-  /** Why the init system may ignore a notice that was sent. */
-  readonly caveat?: string;
-};
+export type NotifyInit = (notice: InitNotice) => Promise<void>;
 
 /**
  * Notifies the init system that the member serves clients. A unit of type `notify` waits for this, and otherwise times
@@ -20,8 +18,6 @@ export async function noticeReady(
   life: { logger: Logger; isOver(): boolean },
 ): Promise<void> {
   life.logger.info("notifying init daemon");
-  if (notify?.caveat !== undefined)
-    life.logger.warn("systemd may ignore the readiness notice", { reason: notify.caveat });
   const error = await failureOf(notify?.("READY=1"));
   if (life.isOver()) return;
   if (error === undefined) life.logger.info("successfully notified init daemon");
@@ -40,6 +36,6 @@ async function failureOf(notice: Promise<void> | undefined): Promise<string | un
     await notice;
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }

@@ -7,7 +7,7 @@ import type { Wait } from "../../api/http/profiles.js";
 import type { ProcessView } from "../../api/http/debug-pages.js";
 import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry/internal";
 import { RealClock } from "@quorate/common";
-import { containerMemory, exitDespiteLookups, lookUpAddresses, lookUpService } from "@quorate/common/internal";
+import { containerMemory, exitDespiteLookups, lookUpAddresses, lookUpService, toError } from "@quorate/common/internal";
 import { openJournalSocket } from "../../ports/journal-socket.js";
 import { askPeer } from "../start/cluster/ask-peer.js";
 import type { ProcessWorld } from "./daemon.js";
@@ -37,7 +37,7 @@ export function realProcess(): ProcessWorld {
       process.on("uncaughtException", run);
       // The core also runs in promise callbacks. It must never continue after a broken invariant, whatever Node's
       // options say.
-      process.on("unhandledRejection", (reason) => run(reason instanceof Error ? reason : new Error(String(reason))));
+      process.on("unhandledRejection", (reason) => run(toError(reason)));
     },
     writeOut: (text) => process.stdout.write(text),
     writeError: (text) => {

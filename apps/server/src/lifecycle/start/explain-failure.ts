@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { CodedError } from "@quorate/common";
-import { formatGoBytes, quotaForConverted, type TlsFileFault } from "@quorate/common/internal";
+import { formatGoBytes, messageOf, quotaForConverted, type TlsFileFault } from "@quorate/common/internal";
 import type { Directories } from "@quorate/datadir";
 import { directoriesOf } from "@quorate/datadir/internal";
 import type { MvccFault } from "@quorate/mvcc";
@@ -35,7 +35,7 @@ type Explain<Code> = (fault: Extract<FatalFault, { code: Code }>, place: Place) 
 export function explainFailure(error: unknown, config: AdvisedMember): Explanation {
   const place: Place = { ...directoriesOf(config.dataDir, config.walDir), config };
   const { cause, advice } = sentencesOf(error, place);
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   return { error: cause === undefined ? message : `${message}: ${cause}`, advice };
 }
 

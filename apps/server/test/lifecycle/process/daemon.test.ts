@@ -116,14 +116,14 @@ describe("runDaemon", () => {
     const notices: string[] = [];
     const notifyInit = (notice: string): Promise<void> => {
       notices.push(notice);
-      return Promise.reject(new Error("systemd-notify: nobody there"));
+      return Promise.reject(new Error("nobody there"));
     };
     await runDaemon({ ...world, notifyInit }, () => Promise.resolve(running()));
     expect(notices).toEqual(["READY=1"]);
     expect(lines().at(-1)).toMatchObject({
       level: "error",
       msg: "failed to notify systemd for readiness",
-      error: "systemd-notify: nobody there",
+      error: "nobody there",
     });
     send("SIGTERM");
     await settle();

@@ -1,5 +1,4 @@
 import { spawn, spawnSync } from "node:child_process";
-import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -19,39 +18,10 @@ while True:
 `;
 const canListen = process.platform === "linux" && spawnSync("python3", ["--version"]).status === 0;
 
-function withoutKoffi(environment: NodeJS.ProcessEnv) {
-  return systemdNotify(environment, () => {
-    throw new Error("no koffi");
-  });
-}
-
-/** A program of that name which does what the shell script says, first on a path of its own. */
-function standIn(script: string): { PATH: string; NOTIFY_SOCKET: string; directory: string } {
-  const directory = scratchDirectory();
-  writeFileSync(join(directory, "systemd-notify"), `#!/bin/sh\n${script}\n`);
-  chmodSync(join(directory, "systemd-notify"), 0o755);
-  return { PATH: `${directory}:/usr/bin:/bin`, NOTIFY_SOCKET: "/run/nobody", directory };
-}
-
 describe("systemdNotify", () => {
   it("is absent when nobody asked to be told", () => {
     expect(systemdNotify({})).toBeUndefined();
     expect(systemdNotify({ NOTIFY_SOCKET: "" })).toBeUndefined();
-  });
-
-  it("uses systemd-notify without koffi, and says what the unit needs then", async () => {
-    const world = standIn('echo "$NOTIFY_SOCKET $*" >"$(dirname "$0")/said"');
-    expect(withoutKoffi(world)?.caveat).toContain("NotifyAccess=all");
-    await withoutKoffi(world)?.("READY=1");
-    expect(readFileSync(join(world.directory, "said"), "utf8")).toBe("/run/nobody READY=1\n");
-  });
-
-  it("says why a notice did not arrive", async () => {
-    const refused = withoutKoffi(standIn("echo 'Failed to notify init system: No such file' >&2; exit 1"));
-    await expect(refused?.("READY=1")).rejects.toThrow("systemd-notify: Failed to notify init system: No such file");
-    await expect(withoutKoffi(standIn("exit 3"))?.("READY=1")).rejects.toThrow("systemd-notify: ended with 3");
-    const missing = withoutKoffi({ NOTIFY_SOCKET: "/run/nobody", PATH: scratchDirectory() });
-    await expect(missing?.("READY=1")).rejects.toThrow("systemd-notify: no such file or directory");
   });
 
   // Only Linux has systemd.
@@ -72,7 +42,6 @@ describe("systemdNotify", () => {
       const next = async (): Promise<unknown> => (await lines.next()).value;
       expect(await next()).toBe("bound");
       const notify = systemdNotify({ NOTIFY_SOCKET: socket });
-      expect(notify?.caveat).toBeUndefined();
       await notify?.("READY=1");
       expect(await next()).toBe(`READY=1 ${process.pid}`);
       await notify?.("STOPPING=1");

@@ -1,6 +1,7 @@
 // CRC-32C arithmetic. A CRC is linear, so checksums can be combined and reversed without reading the data again.
 // That lets many concatenated records be verified in one pass, and lets HashKV reuse stored checksums.
 import { crc32c } from "@node-rs/crc32";
+import { tableCrc32c } from "@quorate/common/internal";
 
 /** CRC-32C, with its bits reversed. */
 const polynomial = 0x82f63b78;
@@ -31,19 +32,10 @@ export function closingChecksum(bytes: Uint8Array): number {
 /** Up to this length, a loop is faster than making a view and calling native code. */
 const shortBytesMax = 64;
 
-const byteTable = Int32Array.from({ length: 256 }, (_, byte) => {
-  let register = byte;
-  for (let bit = 0; bit < 8; bit++) register = (register >>> 1) ^ (polynomial & -(register & 1));
-  return register;
-});
-
 /** `closingChecksum` of the bytes from `start` to `end`. */
 export function closingChecksumOf(bytes: Uint8Array, start: number, end: number): number {
   if (end - start > shortBytesMax) return closingChecksum(bytes.subarray(start, end));
-  let register = -1;
-  for (let at = start; at < end; at++)
-    register = (register >>> 8) ^ (byteTable[(register ^ (bytes[at] as number)) & 255] as number);
-  return (register ^ beforeInitial) >>> 0;
+  return (~tableCrc32c(bytes, start, end, 0) ^ beforeInitial) >>> 0;
 }
 
 /** x to the power of 8 * n, modulo the polynomial, for each short length n that has occurred. No power is 0. */

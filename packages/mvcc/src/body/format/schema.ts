@@ -1,4 +1,4 @@
-import { withCode } from "@quorate/common/internal";
+import { messageOf, withCode } from "@quorate/common/internal";
 import Database from "better-sqlite3";
 import type { DataFormat } from "../../mvcc.js";
 import { type MvccFault, MvccError } from "../../mvcc-error.js";
@@ -255,7 +255,7 @@ export function withOpenFaults<T>(path: string, open: () => T): T {
 
 function openFault(path: string, error: unknown): MvccFault {
   const code = (error as { code?: unknown }).code;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   if (code === "SQLITE_NOTADB") return { code: "mvcc/foreign-file", path, reason: "not an SQLite database" };
   if (isCorruption(error)) return { code: "mvcc/corrupt", path, reason };
   // SQLite calls this a "disk I/O error", which suggests a broken disk.

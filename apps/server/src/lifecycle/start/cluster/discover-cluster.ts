@@ -1,4 +1,5 @@
 import type { Clock } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import { memberIdOf } from "@quorate/datadir";
 import { directoriesOf } from "@quorate/datadir/internal";
 import type { AppLogger } from "@quorate/telemetry";
@@ -100,7 +101,7 @@ async function foundByRegistry(
     registry = await ports.openRegistry(settings);
     initialCluster = await joinByRegistry(token, { id, name, advertised }, { ...ports, registry });
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return registryFailed(`failed to join discovery cluster (${reason})`, where);
   } finally {
     registry?.close();

@@ -1,4 +1,5 @@
 import type { Clock, Logger } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import type { Resolve } from "@quorate/datadir/internal";
 
 const retryMs = 1_000;
@@ -26,7 +27,7 @@ export function patientResolve({
       } catch (error) {
         deadlineMs ??= clock.monotonicMs() + patienceMs;
         if (clock.monotonicMs() >= deadlineMs) throw error;
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = messageOf(error);
         logger.warn("failed to resolve URL Host", { host, "retry-interval": "1s", error: reason });
         await new Promise<void>((retry) => clock.after(retryMs, retry));
       }

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import type { Clock, Logger, MemberId } from "@quorate/common";
-import { formatGoDuration } from "@quorate/common/internal";
+import { formatGoDuration, messageOf } from "@quorate/common/internal";
 import { clusterOfOne, type MemberUrl, parseInitialCluster } from "@quorate/datadir/internal";
 
 /** One key of a registry. */
@@ -128,7 +128,7 @@ async function insist<Result>(
       return await step();
     } catch (error) {
       if (error instanceof RegistryRefusal) throw error;
-      const cause = error instanceof Error ? error.message : String(error);
+      const cause = messageOf(error);
       if (retries === retriesMax) throw new RegistryRefusal(`discovery: too many retries: ${cause}`, { cause: error });
       const pauseMs = Math.min(firstPauseMs * 2 ** retries, pauseMaxMs);
       const fields = { reason, backoff: formatGoDuration(pauseMs), error: cause };

@@ -1,4 +1,5 @@
 import type { ClusterId, MemberId } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import type { MemberRecord } from "@quorate/datadir";
 import type { LogLine } from "../../../config/log-line.js";
 import type { PeerAnswer } from "./ask-peer.js";
@@ -56,7 +57,7 @@ export async function fetchCluster(
       lines.push({
         level: "warn",
         message: "failed to get cluster response",
-        fields: { address, error: textOf(error) },
+        fields: { address, error: messageOf(error) },
       });
     }
   }
@@ -139,7 +140,7 @@ async function fetchVersion(
       const versions = { server: read.etcdserver, cluster: read.etcdcluster, dataFormat };
       return { member: member.id, url, ...versions, isQuorate, isMigrating };
     } catch (error) {
-      const fields = { address, "remote-member-id": member.id.toString(16), error: textOf(error) };
+      const fields = { address, "remote-member-id": member.id.toString(16), error: messageOf(error) };
       const cause = error instanceof SyntaxError ? "failed to unmarshal response" : "failed to reach the peer URL";
       for (const message of [cause, "failed to get version"]) lines.push({ level: "warn", message, fields });
     }
@@ -178,8 +179,4 @@ export function describeRemote({ cluster, members }: RemoteCluster): string {
     return `&{ID:${member.id.toString(16)} RaftAttributes:${raft} Attributes:${attributes}}`;
   });
   return `{ClusterID:${cluster.toString(16)} Members:[${texts.join(" ")}] RemovedMemberIDs:[]}`;
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,5 +1,6 @@
 // Two real claim keepers and a model store. The test plays Raft, the policy and the network.
 import { type MemberId, silentLogger } from "@quorate/common";
+import { messageOf } from "@quorate/common/internal";
 import { MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { settled } from "@quorate/testkit/internal";
@@ -8,7 +9,7 @@ import { OtherMembers } from "../../../../src/core/peers/other-members.js";
 import { ClaimKeeper } from "../../../../src/core/witness/claim-keeper.js";
 import type { ClaimWish } from "../../../../src/core/witness/claims.js";
 import { encodeRecord, recordName } from "../../../../src/core/witness/record-format.js";
-import { messageOf, WitnessClient } from "../../../../src/core/witness/witness-client.js";
+import { WitnessClient } from "../../../../src/core/witness/witness-client.js";
 import { MemoryWitness } from "../../../support/memory-witness.js";
 
 export const [idA, idB] = [0xan as MemberId, 0xbn as MemberId];

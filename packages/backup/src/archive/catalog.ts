@@ -1,3 +1,7 @@
+// Builds the catalog of an archive from the names of its objects. An archive holds *timelines*, each the history of one
+// cluster. A timeline consists of *bases*, which are copies of the database, and *segments* of log entries. A point can
+// be restored if a base and contiguous segments lead to it. The *floor* is the index below which retention has given up
+// the log, and a *mark* is a log index with its revision and time.
 import {
   type BaseName,
   type FloorName,
@@ -13,7 +17,7 @@ import { type Lineage, lineageOf } from "./lineage.js";
 import { LogSummarizer, type LogSummary } from "./log-summary.js";
 import { type Archive, type Listed, listNames, listObjects } from "./objects.js";
 
-/** A stretch of history without a gap: every point from `from` to `to` can be restored. */
+/** A part of a history without a gap: every point from `from` to `to` can be restored. */
 export type RestoreRange = Readonly<{
   from: Mark;
   to: Mark;
@@ -40,7 +44,7 @@ export type Timeline = Readonly<{
 }> &
   Lineage;
 
-/** What is known of a timeline without listing its segments. The bases are ascending. */
+/** The bases, in ascending order, and the floor of a timeline. They are known without listing its segments. */
 export type Outline = TimelineName & { bases: Listed<BaseName>[]; floor: FloorName | undefined };
 
 const listingsMax = 3;

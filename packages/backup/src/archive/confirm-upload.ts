@@ -18,9 +18,9 @@ type Upload = Written &
     listedUnder: string | undefined;
   }>;
 
-/** The target has accepted an object, but has not shown that it has it. The writer has not advanced. */
+/** The object store has accepted an upload, but reading it back has failed. The writer has not advanced. */
 export class UnconfirmedUpload extends StoreError {
-  /** Looks again, for a target that is slow to show new objects. It is valid until the next upload of its kind. */
+  /** Checks again, for a store that is slow to show new objects. It is valid until the next upload of the same kind. */
   readonly confirm: (signal?: AbortSignal) => Promise<Written>;
   /** The target returns the object, and only its listing lacks it. Some targets list new objects late. */
   readonly isOnlyUnlisted: boolean;

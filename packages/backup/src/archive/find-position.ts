@@ -1,3 +1,6 @@
+// Decides whether an uploader continues a timeline of the archive or begins a new one. IDs and log indexes cannot
+// decide that, because a cloned or re-created cluster has the same ones. A timeline is continued if its last request is
+// also in the member's log or, where the log cannot tell, if the member is known to have written it.
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
 import { type Link, linkAfter, linkOf, type Segment } from "../format/content.js";
@@ -9,8 +12,9 @@ import { checkKey } from "./manage-timelines.js";
 import { type Archive, readHead, readSegment, unlessCorrupt } from "./objects.js";
 
 export type Written = Readonly<{ name: string; bytes: number }>;
+/** The last segment of a timeline, and the last request up to its end. */
 export type Tail = Readonly<{ name: string; at: Mark; link: Link | undefined }>;
-/** `isUnread`: the base was found in a listing, so its right size is not known until it has been read whole. */
+/** `isUnread`: the base is known only from a listing, so it may be truncated until it has been read completely. */
 export type Base = Mark & Written & Readonly<{ isUnread?: boolean | undefined }>;
 export type Position = TimelineName & Readonly<{ tail?: Tail; base?: Base | undefined; logStart?: number }>;
 
@@ -39,10 +43,10 @@ export type OwnHistory = Readonly<{
 
 export type Found = Readonly<{
   position: Position;
-  /** To be written before the next segment. */
+  /** The relation markers to write before the next segment. */
   notes: Note[];
   catalog: readonly Timeline[];
-  /** A timeline that keeps this one from being restored by default, once the notes are written. */
+  /** A timeline that keeps this one from being restored by default, once the markers are written. */
   competitor: string | undefined;
 }>;
 
@@ -85,7 +89,7 @@ export async function findPosition(archive: Archive, own: OwnHistory, fresh: Tim
 
 async function continuation(archive: Archive, own: OwnHistory, timeline: Timeline): Promise<Position | undefined> {
   const run = timeline.log.runs.at(-1);
-  // A damaged object must not stop all further backups: its timeline is left, and a new one begins.
+  // A corrupt object must not stop all further backups, so its timeline is abandoned and a new one begins.
   const segment = run && (await unlessCorrupt(readSegment(archive, run.last)));
   if (run === undefined || segment === undefined) return undefined;
   if (!((await endsInLog(segment, own)) ?? isKnown(own, timeline))) return undefined;

@@ -12,6 +12,7 @@ export async function findFork(archive: Archive, overlaps: readonly Overlap[]): 
   if (overlaps.length === 0) return undefined;
   const isFork = async (overlap: Overlap): Promise<boolean> => {
     const [one, other] = await Promise.all(
+      // Compares the last request that each segment has up to the end of the earlier one.
       overlap.map(async (name) => {
         const segment = await unlessDamaged(readSegment(archive, name));
         return segment && linkAfter(segment.metadata.link, segment.entries, overlap[0].at.index);

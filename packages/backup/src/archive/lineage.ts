@@ -1,6 +1,7 @@
-// Decides which timeline a restore takes by default. Uploaders record in notes how their timelines
-// relate, and a timeline is a candidate unless it is a copy or has been replaced. With several
-// candidates there is no default, because only the operator knows which cluster is the intended one.
+// Decides which timeline a restore takes by default. Uploaders record how their timelines relate in *relation markers*,
+// which are empty objects whose names state the relation. A timeline is a candidate unless it is a copy or has been
+// replaced. With several candidates there is no default, because only the operator knows which cluster is the intended
+// one.
 import { type Mark, type NoteName, noteName, notesFolder, parseNote, type TimelineName } from "../format/names.js";
 import { clockSkewMsMax } from "./mark-times.js";
 import { type Archive, listNames, writeEmpty } from "./objects.js";
@@ -10,20 +11,26 @@ export type Lineage = Readonly<{
   copyOf: string | undefined;
   /** A later timeline that carries on where this one has ended. */
   replacedBy: string | undefined;
-  /** A timeline that this one has met and does not continue, and that is no copy. Either may have been the intended one. */
+  /**
+   * A conflicting timeline: this one has seen it and does not continue it, and it is not a copy. Either may be the
+   * intended one.
+   */
   rivalOf: string | undefined;
 }>;
 
-/** `from` is undefined without a base, and `end` if the segments have not been listed. */
+/**
+ * The first and last point of a timeline. `from` is undefined without a base, and `end` if the segments were not
+ * listed.
+ */
 export type Extent = Readonly<{ id: string; from: Mark | undefined; end: Mark | undefined }>;
 
-/** A note that is still to be written. */
+/** A relation marker that is still to be written. */
 export type Note = readonly [owner: TimelineName, relation: NoteName["relation"], other: string];
 
 type Named = Readonly<{ id: string; cluster: string }>;
 export const nameOf = ({ id, cluster }: Named): TimelineName => ({ cluster, timeline: id });
 
-/** Notes about timelines that are not among `timelines` do not count. */
+/** Markers that refer to a timeline outside `timelines` are ignored. */
 export function lineageOf(id: string, timelines: readonly Extent[], notes: readonly NoteName[]): Lineage {
   const written = new Set(notes.map(({ timeline, relation, other }) => `${timeline} ${relation} ${other}`));
   const has = (one: string, relation: NoteName["relation"], other: string) =>
@@ -68,13 +75,13 @@ export function competitorOf(id: string, timelines: readonly Extent[], notes: re
   return copyOf ?? replacedBy ?? timelines.find(isRival)?.id;
 }
 
-/** The notes that leave neither of two timelines the default. In this order, neither is a copy meanwhile. */
+/** The markers that leave neither of two timelines the default. In this order, neither is a copy meanwhile. */
 export const rivalryNotes = (later: TimelineName, earlier: TimelineName): Note[] => [
   [later, "beside", earlier.timeline],
   [earlier, "beside", later.timeline],
 ];
 
-/** Makes `copy` a copy of `original`, whatever their notes said before. It can be repeated after an interruption. */
+/** Makes `copy` a copy of `original`, whatever their markers said before. It can be repeated after an interruption. */
 export async function subordinate(archive: Archive, copy: Named, original: Named): Promise<void> {
   await writeNote(archive, [nameOf(copy), "after", original.id]);
   await writeNote(archive, [nameOf(original), "beside", copy.id]);

@@ -18,7 +18,7 @@ export type LogSummary = Readonly<{
   marks: readonly (Mark & Readonly<{ ordinal: number }>)[];
   /** Ascending. A sample if there are more than `overlapsMax`. */
   overlaps: readonly Overlap[];
-  /** The segment before the last one. */
+  /** The second to last segment. */
   penultimate: SegmentName | undefined;
   /** The number of entries in the longest segment. */
   segmentEntriesMax: number;

@@ -1,4 +1,4 @@
-// What an operator does to whole timelines.
+// The operator's commands for whole timelines: choosing the default, and deleting.
 import { floorName, folderOf, wholeTimeline } from "../format/names.js";
 import { allRanges, readCatalog, readOutlines, type Timeline } from "./catalog.js";
 import { nameOf, readNotes, subordinate } from "./lineage.js";

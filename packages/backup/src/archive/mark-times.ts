@@ -3,9 +3,12 @@ import type { Mark } from "../format/names.js";
 
 export type BatchMark = Mark &
   Readonly<{
-    /** The changes since the mark before were made at an unknown time before this one's. */
+    /** The changes since the previous mark were made at an unknown time before this mark's. */
     isUntimed?: boolean | undefined;
-    /** Nothing has changed since the mark before, and later changes may be older than this one's time. */
+    /**
+     * The mark reuses the previous mark's time, because nothing has changed since, and later changes may predate its
+     * own.
+     */
     keepsTime?: boolean | undefined;
   }>;
 
@@ -13,8 +16,8 @@ export type BatchMark = Mark &
 export const clockSkewMsMax = 1000;
 
 /**
- * The marks of a segment, with times that do not decrease within it. They begin before the end of the
- * segment before only if the clock was set back, so that a wrong time does not stick to all later marks.
+ * Makes the times of a segment's marks non-decreasing. They may start before the end of the previous segment only if
+ * the clock was set back, so that one wrong time does not carry over to all later marks.
  */
 export function timeMarks(marks: readonly BatchMark[], previousMs: number): Pick<SegmentMetadata, "marks" | "untimed"> {
   let timeMs = previousMs;

@@ -101,7 +101,7 @@ export async function deleteObjects<T extends Readonly<{ name: string }>>(
   return count;
 }
 
-/** Writes an object whose name says everything. */
+/** Writes a marker object, whose name carries all its information. */
 export async function writeEmpty({ store, key, signal }: Archive, name: string): Promise<void> {
   await store.put(name, seal(name, [encodeMetadata({ minLeaseTtlSeconds: 0, hashes: [] })], key), signal);
 }

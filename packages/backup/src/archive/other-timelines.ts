@@ -7,7 +7,10 @@ import { type Archive, listObjects } from "./objects.js";
 
 type Uploader = Readonly<{ isCurrent(): Promise<boolean>; newestBase(): Base | undefined }>;
 
-/** Keeps a writer's notes about the other timelines of its archive, and knows whether one of them competes with its own. */
+/**
+ * Writes an uploader's relation markers for the other timelines of its archive, and tracks whether one competes with
+ * its own.
+ */
 export class OtherTimelines {
   competitor: string | undefined;
   readonly #own: TimelineName;
@@ -37,7 +40,10 @@ export class OtherTimelines {
     }
   }
 
-  /** Lists only bases and notes, so it can run every few seconds. */
+  /**
+   * Writes a "beside" marker for each newly found timeline, and updates `competitor`. It lists only bases and markers,
+   * so it can run every few seconds.
+   */
   async meet(archive: Archive, { isCurrent, newestBase }: Uploader): Promise<void> {
     await this.writePendingNotes(archive);
     const own = this.#own.timeline;
@@ -61,7 +67,7 @@ export class OtherTimelines {
     }
     const isAlone = [...present.keys(), ...this.#extents.keys()].every((id) => id === own);
     const notes = isAlone ? [] : await readNotes(archive);
-    // A timeline without a base is known only from a complete listing. Its notes go when it is deleted.
+    // A timeline without a base is known only from a complete listing. It still exists as long as it has markers.
     for (const [id, extent] of this.#extents) {
       const isNoted = notes.some(({ timeline, other }) => timeline === id || other === id);
       if (!present.has(id) && isNoted) present.set(id, { ...extent, from: undefined });

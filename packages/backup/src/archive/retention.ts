@@ -21,11 +21,13 @@ export type BaseFacts = Readonly<{
   isWhole(base: BaseName): Promise<boolean>;
 }>;
 
-/** A pause between two objects may be a jump of the clock, so it counts as at most this share of the age limit. */
+/**
+ * A time gap between two objects may be a jump of the clock, so it counts as at most this fraction of the age limit.
+ */
 const pauseShareMax = 1 / 12;
 const dayMs = 86_400_000;
 
-/** The catalog's marks must be this close, so that the steps between them are not taken for pauses. */
+/** The spacing of the catalog's marks that keeps the steps between them from being taken for time gaps. */
 export const markStepMs = ({ ageMs }: Retention): number => Math.min(60_000, ((ageMs || dayMs) * pauseShareMax) / 4);
 
 /**
@@ -60,7 +62,7 @@ export async function prune(
   return { removed, floor };
 }
 
-/** The newest base that the limits make the oldest one, and that can replace those before it. */
+/** The index of the newest complete base before which the limits allow everything to be deleted, if there is one. */
 async function newFloor(ranges: readonly RestoreRange[], { ageMs = 0, count = 0 }: Retention, facts: BaseFacts) {
   const bases = ranges.flatMap((range) => range.bases);
   const oldest = Math.max(ageMs > 0 ? lastExpired(ranges, ageMs, facts) : 0, count > 0 ? bases.length - count : 0);

@@ -10,10 +10,10 @@ import type { BaseFacts } from "./retention.js";
 /** Without `monotonicMs`, retention goes by the times in the archive alone, and keeps more of a quiet history. */
 export type WriterClock = Pick<Clock, "wallMs"> & Partial<Pick<Clock, "monotonicMs">>;
 
-/** A listing that lacks more of the newest segments than this is not just late. */
+/** A listing may lag behind by this many segments. If more are absent, they count as lost. */
 const unlistedSegmentsMax = 64;
 
-/** Reads objects of a writer's timeline to answer what their names cannot, and remembers the answers that stay true. */
+/** Checks what the names of a timeline's objects cannot show, by reading them. It caches results that cannot change. */
 export class TimelineAudit {
   readonly #clock: WriterClock;
   /** When each base was first listed, on the monotonic clock. */

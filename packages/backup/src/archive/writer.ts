@@ -58,7 +58,7 @@ export type Batch = Readonly<{
 export type BaseCopy = Mark &
   Readonly<{ chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>; hash?: RecordedHash | undefined }>;
 
-/** Where a writer stands, as plain JSON. */
+/** The position of a writer as plain JSON, from which another can resume. */
 export type WriterCheckpoint = Position & Readonly<{ tail: Tail; needsBase: boolean }>;
 
 /** Adds one cluster's history to an archive. Writers may overlap: none replaces another's object. */
@@ -180,8 +180,8 @@ export class ArchiveWriter {
   }
 
   /**
-   * Uploads a segment, one at a time. Entries that begin later than the next one record a gap.
-   * It counts once the target has given it back. After a failure nothing has advanced.
+   * Uploads a segment. Calls must not overlap. Entries that do not follow the previous segment leave a gap in the
+   * timeline. The segment counts only after it has been read back, so a failure advances nothing.
    * @throws UnconfirmedUpload; the store's error.
    */
   async append({ entries, marks, hashes = [], departures }: Batch, signal?: AbortSignal): Promise<Written> {
@@ -219,8 +219,8 @@ export class ArchiveWriter {
   }
 
   /**
-   * Uploads a copy of the database in bounded memory. It may run beside `append`, and counts once the target has listed it
-   * and given back its start.
+   * Uploads a copy of the database in bounded memory. It may run concurrently with `append`. The base counts only after
+   * it has been listed and its start has been read back.
    * @throws UnconfirmedUpload; the store's error.
    */
   async writeBase({ index, revision, timeMs, chunks, hash }: BaseCopy, signal?: AbortSignal): Promise<Written> {
@@ -262,7 +262,7 @@ export class ArchiveWriter {
   }
 
   /**
-   * Records that this timeline is still in use, if others have appeared. That marks them as copies.
+   * Records that this timeline is still in use if others have appeared, which marks those as copies.
    * @param isCurrent confirms that no other member has taken over.
    * @returns the new value of `competitor`.
    * @throws StoreError also if the listing lacks this timeline's newest base, which a restore would then not find.

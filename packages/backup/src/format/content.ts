@@ -10,18 +10,18 @@ import type { Mark } from "./names.js";
 export type RecordedHash = Readonly<{ revision: number; compactRevision: number | undefined; hash: number }>;
 
 /**
- * Identifies a history by its latest request. Request IDs are unique, whereas empty entries and
- * initial members are the same in every cluster that has the same settings.
+ * The index and digest of the latest request in a history, which identify that history. Request IDs are unique, whereas
+ * empty entries and initial members are the same in every cluster that has the same settings.
  */
 export type Link = Readonly<{ index: number; digest: string }>;
 
 /**
- * How the cluster departed from the usual rules for one entry, to stay equal to its etcd members
- * during a migration: it refused the entry, or applied it without one of three checks.
+ * How a migrating cluster deviated from the usual rules for one entry, to keep the same state as its etcd members. It
+ * rejected the entry, or applied it without one of three checks.
  */
 export type Departure = "refused" | "alarms" | "permissions" | "grantRange";
 
-/** The entries that have departures, ascending. */
+/** The entries that have deviations, in ascending order. */
 export type Departures = readonly (readonly [index: number, departures: readonly Departure[]])[];
 
 export type Metadata = Readonly<{
@@ -35,7 +35,7 @@ export type Metadata = Readonly<{
 
 export type SegmentMetadata = Metadata &
   Readonly<{
-    /** The link before the first entry. Absent at the start of a timeline and after a gap. */
+    /** The last request before the first entry. Absent at the start of a timeline and after a gap. */
     link?: Link | undefined;
     marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
     /** The indexes of marks whose changes were made at an unknown time since the mark before. */
@@ -58,7 +58,7 @@ export function linkOf(entry: Entry): Link {
   return { index: entry.index, digest };
 }
 
-/** The link after the entries up to index `upTo`. */
+/** The link to the last request up to index `upTo`, or `before` if `entries` has none. */
 export function linkAfter(
   before: Link | undefined,
   entries: readonly Entry[],

@@ -2,12 +2,12 @@ import { ArchiveError } from "../archive-error.js";
 
 export const formatVersion = 1;
 
-/** A place in a history: after log entry `index` the store had `revision`, at or before `timeMs`. */
+/** A point in a history: after log entry `index` the store had `revision`, at or before `timeMs`. */
 export type Mark = Readonly<{ index: number; revision: number; timeMs: number }>;
 
-/** A copy of the database. */
+/** The parsed name of a base, which is a copy of the database at the point `at`. */
 export type BaseName = Readonly<{ kind: "base"; name: string; timeline: string; cluster: string; at: Mark }>;
-/** The log entries from `firstIndex` to `at.index`. */
+/** The parsed name of a segment, which holds the log entries from `firstIndex` to `at.index`. `at` is its end. */
 export type SegmentName = Readonly<{
   kind: "log";
   name: string;
@@ -25,6 +25,7 @@ export type ObjectName = BaseName | SegmentName | FloorName;
  * `beside`: this one was in use when the other existed.
  */
 const relations = ["after", "apart", "beside"] as const;
+/** The parsed name of a marker object that records the relation of `timeline` to `other`. */
 export type NoteName = Readonly<{
   name: string;
   timeline: string;
@@ -34,7 +35,7 @@ export type NoteName = Readonly<{
 
 export type TimelineName = Readonly<{ cluster: string; timeline: string }>;
 
-/** The floor of a timeline that is given up as a whole. */
+/** The floor index that marks a whole timeline as deleted. */
 export const wholeTimeline = Number.MAX_SAFE_INTEGER;
 
 const padded = (index: number): string => String(index).padStart(16, "0");
@@ -62,10 +63,10 @@ export const notesFolder = `v${formatVersion}/note/`;
 export const noteName = ({ cluster, timeline }: TimelineName, relation: NoteName["relation"], other: string): string =>
   `${notesFolder}${cluster}-${timeline}-${relation}-${other}.qb`;
 
-/** Members that do not upload write and delete it, to find out whether they could. */
+/** Members that do not upload write and delete this object, to check that they could. */
 export const probeName = `v${formatVersion}/probe`;
 
-/** Each verification replaces it. */
+/** The object with the result of the last verification. */
 export const verificationName = `v${formatVersion}/verification`;
 
 export function parseNote(name: string): NoteName | undefined {

@@ -31,7 +31,7 @@ export class BranchFilter {
   }
 
   /**
-   * @param link that of the branch after entry `index`.
+   * @param link the branch's last request up to entry `index`.
    * @returns the segment if it continues the branch.
    * @throws ArchiveError for a damaged or lost segment, because it may be this branch's.
    */

@@ -2,17 +2,20 @@ import type { RestoreRange } from "../archive/catalog.js";
 import { clockSkewMsMax } from "../archive/mark-times.js";
 import type { Mark } from "../format/names.js";
 
-/** Where a time lies in a range, as far as the names of its objects tell. */
+/** The log indexes between which a time lies, as far as the names of the objects show. */
 export type TimePlace = Readonly<{
   /** All entries up to here are part of the point, whatever times they have. */
   fromIndex: number;
-  /** No entry after this one is. */
+  /** No entry after this index is part of the point. */
   toIndex: number;
   /** Set if the uploader's clock was wrong around that time: the marks between which it was set back. */
   setBack: readonly [before: Mark, after: Mark] | undefined;
 }>;
 
-/** A clock that was set back passes a time more than once. The shortest step over it is the most likely. */
+/**
+ * Finds the two consecutive marks around a time. If the clock was set back there are several pairs, and the closest is
+ * the most likely.
+ */
 export function locateTime({ from, to, marks }: RestoreRange, timeMs: number): TimePlace {
   const steps = [from, ...marks].map((mark, n) => [mark, marks[n] ?? to] as const);
   const lengthOf = ([a, b]: readonly [Mark, Mark]): number => b.timeMs - a.timeMs;

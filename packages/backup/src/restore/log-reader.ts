@@ -22,7 +22,7 @@ export class LogReader {
   readonly #branch: BranchFilter | undefined;
   #segments: AsyncGenerator<Fetched> | undefined;
   #current: Segment | undefined;
-  /** The link after the entries before `#current`. */
+  /** The last request before `#current`. */
   #link: Link | undefined;
 
   constructor(archive: Archive, source: LogSource, onSkipped?: (error: ArchiveError) => void) {
@@ -33,7 +33,7 @@ export class LogReader {
   }
 
   /**
-   * The segment with the entry after `index`. Where uploaders overlapped, one may stand in for another that is damaged.
+   * The segment with the entry after `index`. Where uploaders overlapped, another segment may replace a corrupt one.
    * @returns undefined at the end of the range or branch.
    * @throws ArchiveError.
    */

@@ -5,8 +5,8 @@ import { parseName } from "../format/names.js";
 import type { Problem } from "./problem.js";
 
 /**
- * Tells lost objects from recorded gaps. Each object names the segment and the base before it, so it is
- * enough to read those that follow an interruption of the timeline.
+ * Distinguishes lost objects from gaps that were never uploaded. Each object names the segment and the base before it,
+ * so it is enough to read the objects that follow an interruption of the timeline.
  * @param after only objects after this entry are read.
  */
 export async function findLosses(archive: Archive, timeline: Timeline, after: number): Promise<Problem[]> {

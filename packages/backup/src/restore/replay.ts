@@ -15,14 +15,14 @@ export type ReplayProgress = Readonly<
 export type ReplayPorts = Readonly<{
   openReplica: OpenReplica;
   onProgress?: ((progress: ReplayProgress) => void) | undefined;
-  /** Is told of a damaged object for which another one stands in. */
+  /** Called for a corrupt or missing object that another one replaces. */
   onSkipped?: ((error: ArchiveError) => void) | undefined;
 }>;
 
-/** Is told of each object once it has been applied. */
+/** Called for each object after it has been applied. */
 export type Inspect = (replica: Replica, name: string, metadata: Metadata) => Promise<void>;
 
-/** A base in a directory of its own, moved forward through the segments of its range. */
+/** Downloads a base into its own directory, and applies the segments of its range to it. */
 export class Replay {
   readonly replica: Replica;
   readonly path: string;

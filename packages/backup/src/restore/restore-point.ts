@@ -11,8 +11,8 @@ import { describePoint, describeProblem, failureOf, refusal } from "./problem.js
 import { Replay, type ReplayPorts } from "./replay.js";
 
 /**
- * Chooses the point to restore. It reads a few objects, so that a lost one does not pass for the end
- * of the archive or for a gap, and two clusters do not pass for one.
+ * Chooses the point to restore. It reads a few objects, so that a lost object is not mistaken for a gap or the end of
+ * the archive, and the histories of two clusters are not mistaken for one.
  * @param timelineName the ID of a timeline, followed by `/1` or `/2` for a branch of a fork.
  * @throws ArchiveError.
  */

@@ -14,7 +14,7 @@ import type { Replica } from "./replica.js";
 export type Verified = Readonly<{
   /** Each keeps a retained point from being restored, or makes its restore wrong. */
   problems: readonly Problem[];
-  /** Damaged objects for which others stand in. */
+  /** Corrupt or missing objects that do no harm, because other objects cover the same history. */
   spare: readonly ArchiveError[];
   /** The newest point that was restored, with its HashKV. */
   latest: (Mark & Readonly<{ hash: number | undefined }>) | undefined;

@@ -1,4 +1,5 @@
-// Decides which calls of directory stores wait for each other, so that a share that hangs takes few threads and delays only itself.
+// Limits the concurrent system calls of directory stores for each mount. A call on a hung network share blocks its
+// thread, so the limit keeps such a share from taking many threads or delaying other stores.
 import { readFileSync } from "node:fs";
 import { CallSlots } from "./call-slots.js";
 import type { StorePurpose } from "./object-store.js";
@@ -10,7 +11,7 @@ const shareTypes = /^(nfs4?|cifs|smb3|fuse.*|ceph|9p|virtiofs|lustre)$/;
 
 export type Mount = Readonly<{ id: string; path: string; isShare: boolean }>;
 
-/** Runs a call when it is its turn. */
+/** Runs a call once a slot is free. */
 export type RunInSlot = <T>(call: () => Promise<T>, signal?: AbortSignal) => Promise<T>;
 
 type Shared = { slots: CallSlots; calls: number; directory: string; mount: Mount | undefined };
@@ -26,8 +27,8 @@ export class DirectorySlots {
   }
 
   /**
-   * The slots for one operation. All directories of one share have the same. Another mount at the same place has new
-   * ones, because calls may hang for ever in the one that it has replaced.
+   * The slots for one operation. All directories of a network share use the same slots. A new mount at the same path
+   * gets new ones, because calls may hang forever in the mount that it replaced.
    */
   of(directory: string, purpose: StorePurpose): RunInSlot {
     if (performance.now() - this.#readAtMs >= mountsAgeMaxMs) this.#readMounts();
@@ -62,7 +63,8 @@ export class DirectorySlots {
     } catch {
       return; // On other systems each directory keeps its slots.
     }
-    // These calls may have entered a mount that was made after the last look, and must not block the one beneath it.
+    // These calls may have entered a mount that appeared after the last reading, and must not block the mount beneath
+    // it.
     for (const [key, { directory, mount }] of this.#inUse)
       if (mountOf(directory, this.#mounts)?.id !== mount?.id) this.#inUse.delete(key);
   }
@@ -80,7 +82,9 @@ export function parseMounts(text: string): Mount[] {
   }));
 }
 
-/** It goes by the path alone: following a link could hang. Of two mounts at one place, the later covers the earlier. */
+/**
+ * Finds the mount by path alone, because following a link could hang. Of two mounts at one path, the later one wins.
+ */
 export function mountOf(directory: string, mounts: readonly Mount[]): Mount | undefined {
   return mounts
     .filter(({ path }) => path === "/" || `${directory}/`.startsWith(`${path}/`))

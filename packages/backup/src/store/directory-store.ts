@@ -115,8 +115,9 @@ export class DirectoryStore implements ObjectStore {
   }
 
   /**
-   * Either mark is enough: a new owner or label alters the change time, and some shares number files anew at each mount.
-   * A copy can get the same inode number, so that mark also has the birth time, which is 0 if the share reports none.
+   * Returns two identifiers, of which either is enough: a new owner or label alters the change time, and some shares
+   * renumber inodes at each mount. A copy can get the same inode number, so the birth time is included, which is 0 if
+   * the share has none.
    */
   async identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
     const path = join(this.#root, name);
@@ -138,7 +139,7 @@ export class DirectoryStore implements ObjectStore {
     );
   }
 
-  /** @param entered the folders that this walk has found on its way here. */
+  /** @param entered the IDs of the folders above this one, which prevent a cycle of links. */
   async *#walk(folder: string, query: Query, entered: readonly string[]): AsyncGenerator<ObjectInfo> {
     const { prefix, after, signal } = query;
     const path = join(this.#root, folder);
@@ -209,7 +210,7 @@ export class DirectoryStore implements ObjectStore {
     const temporary = join(folder, temporaryPrefix + randomUUID());
     const opened = await call((file) => file("open", temporary, "wx", 0o600));
     let isOpen = true;
-    // A close that fails has freed the number too, so it is never repeated.
+    // Even a failed close frees the descriptor, so it is never repeated.
     const close = (): Promise<void> => {
       isOpen = false;
       return fileCalls()("close", opened);
@@ -227,7 +228,10 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  /** What root adds to another user's archive or witness must stay readable for that user, but one that root begins is its own. */
+  /**
+   * Files that root adds to another user's archive or witness must stay readable for that user. An archive that root
+   * creates stays root's.
+   */
   async #inheritOwner(path: string, call: Call): Promise<void> {
     const beginsArchive = resolve(path, "..").length <= resolve(this.#root).length;
     if (process.geteuid?.() !== 0 || beginsArchive) return;
@@ -259,7 +263,7 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async #removeAbandoned(folder: string, call: Call): Promise<void> {
-    // The last name is above every name with the prefix.
+    // "/" sorts after every name with the prefix.
     for await (const entries of readFolder(folder, { prefix: temporaryPrefix, after: "", last: "/" }, call)) {
       for (const [name] of entries) {
         const found = await call((file) => file("stat", join(folder, name)).catch(unlessMissing));

@@ -7,7 +7,9 @@ import { type FolderCalls, folderCallsCode } from "./folder-calls.js";
 
 /** Node's pool has four threads, which also hash passwords, compress and write logs. */
 const poolCallsMax = 2;
-/** Each takes about 8 MB. They start to read a folder, and while the calls in the pool are busy. */
+/**
+ * The limit of dedicated threads, about 8 MB each. They read folders, and take the calls that exceed `poolCallsMax`.
+ */
 const threadsMax = 8;
 const threadIdleMs = 60_000;
 /** A small heap is collected early, so reading a large folder leaves little garbage. */

@@ -3,11 +3,11 @@
 /** Selects entries of a folder. */
 export type NameFilter = Readonly<{
   prefix: string;
-  /** Only names above it are selected, and those that it begins with, which may be folders that lead beyond it. */
+  /** Selects only names that sort after it, and its prefixes, which may be folders with later names in them. */
   after: string;
-  /** Only names above it are selected. */
+  /** An exclusive lower bound. */
   above?: string;
-  /** Only names up to it are selected. */
+  /** An inclusive upper bound. */
   last?: string;
 }>;
 
@@ -29,8 +29,9 @@ export const batchNamesMax = 32_768;
 /**
  * Defines `folderCalls` in a thread that has `fs`.
  *
- * Where a file system does not state the types of entries, as NFS 3 in a large folder, Node calls `lstatSync` for each. That
- * takes a round trip, and drops the entries that follow if one has gone. Only names are needed, so the thread answers itself.
+ * Where a file system does not report the types of entries, as NFS 3 in a large folder, Node calls `lstatSync` for
+ * each. That takes a round trip, and drops the following entries if one has been deleted. Only names are needed, so
+ * `lstatSync` is stubbed.
  */
 export const folderCallsCode = `
 const { lstatSync } = fs;

@@ -29,8 +29,9 @@ export interface ObjectStore {
   /** The size of an object, or undefined if it is missing. Without this method, a listing tells. */
   sizeOf?(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /**
-   * Marks that tell this store from a copy of it, as far as the adapter can. Two results for one store share a mark.
-   * @param name a small object that is never replaced. If it is missing, there may be no marks.
+   * Identifiers that distinguish this store from a copy of it, as far as possible. Two results for one store have one
+   * in common.
+   * @param name a small object that is never replaced. If it is missing, the result may be empty.
    */
   identify?(name: string, signal?: AbortSignal): Promise<readonly string[]>;
   /**

@@ -10,8 +10,9 @@ export type InSlot = <T>(work: (file: FileCall) => Promise<T>) => Promise<T>;
 /**
  * The selected entries of a folder in ascending order, a few at a time, in memory that does not depend on the folder's size.
  *
- * A folder is read in the order of a hash, so one pass may miss a new segment and find the one after it, which would look
- * like a gap. A listing therefore gets `filter.last` from a pass of its own, and whatever was created before that name is found by the others.
+ * A file system returns entries in hash order, so one pass may miss a new segment and find the next, which would look
+ * like a gap. A listing therefore determines `filter.last` in a separate first pass. The later passes find every file
+ * created before that one.
  */
 export async function* readFolder(
   path: string,

@@ -1,6 +1,6 @@
 /** A log entry that older etcd releases apply differently from 3.7.1, which Quorate follows. */
 export type EtcdDifference = Readonly<{
-  /** The number that identifies this difference in the documentation's table. */
+  /** The position of this difference in `etcdDifferences`, counted from 1. */
   row: number;
   /** The request, and what the older releases do with it. */
   summary: string;

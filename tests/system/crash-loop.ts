@@ -84,34 +84,10 @@ async function run(cluster: LimitedCluster, released: string, { provoke, expecte
   assert.equal(cluster.kills, kills, "a member ran out of memory after the upgrade");
 }
 
-/** Upgrades one member after the other, and asks the first for a deletion above the release's limit. */
-async function runMixed(cluster: LimitedCluster, released: string): Promise<void> {
-  const [first, ...others] = cluster.members;
-  const client = new Client(first.clientPort, timeoutMs);
-  cluster.install(released, others);
-  await cluster.start();
-  await fill(client, 500, 125);
-  const everything = message(bytesField(1, "\0"), bytesField(2, "\0"));
-  await assert.rejects(client.unary("KV/DeleteRange", everything), /upgrade all members/);
-  cluster.install(memberBinary());
-  for (const member of others) {
-    await member.stop("SIGTERM");
-    await cluster.start([member]);
-  }
-  assert.equal(Number((await client.unary("KV/DeleteRange", everything)).deleted), 62_500);
-  assert.equal(cluster.kills, 0);
-}
-
 const released = releasedBinaryOrSkip("ee92b513", "the upgrade out of a crash loop");
-const checks: Record<string, (cluster: LimitedCluster) => Promise<void>> = {
-  "refuses a deletion that the release's members could not apply": (cluster) => runMixed(cluster, released),
-};
 for (const [cause, scenario] of Object.entries(scenarios)) {
-  checks[`starts after ${cause}`] = (cluster) => run(cluster, released, scenario);
-}
-for (const [title, body] of Object.entries(checks)) {
   const cluster = await LimitedCluster.prepare();
-  await check(title, () => cluster.measure(() => body(cluster)));
+  await check(`starts after ${cause}`, () => cluster.measure(() => run(cluster, released, scenario)));
   await cluster.destroy();
 }
 await finishChecks();

@@ -62,8 +62,8 @@ export class LimitedCluster {
   }
 
   /** Sets the program that members run in their cgroups from their next start. */
-  install(binary: string, members: readonly Member[] = this.members): void {
-    for (const member of members)
+  install(binary: string): void {
+    for (const member of this.members)
       member.replaceBinary(this.groupOf(member).launcher(binary, join(member.directory, "launch")));
   }
 

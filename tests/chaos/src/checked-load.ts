@@ -23,8 +23,6 @@ export type LoadOptions = Readonly<{
   attempts?: number;
   /** How long a client waits before each read and put. Default: not at all. */
   pauseMs?: number;
-  /** Bounds the values that are attached to a lease. Default 20,000. */
-  leasedBytesMax?: number | undefined;
 }>;
 
 /** Writers and readers, and the model that checks a cluster against every response they got. */
@@ -45,7 +43,7 @@ export class CheckedLoad {
     this.#cluster = cluster;
     this.#random = random;
     this.#workers = Array.from({ length: 2 * workersPerMember * size }, (_one, index) => {
-      return new Worker(`w${index}`, this.model, new SeededRandom(seed * 1000 + index), options.leasedBytesMax);
+      return new Worker(`w${index}`, this.model, new SeededRandom(seed * 1000 + index));
     });
     this.#readers = Array.from({ length: 2 * size }, () => new Reader());
   }

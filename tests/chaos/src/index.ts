@@ -3,4 +3,4 @@ export { type ChaosOptions, type ChaosReport, runChaos } from "./chaos-loop.js";
 export { type Damage, faults } from "./faults.js";
 export { Reader } from "./reader.js";
 export { replaceMember } from "./replace-member.js";
-export { releasedBinary, releasedBinaryOrSkip } from "./upgrade/build-release.js";
+export { oldestPeerCommit, releasedBinary, releasedBinaryOrSkip } from "./upgrade/build-release.js";

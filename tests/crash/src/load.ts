@@ -12,6 +12,7 @@ const leasesPerWorkerMax = 100;
 const shortTtlSeconds = 3;
 /** Keys that live as long as their lease, a few seconds. */
 export const shortLivedPrefix = "short/";
+const leasedBytesMax = 20_000;
 
 /**
  * One client that writes one thing after the other until it gets no answer any more. Its keys and leases are its own, so it
@@ -22,19 +23,16 @@ export class Worker {
   readonly #model: CrashModel;
   readonly #random: SeededRandom;
   readonly #data: DataGenerator;
-  readonly #leasedBytesMax: number;
   /** What is there when all acknowledged writes are: value and lease by key. */
   #keys = new Map<string, Change>();
   #leases: string[] = [];
   #next = 0;
 
-  /** @param leasedBytesMax bounds the values that are attached to a lease. */
-  constructor(name: string, model: CrashModel, random: SeededRandom, leasedBytesMax = 20_000) {
+  constructor(name: string, model: CrashModel, random: SeededRandom) {
     this.#name = name;
     this.#model = model;
     this.#random = random;
     this.#data = new DataGenerator(random.next());
-    this.#leasedBytesMax = leasedBytesMax;
   }
 
   /** After a check: takes over what the member has really kept. */
@@ -155,7 +153,7 @@ export class Worker {
 
   async #putWithLease(client: MemberClient): Promise<void> {
     if (this.#leases.length > 0)
-      await this.#put(client, [this.#change(this.#random.pick(this.#leases), this.#leasedBytesMax)]);
+      await this.#put(client, [this.#change(this.#random.pick(this.#leases), leasedBytesMax)]);
   }
 
   async #revoke(client: MemberClient): Promise<void> {
@@ -181,7 +179,7 @@ export class Worker {
     await this.#grantLease(client, id, shortTtlSeconds);
     const changes = ["a", "b"].map((name) => ({
       key: `${shortLivedPrefix}${id}/${name}`,
-      value: this.#value(this.#leasedBytesMax),
+      value: this.#value(leasedBytesMax),
       lease: id,
     }));
     try {

@@ -5,7 +5,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { releasedBinary } from "@quorate/tests-chaos";
+import { oldestPeerCommit, releasedBinary } from "@quorate/tests-chaos";
 import { buildGoProgram, isolated, memberBinary } from "@quorate/tests-harness";
 import { temporaryDirectory } from "../binary/processes.ts";
 import { checkRecording, type Recording } from "./check-recording.ts";
@@ -43,8 +43,8 @@ test("three members of this version", { skip }, (t) => {
   assert.ok(check(t, current).redirects > 0, "no member sent a client elsewhere");
 });
 
-test("beside a member of 0.4.0", { skip }, (t) => {
-  const released = givenRelease ?? releasedBinary("81cb00c7");
+test("beside a member of 0.6.0", { skip }, (t) => {
+  const released = givenRelease ?? releasedBinary(oldestPeerCommit);
   if (released === undefined) t.skip("this clone does not have that release");
   else check(t, released);
 });

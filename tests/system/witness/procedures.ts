@@ -1,5 +1,4 @@
-// What an operator does with two members and a witness. RELEASED_BINARY selects the member of 0.5.0,
-// WITNESS_BINARY the first one that supports a witness, and UNVERIFIED_BINARY that of 0.6.0.
+// What an operator does with two members and a witness.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { cpSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
@@ -10,8 +9,7 @@ import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "@quorate/client";
-import { releasedBinary } from "@quorate/tests-chaos";
-import { Cluster, eventually, type MemberProcess, memberBinary, until } from "@quorate/tests-harness";
+import { Cluster, eventually, type MemberProcess, until } from "@quorate/tests-harness";
 import { temporaryDirectory } from "../binary/processes.ts";
 import {
   addWitness,
@@ -23,6 +21,7 @@ import {
   failOver,
   idOf,
   type Members,
+  restart,
   runTool,
   startMembers,
   startPair,
@@ -31,33 +30,11 @@ import {
   write,
 } from "./two-members.ts";
 
-const findRelease = (): string | undefined => process.env.RELEASED_BINARY ?? releasedBinary("80e4096a");
-
-/** This one has a witness, but does not read back what its peer stores. */
-const findEarlierWitness = (): string | undefined => process.env.WITNESS_BINARY ?? releasedBinary("678b822a");
-
-/** 0.6.0 does not record which store it has verified. */
-const findUnverified = (): string | undefined => process.env.UNVERIFIED_BINARY ?? releasedBinary("c2dd8d67");
-
-/** With `withRelease`, the body gets the launcher that `find` returns. */
-function procedure(
-  name: string,
-  body: (stack: AsyncDisposableStack, release: string) => Promise<void>,
-  { withRelease = false, find = findRelease } = {},
-): void {
-  test(name, async (t) => {
-    const release = withRelease ? find() : "";
-    if (release === undefined) return t.skip("this clone does not have that release");
+function procedure(name: string, body: (stack: AsyncDisposableStack) => Promise<void>): void {
+  test(name, async () => {
     await using stack = new AsyncDisposableStack();
-    await body(stack, release);
+    await body(stack);
   });
-}
-
-async function restart(member: MemberProcess, binary?: string): Promise<void> {
-  await member.stop("SIGTERM");
-  if (binary !== undefined) member.replaceBinary(binary);
-  member.start();
-  assert.equal(await valueAt(member, "first"), "written together");
 }
 
 /** Adds a learner and starts it. @returns it, and its ID as the CLI takes it. */
@@ -292,49 +269,6 @@ procedure("add refuses a store that ignores the condition", async (stack) => {
   assert.ok(objects.size > 0, "the store was not tested");
 });
 
-procedure(
-  "add refuses a member of 0.5.0; a cluster without its witness rolls back, and gets one again",
-  async (stack, release) => {
-    const { m1, m2, directory, witness } = await startPair(stack);
-    await failOver(m2, m1, "meanwhile");
-    m2.start();
-    await awaitRedundancy(m1);
-    await ctl(m1, "witness", "remove");
-    await restart(m2, release);
-    await assertNotAdded(m1, `file://${directory}`, /m2 runs a release that does not support a witness/);
-    await restart(m1, release);
-    await write(m1, "rolled back", "written by 0.5.0");
-    for (const member of [m1, m2]) await restart(member, memberBinary());
-    assert.equal((await statusOf(m2)).url, "");
-    await addWitness(m2, witness);
-    await failOver(m1, m2, "afterwards");
-    assert.equal(await valueAt(m2, "meanwhile"), "written alone");
-    assert.equal(await valueAt(m2, "rolled back"), "written by 0.5.0");
-  },
-  { withRelease: true },
-);
-
-procedure(
-  "a witness of 0.6.0 serves through an upgrade, also of a member that serves alone, and a rollback",
-  async (stack, release) => {
-    const { m1, m2 } = await startPair(stack, { binary: release });
-    await failOver(m2, m1, "before the upgrade");
-    await restart(m1, memberBinary());
-    m2.start();
-    await failOver(m1, m2, "written by 0.6.0");
-    m1.start();
-    for (const binary of [memberBinary(), release]) {
-      await failOver(m2, m1, binary);
-      m2.replaceBinary(binary);
-      m2.start();
-      await failOver(m1, m2, binary);
-      m1.start();
-    }
-    for (const key of ["before the upgrade", "written by 0.6.0"]) assert.equal(await valueAt(m1, key), "written alone");
-  },
-  { withRelease: true, find: findUnverified },
-);
-
 /** Each member reaches the witness through a link in its own directory. @returns a function that moves one to a copy. */
 async function addLinkedWitness({ cluster, m1, directory }: Members): Promise<(member: MemberProcess) => void> {
   const [witness, copy] = [join(directory, "witness"), join(directory, "copy")];
@@ -363,27 +297,3 @@ procedure("a member with a copy of the witness does not claim, also after its re
   m2.start();
   await assertWaits(m2);
 });
-
-procedure(
-  "beside a member that reads nothing back, either may fail, and a copy of the witness is noticed",
-  async (stack, release) => {
-    const members = await startMembers(stack);
-    const { m1, m2 } = members;
-    const moveToCopy = await addLinkedWitness(members);
-    await restart(m2, release);
-    for (const [victim, survivor] of [
-      [m1, m2],
-      [m2, m1],
-    ] as const) {
-      await awaitRedundancy(victim);
-      await failOver(victim, survivor, victim.name);
-      victim.start();
-    }
-    await awaitRedundancy(m1);
-    moveToCopy(m2);
-    await failOver(m2, m1, "meanwhile");
-    m2.start();
-    for (const member of [m1, m2]) await assertDifferentStores(member);
-  },
-  { withRelease: true, find: findEarlierWitness },
-);

@@ -63,6 +63,13 @@ export async function awaitRedundancy(member: MemberProcess): Promise<void> {
   });
 }
 
+export async function restart(member: MemberProcess, binary?: string): Promise<void> {
+  await member.stop("SIGTERM");
+  if (binary !== undefined) member.replaceBinary(binary);
+  member.start();
+  assert.equal(await valueAt(member, "first"), "written together");
+}
+
 /** Kills one member, and writes at the other, which must then be the only one in the record. */
 export async function failOver(victim: MemberProcess, survivor: MemberProcess, key: string): Promise<void> {
   await awaitRedundancy(survivor);

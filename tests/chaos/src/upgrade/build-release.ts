@@ -7,6 +7,9 @@ import { skipSuite } from "@quorate/tests-harness";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 
+/** Release 0.6.0, from which a running cluster upgrades and to which it can roll back. */
+export const oldestPeerCommit = "c2dd8d67";
+
 /**
  * The launcher of an earlier release: RELEASED_BINARY, or else a build of the commit. Suites that
  * run one after another share their builds in RELEASES_DIRECTORY. A clone that lacks the commit

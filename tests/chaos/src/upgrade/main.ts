@@ -1,5 +1,5 @@
 // Upgrades a cluster of a release to this checkout, member by member and under load.
-// The argument is the commit of the release; the default is the current one.
+// The argument is the commit of the release; the default is 0.6.0.
 // With --rollback, the cluster grows from one member, and is also rolled back and upgraded again.
 import { parseArgs } from "node:util";
 import { createClient } from "@quorate/client";
@@ -8,10 +8,10 @@ import { ChaosCluster, type ChaosMember } from "../chaos-cluster.js";
 import { alternateFrontThreads, ChaosLoop, type ChaosReport } from "../chaos-loop.js";
 import { finish } from "../finish.js";
 import { patiently } from "../replace-member.js";
-import { releasedBinaryOrSkip } from "./build-release.js";
+import { oldestPeerCommit, releasedBinaryOrSkip } from "./build-release.js";
 
 const { values, positionals } = parseArgs({ options: { rollback: { type: "boolean" } }, allowPositionals: true });
-const release = positionals[0] ?? "c2dd8d67";
+const release = positionals[0] ?? oldestPeerCommit;
 const seed = Number(process.env.SEED ?? 1);
 
 finish("upgrade", seed, await upgrade(releasedBinaryOrSkip(release, "the rolling upgrade")));
@@ -26,9 +26,7 @@ async function upgrade(binary: string): Promise<ChaosReport> {
     flagsOf: alternateFrontThreads,
   });
   while (cluster.members.length < 3) await grow(cluster);
-  // A member of 0.2.0 can stop when it reads a leased value of 2 KiB or more.
-  const leasedBytesMax = release.startsWith("a478c78") ? 1900 : undefined;
-  const loop = new ChaosLoop(cluster, { seed, print: console.log, leasedBytesMax });
+  const loop = new ChaosLoop(cluster, { seed, print: console.log });
   const restart = (step: string, member: ChaosMember, program: string): Promise<void> =>
     loop.inject(`${step} ${member.name}`, async () => {
       const exit = await member.process.stop("SIGTERM");

@@ -1,4 +1,3 @@
-// RELEASED_BINARY names another release for the members that are joined.
 import { cpSync, existsSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,7 +6,6 @@ import { Cluster, eventually, type MemberOptions, MemberProcess, until } from "@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
 
-const binary = process.env.RELEASED_BINARY;
 const ready = "ready to serve client requests";
 const fixture = (name: string): string =>
   join(import.meta.dirname, "../../../../../packages/transport/test/fixtures", name);
@@ -20,7 +18,7 @@ function clientOf({ clientUrl }: MemberProcess, options: Partial<ClientOptions> 
 }
 
 async function clusterOf(size: number, options: MemberOptions = {}): Promise<readonly MemberProcess[]> {
-  const cluster = await new Cluster({ size, binary, ...options }).launch();
+  const cluster = await new Cluster({ size, ...options }).launch();
   onTestFinished(() => cluster.dispose());
   for (const member of cluster.members) await member.waitForLog(ready);
   return cluster.members;
@@ -134,7 +132,7 @@ describe("--join", () => {
   });
 
   it("keeps a member with an outdated log that has forced a new cluster", async () => {
-    const [first] = (await clusterOf(1, { binary: undefined })) as [MemberProcess];
+    const [first] = (await clusterOf(1)) as [MemberProcess];
     await clientOf(first).text.put("greeting", "hello");
     await first.stop();
     writeFileSync(dataOf(first, "member/snap/log-outdated"), "");

@@ -1,17 +1,14 @@
-// Upgrades a cluster of @quorate/replica member by member, on real files and ports, and takes it back.
-// The argument is the released version to start from: 0.2.0 or 0.3.0.
+// Upgrades a cluster of @quorate/replica 0.6.0 member by member, on real files and ports, and takes it back.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as current from "@quorate/replica";
-import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
+import { oldestPeerCommit, releasedBinaryOrSkip } from "@quorate/tests-chaos";
 import { findFreePort, report, until } from "@quorate/tests-harness";
 
-const version = process.argv[2] ?? "0.3.0";
-const commit = { "0.2.0": "a478c781", "0.3.0": "7a08ae16" }[version] ?? assert.fail(`unknown version ${version}`);
-const checkout = join(releasedBinaryOrSkip(commit, `replicas beside version ${version}`), "../..");
+const checkout = join(releasedBinaryOrSkip(oldestPeerCommit, "the upgrade of replicas"), "../..");
 const entry = join(checkout, "packages/replica/dist/index.js");
 if (!existsSync(entry)) execFileSync("pnpm", ["run", "build", "--filter=@quorate/replica"], { cwd: checkout });
 const released: typeof current = await import(entry);
@@ -84,11 +81,10 @@ async function compared(name: string, count: number): Promise<void> {
 for (const name of names) await open(name, released);
 await checkAll();
 await restart("a", current);
-await assert.rejects(get("a").adoptState("a"), /upgrade it first/);
 // An old leader sends a snapshot to a new member, and the reverse.
 await get("a").transferLeadership("c");
 await restart("b", current, () => add("c", 60));
-await compared("b", version === "0.2.0" ? 2 : 3);
+await compared("b", 3);
 await get("a").transferLeadership("a");
 await restart("c", released, async () => {
   for (let snapshots = 0; snapshots < 3; snapshots++) {
@@ -99,7 +95,7 @@ await restart("c", released, async () => {
 await restart("c", current);
 for (const name of names) await compared(name, 3);
 
-// Members that began with old snapshots find a difference.
+// The upgraded members find a difference, and resolve it.
 totals.set("c", -1);
 await add("a", 1);
 await until("the warnings", () => names.every((name) => warnings.includes(`${name} replica/members-differ`)));
@@ -108,26 +104,9 @@ for (const name of names) await compared(name, 3);
 warnings.length = 0;
 
 for (const name of names) await restart(name, released);
-if (version === "0.3.0") {
-  // Its mark of divergence survives the upgrade, also while no other member runs.
-  totals.set("c", -1);
-  await add("a", 1);
-  await until("the mark", () => get("c").status().isDiverged);
-  for (const name of names) await get(name).close();
-  await open("c", current);
-  assert.equal(get("c").status().isDiverged, true);
-  for (const name of ["a", "b"]) await open(name, current);
-  await until("c to reach a", () =>
-    get("c")
-      .status()
-      .members.every(({ isReachable }) => isReachable),
-  );
-  await get("c").adoptState("a");
-  assert.equal(get("c").status().isDiverged, false);
-}
 for (const name of names) await get(name).close();
 await current.recoverReplica(optionsOf("c"));
 await open("c", current);
 await add("c", 1);
 await get("c").close();
-report(`replicas upgrade from ${version} and roll back`);
+report("replicas upgrade from 0.6.0 and roll back");

@@ -1,10 +1,10 @@
-// Takes a cluster of the previous release to data format 2: snapshots in both directions, a rollback, and kills during the conversion.
+// Sends snapshots between 0.6.0 and this version in both directions and both data formats, and takes a cluster to format 2.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
+import { oldestPeerCommit, releasedBinaryOrSkip } from "@quorate/tests-chaos";
 import { Cluster, type MemberProcess, memberBinary, until } from "@quorate/tests-harness";
 
-const released = releasedBinaryOrSkip("ee92b513", "the upgrade to data format 2");
+const released = releasedBinaryOrSkip(oldestPeerCommit, "snapshots between releases");
 const flags = ["--snapshot-count=20", "--snapshot-catchup-entries=5"];
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 const within = { withinMs: 120_000 };
@@ -75,64 +75,65 @@ async function assertEqualHashes(members: readonly MemberProcess[]): Promise<num
 const installed = '"applied snapshot"';
 const snapshotsOf = (member: MemberProcess): number => member.log.split(installed).length - 1;
 
-test("a cluster of the release upgrades to data format 2", async (t) => {
+const formatsOf = (members: readonly MemberProcess[]): Promise<number[]> =>
+  Promise.all(members.map((member) => gauge(member, "quorate_mvcc_data_format")));
+
+async function awaitConversion(members: readonly MemberProcess[]): Promise<void> {
+  for (const member of members) {
+    const isConverted = async (): Promise<boolean> => (await gauge(member, "quorate_mvcc_converted")) === 1;
+    await until(`${member.name} is converted`, isConverted, within);
+  }
+}
+
+/** Upgrades the first member, which receives a snapshot from the second and sends one to the third. */
+async function exchangeSnapshots(members: readonly MemberProcess[]): Promise<void> {
+  const [first, second, third] = members as [MemberProcess, MemberProcess, MemberProcess];
+  await write(first, 4, 50);
+  await lead(members, second);
+  const [toFirst, toThird] = [snapshotsOf(first), snapshotsOf(third)];
+  await restartAs(first, memberBinary(), () => write(second, 60));
+  await first.waitForLog(installed, toFirst + 1);
+  await lead(members, first);
+  await restartAs(third, released, () => write(first, 60));
+  await third.waitForLog(installed, toThird + 1);
+  await assertEqualHashes(members);
+}
+
+test("snapshots in data format 2 go from 0.6.0 to this version, and back", async () => {
   await using cluster = await new Cluster({ size: 3, binary: released, flags }).launch();
+  await awaitConversion(cluster.members);
+  await exchangeSnapshots(cluster.members);
+});
+
+test("a cluster of 0.6.0 in data format 1", async (t) => {
+  const environment = { ETCD_MAX_DATA_FORMAT: "1" };
+  await using cluster = await new Cluster({ size: 3, binary: released, flags, environment }).launch();
   const { members } = cluster;
   const [first, second, third] = members as [MemberProcess, MemberProcess, MemberProcess];
-  await write(first, 60, 100);
 
-  await t.test("snapshots go from the release to this version, and back", async () => {
-    await lead(members, second);
-    const [toFirst, toThird] = [snapshotsOf(first), snapshotsOf(third)];
-    await restartAs(first, memberBinary(), () => write(second, 60));
-    await lead(members, first);
-    await restartAs(third, released, () => write(first, 60));
-    await first.waitForLog(installed, toFirst + 1);
-    await third.waitForLog(installed, toThird + 1);
-    await assertEqualHashes(members);
+  await t.test("exchanges snapshots with this version, and keeps its format", async () => {
+    await exchangeSnapshots(members);
+    assert.deepEqual(await formatsOf(members), [1, 1, 1]);
   });
 
-  await t.test("a member can go back while another one runs the release", async () => {
-    await restartAs(second, memberBinary());
-    await second.waitForLog("the database keeps format 1");
-    assert.equal(await gauge(first, "quorate_mvcc_data_format"), 1);
-    await restartAs(first, released);
-    await write(first, 5);
-    await assertEqualHashes(members);
-    await restartAs(first, memberBinary());
-  });
-
-  await t.test("kills during the conversion lose nothing", async () => {
+  await t.test("is converted on both releases once no member has the limit, and a kill loses nothing", async () => {
     const hash = await assertEqualHashes(members);
-    await restartAs(third, memberBinary());
-    let interrupted = 0;
-    for (let kills = 0; kills < 3; kills++) {
-      await until("format 2", async () => (await gauge(first, "quorate_mvcc_data_format")) === 2, {
-        ...within,
-        everyMs: 5,
-      });
-      if ((await gauge(first, "quorate_mvcc_converted")) === 0) interrupted++;
-      await first.stop("SIGKILL");
-      first.start();
-    }
-    t.diagnostic(`${interrupted} of 3 kills came during the conversion`);
-    for (const member of members) {
-      await until(
-        `${member.name} is converted`,
-        async () => (await gauge(member, "quorate_mvcc_converted")) === 1,
-        within,
-      );
-    }
+    environment.ETCD_MAX_DATA_FORMAT = "2";
+    for (const member of [second, third]) await restartAs(member, released);
+    // Members of 0.6.0 ask the upgraded one which format it accepts.
+    await until("0.6.0 to wait for m1", () => /keeps format 1.*"members":"m1"/.test(third.log), within);
+    assert.deepEqual(await formatsOf(members), [1, 1, 1]);
+    await restartAs(first, memberBinary());
+    await first.waitForLog("upgraded the database to format 2");
+    await first.stop("SIGKILL");
+    first.start();
+    await awaitConversion(members);
     assert.equal(await assertEqualHashes(members), hash);
   });
 
-  await t.test("the release refuses format 2, and leaves the data as it is", async () => {
-    await third.stop("SIGTERM");
-    third.replaceBinary(released);
-    third.start();
-    assert.notEqual((await third.exit).code, 0);
-    assert.match(third.log, /newer-format|newer release/);
-    await restartAs(third, memberBinary());
+  await t.test("can roll back afterwards", async () => {
+    await restartAs(first, released);
+    await write(first, 5);
     await assertEqualHashes(members);
   });
 });

@@ -48,6 +48,7 @@ function unsyncedStore(root: string): ObjectStore {
     async *get(name) {
       yield* name === last?.name ? [last.body] : store.get(name);
     },
+    has: (name) => store.has(name),
     sizeOf: async (name) => statSync(join(root, name)).size,
     list: (prefix, signal, after) => store.list(prefix, signal, after),
     delete: (name) => store.delete(name),

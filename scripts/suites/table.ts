@@ -41,11 +41,12 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
     inPackages("{wal,mvcc}"),
     inServer("core/{snapshot,apply}"),
   ],
-  "file formats, peer protocol": ["upgrade stored-states exchange", inPackages("{datadir,bbolt}"), inServer("core/wire")],
-  "start, join, repair": [
-    "stored-states hosts-files",
-    inServer("{lifecycle/start,lifecycle/join,features/integrity}"),
+  "file formats, peer protocol": [
+    "upgrade stored-states exchange",
+    inPackages("{datadir,bbolt}"),
+    inServer("core/wire"),
   ],
+  "start, join, repair": ["stored-states hosts-files", inServer("{lifecycle/start,lifecycle/join,features/integrity}")],
   "TLS, HTTP/2, authentication": [
     "certificates configurations interop secure-clients",
     inPackages("{transport,auth}"),
@@ -217,7 +218,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "binary", 75, node("binary.ts --built"), system, { ...deployed(), skips: { x64: /needs x64/ } }],
   ["default", "documented-programs", 60, "node scripts/packs/checks/main.ts programs", ["@server", "@replica", "@client", "@testkit", "{scripts/packs,examples,tests/released/testdata}/**"]],
   ["default", "etcdctl", 65, script("compat", "etcdctl"), compat, { needs: ["etcd"] }],
-  ["default", "stored-states", 35, vitest("tests-compat", "stored-states"), compat],
+  ["default", "stored-states", 50, `${vitest("tests-compat", "stored-states")} && ${vitest("replica", "stored-data")}`, [...compat, "@replica"]],
   ["default", "interop", 40, script("interop", "interop"), ["@tests-interop", "tests/interop/**"], { needs: ["go"] }],
   ["default", "certificates", 40, script("certificates", "compare"), ["@tests-certificates", "tests/certificates/go/**"], { needs: ["go"] }],
   ["default", "client", 30, `node scripts/ci/with-member.mjs ${realMember}`, client],

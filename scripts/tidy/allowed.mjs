@@ -271,16 +271,6 @@ export const exceptions = [
     reason: "whether the page cache can hold the file decides only how fast it is read, in any thread",
   })),
   {
-    where: "packages/mvcc/src/body/threads/thread-priority.ts",
-    allowed: "node:fs",
-    reason: "a thread that copies the database finds out which one it is",
-  },
-  {
-    where: "packages/mvcc/src/body/threads/thread-priority.ts",
-    allowed: "node:os",
-    reason: "and gives way to the others",
-  },
-  {
     where: "packages/mvcc/src/body/threads/thread-pace.ts",
     allowed: "performance",
     reason: "a thread that copies the database times its slices, to rest in proportion",

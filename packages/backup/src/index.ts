@@ -23,7 +23,7 @@ export { restartRevision } from "./restore/restart-revision.js";
 export { planRestore, restorePoint } from "./restore/restore-point.js";
 export { type Verified, verifyTimeline } from "./restore/verify.js";
 export { type VerifiedArchive, verifyArchive } from "./restore/verify-archive.js";
-export type { ObjectInfo, ObjectStore, StorePurpose } from "./store/object-store.js";
+export type { ConditionalStore, ObjectInfo, ObjectStore, StorePurpose } from "./store/object-store.js";
 export { openObjectStore } from "./store/open-object-store.js";
 export type { S3Options } from "./store/s3-clients.js";
 export { StoreError, type StoreFault } from "./store/store-error.js";

@@ -26,7 +26,7 @@ export interface PeerNetwork {
    */
   send(to: MemberId, parts: readonly Uint8Array[], urgency?: MessageUrgency): boolean;
   /** Like an urgent `send`, but never on the connection of the ordered messages, which may be blocked without a backlog. */
-  sendSeparately?(to: MemberId, parts: readonly Uint8Array[]): boolean;
+  sendSeparately(to: MemberId, parts: readonly Uint8Array[]): boolean;
   /**
    * Sends a snapshot on a stream of its own, resuming after a broken connection. `done` runs exactly once, never during the call;
    * after it `snapshot.close()` has been called.
@@ -46,9 +46,9 @@ export interface PeerNetwork {
   /** Sets the receiver of all incoming traffic, and replaces the previous one. */
   receive(receiver: PeerReceiver): void;
   /** A peer has been silent for too long. While this is repeated, the link is replaced as soon as a new one works. */
-  suspect?(member: MemberId): void;
+  suspect(member: MemberId): void;
   /** Whether a silent peer responds to a few bytes on a new connection. False if an error explains its silence. Never rejects. */
-  passesSmallPackets?(member: MemberId, timeoutMs: number): Promise<boolean>;
+  passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean>;
   /** What is known of a member; undefined when it is not among the peers. */
   status(member: MemberId): PeerStatus | undefined;
 }

@@ -598,7 +598,7 @@ export interface Mvcc {
   /** @throws as `range`. */
   openRevision(revision: Revision): RevisionReader;
   /** Keeps the history that is readable now. The caller closes it. Only for `WatchHub`; it can change in any release. */
-  openHistory?(): HistoryReader;
+  openHistory(): HistoryReader;
   /** The keys from `from` on that are attached to a lease, in byte order. Valid until the store changes. */
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array>;
   /**

@@ -49,12 +49,10 @@ async function findSource(driver: Driver, name: string, signal: Signal): Promise
   let voters = 0;
   for (const { id, role, report, ...member } of asked) {
     if (typeof report === "string" || report.id !== id || report.cluster === undefined) continue;
-    if (report.epoch === undefined) throw failed(`"${member.name}" runs version 0.3 or older; upgrade it first`);
     if (member.name === name) source = { id, name, epoch: report.epoch };
     if (role === "voter") voters++;
   }
   if (source === undefined) throw failed(`"${name}" is not reachable, or has no data`);
-  // Unreachable members might run an older version, which would stop at the adoption's first entry.
   if (2 * voters <= votersIn(members).length) throw failed("this member cannot reach a majority of the voters");
   return source;
 }

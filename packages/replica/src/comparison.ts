@@ -47,10 +47,7 @@ export class Comparison {
     this.#context.warn(new ReplicaError("replica/members-differ", `${difference.description}; ${advice}`));
   }
 
-  /**
-   * Makes all members start a new hash at the same entry. Version 0.2 sees that entry as adding an existing member, a
-   * no-op.
-   */
+  /** Makes all members start a new hash at the same entry. The entry has the form of an addition, as in stored logs. */
   async reset({
     signal,
     keepsDifference,

@@ -29,14 +29,14 @@ export type PeerReport = Readonly<{
   applied: number;
   /** The member list. */
   roster: Roster;
-  /** The end of its log. Version 0.2 reports neither this nor the following fields. */
-  last?: EntryId;
+  /** The end of its log. */
+  last: EntryId;
   /** Its outcome digest at the requested index, if it has one. */
   digest?: OutcomeDigest | undefined;
   /** Present while it waits to take a snapshot, or takes one. */
   turn?: TurnRequest | undefined;
-  /** Identifies its incarnation. Version 0.3 reports neither this nor the following fields. */
-  epoch?: number;
+  /** Identifies its incarnation. */
+  epoch: number;
   difference?: Difference | undefined;
   isRecovering?: boolean;
 }>;
@@ -58,7 +58,7 @@ export type SnapshotResult = "delivered" | "failed" | "unreadable";
 
 /** A frame begins with the IDs of the cluster (0 while the sender has none), the sender and the receiver. */
 const headBytes = 24;
-/** A report request contains the index of the wanted digest. Version 0.2 sends a single byte instead. */
+/** A report request contains the index of the wanted digest. */
 const questionBytes = 6;
 
 /**
@@ -85,7 +85,7 @@ export class Peers {
       linkLost: host.linkLost,
       connectionRefused: host.connectionRefused,
       answer: async (_, question) => {
-        const digestIndex = question.length < questionBytes ? 0 : Buffer.from(question).readUIntBE(0, questionBytes);
+        const digestIndex = Buffer.from(question).readUIntBE(0, questionBytes);
         return jsonCodec.encode(this.#report(digestIndex));
       },
     });

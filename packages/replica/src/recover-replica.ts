@@ -135,7 +135,7 @@ function findObjection(
   const alive = voters.filter(({ id }) => id === ownId || survivors.some((report) => report.id === id));
   if (survivors.length > 0 && 2 * alive.length > voters.length)
     return `${alive.length} of ${voters.length} voters have their data, so the cluster needs no recovery`;
-  for (const { name, applied, isRecovering, last: theirs = { index: applied, term: last.term } } of survivors) {
+  for (const { name, isRecovering, last: theirs } of survivors) {
     const lead = theirs.term - last.term || theirs.index - last.index;
     if (lead > 0) return `"${name}" has a newer log; recover that member instead`;
     if (isRecovering) return `"${name}" is being recovered too; recover only one member`;

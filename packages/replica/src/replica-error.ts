@@ -20,8 +20,6 @@ export type ReplicaErrorCode =
   | "replica/snapshot-failed"
   | "replica/other-cluster"
   | "replica/adoption-failed"
-  // Only version 0.3 reports this code.
-  | "replica/diverged"
   | "replica/members-differ"
   | "replica/restore-differs"
   | "replica/failed";

@@ -83,11 +83,6 @@ export const publicErrors = {
     message:
       "etcdserver: not enough free disk space to delete so many keys at once; delete smaller ranges and compact after each, or add disk space",
   },
-  "server/deletion-exceeds-memory": {
-    status: Code.ResourceExhausted,
-    message:
-      "etcdserver: request deletes too many keys for the memory of a member that runs an older release; delete smaller ranges or upgrade all members",
-  },
   "server/too-many-lease-keys": {
     status: Code.ResourceExhausted,
     message:

@@ -16,7 +16,6 @@ export type ServerFault =
   | { code: "server/answer-too-large" }
   | { code: "server/response-lost"; reason: string }
   | { code: "server/deletion-exceeds-disk" }
-  | { code: "server/deletion-exceeds-memory" }
   | { code: "server/too-many-lease-keys" }
   | { code: "server/watch-interrupted" }
   | { code: "server/too-many-requests" }

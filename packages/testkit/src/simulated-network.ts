@@ -90,6 +90,14 @@ export class SimulatedNetwork {
       sendSeparately: (to, parts) => this.#send(end, to, parts, "separate"),
       sendSnapshot: (to, snapshot, done) => this.#sendSnapshot(end, to, snapshot, done),
       ask: (to, question, { timeoutMs }) => this.#ask(end, { to, question, timeoutMs }),
+      // A simulated link has no connection that could be replaced.
+      suspect: () => {},
+      // A rejection of the request is a response too.
+      passesSmallPackets: (to, timeoutMs) =>
+        this.#ask(end, { to, question: Uint8Array.of(0), timeoutMs }).then(
+          () => true,
+          (error: unknown) => error instanceof PeerError && error.fault.code === "peer/refused",
+        ),
       receive: (next) => {
         end.receiver = next;
       },

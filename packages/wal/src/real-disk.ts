@@ -21,14 +21,8 @@ import { inheritOwner, withCode } from "@quorate/common/internal";
 
 const flags = { create: "wx+", read: "r", write: "r+" } as const;
 
-/** `skipsCache` is accepted for compatibility and has no effect. */
-type RealDiskOptions = Readonly<{ skipsCache?: boolean }>;
-
 /** The real file system. Every method blocks the calling thread, and `sync` calls back before it returns. */
 export class RealDisk implements Disk {
-  // biome-ignore lint/complexity/noUselessConstructor: released callers pass options
-  constructor(_options: RealDiskOptions = {}) {}
-
   list(directory: string): readonly string[] {
     return readdirSync(directory).sort();
   }
@@ -97,7 +91,7 @@ export class RealDiskFile implements DiskFile {
   #isSizeChanged = false;
   #isClosed = false;
 
-  constructor(descriptor: number, _options: RealDiskOptions = {}) {
+  constructor(descriptor: number) {
     this.#descriptor = descriptor;
   }
 

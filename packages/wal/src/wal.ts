@@ -80,8 +80,6 @@ export type WalPorts = Readonly<{
   meter: Meter;
   /** The source of segment salts. Default: the system's. */
   random?: Random | undefined;
-  /** @deprecated It is never called, because the caller's thread does not wait for the log thread. */
-  flush?: (() => void) | undefined;
   /** Receives the duration of each sync, so that it can throttle other work on the disk. */
   pacing?: Pick<Pacing, "noteSync"> | undefined;
   /** A sync failed, a write failed for another reason than a full disk, the log was removed, or the thread died: nothing more is acknowledged, and the process has to end. */

@@ -6,8 +6,8 @@ import { promisify } from "node:util";
 import { findFreePort, memberBinary, ProgramProcess, until } from "@quorate/tests-harness";
 import { expect, onTestFinished, test } from "vitest";
 import { makeChain } from "../src/chains.js";
-import { element, hex, ip, name, oid, pem, sequence, time } from "../src/der.js";
-import { altNames, authority, set } from "../src/plan.js";
+import { element, hex, name, oid, pem, sequence, time } from "../src/der.js";
+import { authority } from "../src/plan.js";
 import { type Variation, variations } from "../src/variations.js";
 
 const bin = dirname(memberBinary());
@@ -133,27 +133,6 @@ test("--migrate-from-etcd does not stop a new or restarted member without etcd f
   await (await serving(files, client, [...flags, ...migrating])).member.stop();
   const { member } = await serving(files, client, [...flags, ...migrating]);
   expect(member.log).toMatch(/connections that need this certificate may fail.*CN=old/);
-});
-
-test("a peer certificate that names its host only in the common name stops a member once it has peers", async () => {
-  const files = writeFiles({
-    title: "",
-    apply: ({ leaf }) => set(Object.assign(leaf, { subject: name(["localhost"]) }), altNames(ip("7f000001"))),
-  });
-  const { client, peer, flags } = await memberOf(files);
-  const named = peer.replace("127.0.0.1", "localhost");
-  const words = [...flags, `--initial-advertise-peer-urls=${named}`, `--initial-cluster=default=${named}`];
-  const problem = /not valid for localhost.*reissue it with the subjectAltName DNS:localhost/;
-  const { member, ask } = await serving(files, client, words);
-  expect(member.log).toMatch(problem);
-  const added = [`--peer-urls=https://127.0.0.1:${await findFreePort()}`, "--learner"];
-  const patient = ["--dial-timeout=60s", "--command-timeout=60s"];
-  expect((await ask(...patient, "member", "add", "second", ...added)).stdout).toMatch(/added/);
-  await member.stop();
-  // The member list counts, not the flags.
-  const { code, stderr } = await run("quorate", flags);
-  expect(stderr).toMatch(new RegExp(`"fatal".*member\\.crt: .*${problem.source}`));
-  expect(code).toBe(1);
 });
 
 test("a revoked certificate is refused also if its serial number is negative", async () => {

@@ -89,6 +89,8 @@ export class SimArchive {
         if (found === undefined) throw new StoreError({ code: "store/not-found", name });
         yield found;
       },
+      has: async (name) => objects.has(name),
+      sizeOf: async (name) => objects.get(name)?.length,
       async *list(prefix) {
         for (const [name, { length }] of [...objects].sort(([a], [b]) => (a < b ? -1 : 1)))
           if (name.startsWith(prefix)) yield { name, bytes: length };

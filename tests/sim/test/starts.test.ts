@@ -9,7 +9,6 @@ import type { Host, Hosts } from "../src/starts/hosts.js";
 const seed = Number(process.env.SEED ?? 1);
 const three = ({ all }: Hosts) => all as [Host, Host, Host];
 const machineOf = (hosts: Hosts, host: Host) => hosts.world.cluster.machine(host.machine);
-const formatsOf = (hosts: Hosts) => hosts.all.map((host) => hosts.serving(host)?.member.state.mvcc.format);
 const lastStepsOf = ({ lines }: Hosts, count: number) => lines.flatMap(({ fields }) => fields.step ?? []).slice(-count);
 
 describe(`a member (SEED=${seed})`, () => {
@@ -86,24 +85,6 @@ describe(`a member (SEED=${seed})`, () => {
       expect(hosts.world.cluster.get(host.machine).member.state.mvcc.format).toBe(2);
     },
   );
-
-  it("does not upgrade the others when it replaces the only member with --max-data-format=1", async () => {
-    await using episodes = await Episodes.begin({ seed, options: (n) => (n === 3 ? { dataFormatMax: 1 } : {}) });
-    const { hosts } = episodes;
-    const [first, , host] = three(hosts);
-    await episodes.stop(host);
-    await episodes.remove(first, host.id);
-    await hosts.advance(10_000);
-    machineOf(hosts, host).wipe();
-    hosts.start(host);
-    await episodes.untilHealthy(host);
-    await hosts.advance(5000);
-    expect(formatsOf(hosts)).toEqual([1, 1, 1]);
-    await episodes.stop(host);
-    host.options = { ...host.options, dataFormatMax: 2 };
-    hosts.start(host);
-    await hosts.until("all have format 2", () => formatsOf(hosts).every((format) => format === 2));
-  });
 
   it("is repaired on a nearly full disk, and not from a member that has one", async () => {
     await using episodes = await Episodes.begin({ seed });

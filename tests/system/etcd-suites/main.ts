@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { releasedBinaryOrSkip } from "@quorate/tests-chaos";
+import { oldestPeerCommit, releasedBinaryOrSkip } from "@quorate/tests-chaos";
 import { memberBinary, report, skip } from "@quorate/tests-harness";
 import { buildReference } from "../../../scripts/ci/build-etcd.ts";
 import { compile, suiteNames } from "./build.ts";
@@ -11,8 +11,6 @@ import { exceptions, withEtcdctl } from "./expected.ts";
 import { judge, type Outcome, topLevel, type Verdict } from "./judge.ts";
 import { type Job, runTest } from "./run-test.ts";
 
-/** Not 0.5.0, whose gRPC health check can report a running member as not serving, which fails the test. */
-const previousRelease = "678b822a";
 /** The version that Quorate reports. */
 const etcdVersion = "3.7.1";
 
@@ -32,7 +30,7 @@ if (suite === undefined || positionals.length > 1 || ![jobsMax, rounds].every((n
   process.exit(2);
 }
 const filter = new RegExp(values.run);
-const released = suite === "robustness" ? releasedBinaryOrSkip(previousRelease, "etcd's robustness test") : undefined;
+const released = suite === "robustness" ? releasedBinaryOrSkip(oldestPeerCommit, "etcd's robustness test") : undefined;
 const work = mkdtempSync(join(tmpdir(), `quorate-etcd-${suite}-`));
 
 /** Makes a directory that has Quorate's programs under etcd's names, and `others` in their place or beside them. */

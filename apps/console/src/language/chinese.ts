@@ -371,7 +371,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "Recent leader changes": "最近的领导者变更",
   "New leader": "新领导者",
   Reason: "原因",
-  "Some links between members are faulty.": "部分成员间链路存在故障。",
   Amber: "琥珀色",
   "marks the slowest links: over {ms} ms, and at least half of the highest time. Busy CPUs raise these times too.":
     "表示最慢的链路：超过 {ms} 毫秒，且不低于最高值的一半。CPU 繁忙也会增加这些时间。",

@@ -17,7 +17,7 @@ export type MemberHealth = Readonly<{
   isAnswering: boolean;
   refusal: Refusal | undefined;
   samples: readonly Sample[];
-  /** Quorate's version. etcd and Quorate 0.1.0 report none. */
+  /** Quorate's version. etcd reports none. */
   version: string | undefined;
   /**
    * Whether a two-voter cluster with a witness would survive the loss of either member. Undefined without a witness. It

@@ -97,7 +97,7 @@ export type BackupState = Readonly<{
 }>;
 
 /**
- * One member's state in a diagnosis. `silent` marks one that did not respond. Such members, etcd and Quorate 0.1.0
+ * One member's state in a diagnosis. `silent` marks one that did not respond. Such members and etcd
  * report no version.
  */
 export type MemberCondition = Readonly<{
@@ -137,10 +137,8 @@ export type LeaderChange = Readonly<{
 type Diagnosis = Readonly<{
   header?: Readonly<{ cluster_id?: string }>;
   findings?: readonly Finding[];
-  /** Absent up to Quorate 0.5. */
   analysis?: Readonly<{ causes?: readonly Cause[]; risk?: string }>;
   members?: readonly MemberCondition[];
-  /** Absent up to Quorate 0.4. */
   network?: Readonly<{ links?: readonly ClusterLink[]; leader_changes?: readonly LeaderChange[] }>;
 }>;
 

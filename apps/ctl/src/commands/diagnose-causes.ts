@@ -1,4 +1,4 @@
-import { type DiagnoseResponse, type Finding, Finding_Severity as Severity } from "@quorate/proto";
+import { CauseAnalysis, type DiagnoseResponse, type Finding, Finding_Severity as Severity } from "@quorate/proto";
 import type { Page } from "../output/page.js";
 import { harmless } from "../output/terminal-text.js";
 
@@ -10,10 +10,8 @@ export type EndpointFinding = Readonly<{ finding: Finding; member: bigint | unde
 
 const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [value as number, name]));
 
-/** Releases up to 0.5 do not group their findings. */
-export function causesOf({ analysis, findings }: DiagnoseResponse): Cause[] {
-  if (analysis === undefined) return findings.map(alone);
-  return analysis.causes.filter((cause): cause is Cause => cause.finding !== undefined);
+export function causesOf({ analysis }: DiagnoseResponse): Cause[] {
+  return (analysis?.causes ?? []).filter((cause): cause is Cause => cause.finding !== undefined);
 }
 
 /**
@@ -27,8 +25,6 @@ export function withFindings(
 ): DiagnoseResponse {
   const findings = [...first, ...response.findings, ...endpoints.map(({ finding }) => finding)];
   findings.sort((a, b) => b.severity - a.severity);
-  const { analysis } = response;
-  if (analysis === undefined) return { ...response, findings };
   const known = causesOf(response);
   const causeOf = ({ member }: EndpointFinding): Cause | undefined =>
     known.find(
@@ -43,7 +39,7 @@ export function withFindings(
     ...explainedBy(undefined).map(alone),
   ];
   causes.sort((a, b) => b.finding.severity - a.finding.severity);
-  return { ...response, findings, analysis: { ...analysis, causes } };
+  return { ...response, findings, analysis: CauseAnalysis.create({ ...response.analysis, causes }) };
 }
 
 export function printCauses(page: Page, causes: readonly Cause[]): void {

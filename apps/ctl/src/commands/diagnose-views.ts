@@ -47,12 +47,9 @@ export function findDifferentStores(groups: readonly (readonly View[])[]): Findi
 
 function compare(a: View, b: View): number {
   const termOf = ({ response }: View): number => Number(response.members[0]?.raftTerm ?? 0);
-  // Releases up to 0.4 cannot merge views.
-  const merges = ({ response }: View): number => Number(response.network !== undefined);
   return (
     Number(hasQuorum(b)) - Number(hasQuorum(a)) ||
     heardBy(b).length - heardBy(a).length ||
-    merges(b) - merges(a) ||
     termOf(b) - termOf(a) ||
     a.endpoint.localeCompare(b.endpoint)
   );

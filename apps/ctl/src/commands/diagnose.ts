@@ -110,8 +110,7 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
   const members = conditionsToRelay(views);
   const merged = members.length === 0 ? best : await ask(best.endpoint, { relayed: { members } });
   const { response } = "response" in merged ? merged : best;
-  const owners =
-    failures.length > 0 && response.analysis !== undefined ? await findOwners(session, best.endpoint) : undefined;
+  const owners = failures.length > 0 ? await findOwners(session, best.endpoint) : undefined;
   const unusable = failures.flatMap(({ endpoint, error }) => {
     const found = leaderless.has(endpoint)
       ? [describeLeaderless([endpoint], Severity.WARNING)]
@@ -161,7 +160,7 @@ function formsOf(answer: DiagnoseResponse): Forms {
   };
 }
 
-/** Lists each version with its members. Unresponsive members, etcd and Quorate 0.1.0 report no version. */
+/** Lists each version with its members. Unresponsive members and etcd report no version. */
 function versionsOf(members: readonly MemberCondition[]): string {
   const groups = Map.groupBy(members, ({ version }) => version || "unknown");
   const texts = [...groups].map(([version, group]) => `${version} (${group.map((one) => one.memberName).join(", ")})`);

@@ -84,7 +84,7 @@ function refuseArguments(args: readonly string[]): void {
 
 function explainFailure(error: unknown): never {
   if (!(error instanceof ClientError) || error.status !== StatusCode.Unimplemented) throw error;
-  const message = "this endpoint does not support a witness: it is etcd, a proxy, or Quorate 0.5 or older";
+  const message = "this endpoint does not support a witness: it is etcd, a proxy, or a release before 0.6.0";
   throw new CommandFailure(ExitCode.Error, message, { cause: error });
 }
 

@@ -54,14 +54,4 @@ describe("the code cache of the command line", () => {
       writeFileSync(join(bundle, name), readFileSync(join(bundle, name)).fill(7, 5000, 5100));
     expect(said()).toMatch(/^\w+ version: /);
   });
-
-  it("removes what earlier versions wrote, for any Node, and leaves the server's files", () => {
-    const { cache, run, cachedFiles } = install();
-    const former = join(cache, "v22.15.0-x64");
-    mkdirSync(former, { recursive: true });
-    const names = ["quoratectl-a.cjs.code", "quoratectl-a.cjs.frequent.code", "quorateutl-a.cjs.code.77"];
-    for (const name of [...names, "daemon-a.js.code"]) writeFileSync(join(former, name), "");
-    expect(run(["version"])).toBe(0);
-    expect(cachedFiles().filter((path) => path.startsWith(former))).toEqual([join(former, "daemon-a.js.code")]);
-  });
 });

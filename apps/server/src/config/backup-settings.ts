@@ -52,10 +52,8 @@ export function s3Settings(settings: Settings): S3Settings {
 }
 
 export function findBackupProblem(settings: Settings): string | undefined {
-  // The addressing is checked only if S3 is configured, because release 0.5.0 accepted any value otherwise.
   const witnessEndpoint = settings["witness-s3-endpoint"];
-  const isUsed = settings["backup-url"] !== "" || settings["backup-s3-endpoint"] !== "" || witnessEndpoint !== "";
-  if (isUsed && !["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) {
+  if (!["auto", "path", "virtual"].includes(settings["backup-s3-addressing"])) {
     return "--backup-s3-addressing must be auto, path or virtual";
   }
   if (!["none", "AES256", "aws:kms"].includes(settings["backup-s3-sse"])) {

@@ -48,7 +48,7 @@ const member = {
   "max-data-format": integer(
     2,
     "int",
-    "Newest data format to upgrade to. With 1, the cluster can still return to release 0.1.0.",
+    "Newest data format in which this member creates its database, or to which it upgrades it.",
   ),
   "memory-mlock": flag(false, "Lock the database in RAM."),
   "quota-backend-bytes": integer(0, "int64", "Sets the maximum size (in bytes) of the database (0 defaults to 2 GiB)."),

@@ -176,7 +176,7 @@ export function openKernel(
     ports,
   );
   const publishMember = new PublishMember({ state, proposals, leadership }, options, ports);
-  const deletions = new DeletionGuard({ state, requests, others, capabilities }, options, ports);
+  const deletions = new DeletionGuard({ state, requests }, ports);
   const leaseExpiry = openLeaseExpiry(
     { state, raft, log, progress, proposals, spans, leaderLease, deletions },
     options,
@@ -191,7 +191,7 @@ export function openKernel(
   const claimed = (term: number): void => conditions.leaders.claimed(term);
   const releasing = (): void => leaderLease.forgetConfirmation();
   const claims = new ClaimKeeper(
-    { ...given, inbox, progress, voteDelay, machine, others, capabilities, questions, claimed, releasing },
+    { ...given, inbox, progress, voteDelay, machine, others, questions, claimed, releasing },
     timingOf(options),
     ports,
   );

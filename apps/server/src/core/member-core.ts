@@ -195,10 +195,9 @@ export class MemberCore implements CoreLink {
       this.#kernel.requests.fail(message.serial, { code: "server/too-many-leases" });
       return false;
     }
-    const verdict = this.#kernel.deletions.admits(message.serial, message.entry);
-    if (verdict === true) this.#propose(message);
-    else if (verdict === "ask") this.#proposeAfterAsking(message);
-    return verdict !== false;
+    if (!this.#kernel.deletions.admits(message.serial, message.entry)) return false;
+    this.#propose(message);
+    return true;
   }
 
   /** Checks the caller's permissions, and routes the message to the component that handles its kind. */
@@ -331,12 +330,6 @@ export class MemberCore implements CoreLink {
   #propose({ serial, entry, client, trace }: Extract<ToCore, { kind: "propose" }>): void {
     if (client !== undefined) this.#changes.proposed(serial, client);
     this.#kernel.proposals.propose(serial, entry, trace);
-  }
-
-  #proposeAfterAsking(message: Extract<ToCore, { kind: "propose" }>): void {
-    this.#kernel.deletions.ask(message.serial, () => {
-      if (!this.#isStopped) this.#propose(message);
-    });
   }
 
   #cancel(serial: number): void {

@@ -28,6 +28,9 @@ export class Partition {
         network.receive(receiver);
       },
       send: (to, parts, urgency) => network.send(to, parts, urgency),
+      sendSeparately: (to, parts) => network.sendSeparately(to, parts),
+      suspect: (member) => network.suspect(member),
+      passesSmallPackets: (member, timeoutMs) => network.passesSmallPackets(member, timeoutMs),
       sendSnapshot: (to, snapshot, done) => network.sendSnapshot(to, snapshot, done),
       ask: (to, question, limits) => network.ask(to, question, limits),
       status: (member) => network.status(member),

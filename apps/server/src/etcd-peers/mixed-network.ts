@@ -142,7 +142,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   }
 
   sendSeparately(to: MemberId, parts: readonly Uint8Array[]): boolean {
-    return this.#own.sendSeparately?.(to, parts) ?? this.#own.send(to, parts, "urgent");
+    return this.#own.sendSeparately(to, parts);
   }
 
   sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {
@@ -185,11 +185,11 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   }
 
   suspect(member: MemberId): void {
-    this.#own.suspect?.(member);
+    this.#own.suspect(member);
   }
 
   async passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean> {
-    return this.#own.passesSmallPackets?.(member, timeoutMs) ?? false;
+    return this.#own.passesSmallPackets(member, timeoutMs);
   }
 
   register(services: GrpcServices): void {

@@ -56,7 +56,6 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const usage = openUsage(kernel);
   const witness = openWitnessFeature(kernel);
   const diagnosis = openDiagnosis(kernel, async (members) => [
-    ...maintenance.findings(),
     ...witness.status.findings(members),
     ...(await usage.findings(members)),
   ]);

@@ -19,7 +19,6 @@ import { codeOf, reasonOf } from "../failure/system-error.js";
 import type { Readiness } from "../api/grpc/health-service.js";
 import { etcdRefusalLog } from "../api/http/etcd-refusal.js";
 import { viewMember } from "../api/http/show-member.js";
-import { checkPeerName } from "../api/listen/check-certificates.js";
 import { checkGeneratedCertificate } from "../api/listen/generated-peer-certificate.js";
 import { peerTlsOf } from "../api/listen/peer-tls.js";
 import { hasPeerUrls } from "./member/force-new-cluster.js";
@@ -179,7 +178,7 @@ class ServingMember implements RunningMember {
       this.#host,
     );
     this.#member = member;
-    const unreachable = this.#checkPeerName(member);
+    const unreachable = this.#checkGeneratedCertificate(member);
     if (unreachable !== undefined) return unreachable;
     this.#mixed?.open(member);
     this.#watchMemory(member);
@@ -382,12 +381,9 @@ class ServingMember implements RunningMember {
     this.#tellReady();
   }
 
-  #checkPeerName({ id, state: { membership } }: Member): StartFailure | undefined {
-    const { config } = this.#context;
-    const peerUrls = membership.get(id)?.peerURLs ?? config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
+  #checkGeneratedCertificate({ id, state: { membership } }: Member): StartFailure | undefined {
     const hasPeers = membership.known().some((one) => one.id !== id);
-    const failure = hasPeers ? checkGeneratedCertificate(config) : undefined;
-    return failure ?? checkPeerName(config, { peerUrls, hasPeers }, this.#context);
+    return hasPeers ? checkGeneratedCertificate(this.#context.config) : undefined;
   }
 
   /** Only a member that has caught up knows whether its cluster has a witness. */

@@ -73,8 +73,8 @@ async function findContentProblem(store: ObjectStore, { name, start }: Upload, s
 async function findSizeProblem(store: ObjectStore, { name, bytes, listedUnder }: Upload, signal?: AbortSignal) {
   if (listedUnder === undefined && bytes < readBackBytes) return undefined;
   let stored: number | undefined;
-  if (listedUnder === undefined && store.sizeOf !== undefined) stored = await store.sizeOf(name, signal);
-  else for await (const found of store.list(listedUnder ?? name, signal)) if (found.name === name) stored = found.bytes;
+  if (listedUnder === undefined) stored = await store.sizeOf(name, signal);
+  else for await (const found of store.list(listedUnder, signal)) if (found.name === name) stored = found.bytes;
   if (stored === undefined) return unlisted;
   // A server that encrypts may state the size of what it stores.
   return stored >= bytes ? undefined : truncated;

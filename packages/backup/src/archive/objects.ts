@@ -147,10 +147,8 @@ export const unlessDamaged = <T>(reading: Promise<T>): Promise<T | undefined> =>
   reading.catch((error: unknown) => (isDamage(error) ? undefined : Promise.reject(error)));
 
 /** Whether an object exists. It transfers no content. */
-export async function hasObject({ store, signal }: Omit<Archive, "key">, name: string): Promise<boolean> {
-  if (store.has !== undefined) return store.has(name, signal);
-  for await (const found of store.list(name, signal)) if (found.name === name) return true;
-  return false;
+export function hasObject({ store, signal }: Omit<Archive, "key">, name: string): Promise<boolean> {
+  return store.has(name, signal);
 }
 
 /** Writes an object and tries to delete it. @throws the store's error if the write fails. */

@@ -5,7 +5,7 @@ import { CallSlots } from "./call-slots.js";
 import { directorySlots } from "./directory-slots.js";
 import { type FileCall, fileCalls } from "./file-calls.js";
 import { holds } from "./holds.js";
-import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
+import type { ObjectInfo, ConditionalStore, StorePurpose } from "./object-store.js";
 import { type InSlot, readFolder } from "./read-folder.js";
 import { StoreError } from "./store-error.js";
 import { untilAborted } from "./until-aborted.js";
@@ -41,7 +41,7 @@ function unlessExists(error: unknown): false {
 }
 
 /** Stores each object as a file that only its owner can read. */
-export class DirectoryStore implements ObjectStore {
+export class DirectoryStore implements ConditionalStore {
   readonly #root: string;
   readonly #purpose: StorePurpose;
   readonly #createsRoot: boolean;

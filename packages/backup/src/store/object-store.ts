@@ -16,24 +16,12 @@ export interface ObjectStore {
    * object is created. The caller must not change a chunk after handing it over.
    */
   put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void>;
-  /**
-   * Creates an object unless its name exists, atomically and durably.
-   * @returns false if the name exists; nothing has changed then. After a rejection the outcome is unknown.
-   * If a request had to be repeated, an object with exactly these bytes counts as created, so rivals need different bytes.
-   */
-  create?(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean>;
   /** @throws StoreError "store/not-found", when iterated. */
   get(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
-  /** Whether the object exists. Without this method, a listing tells. */
-  has?(name: string, signal?: AbortSignal): Promise<boolean>;
-  /** The size of an object, or undefined if it is missing. Without this method, a listing tells. */
-  sizeOf?(name: string, signal?: AbortSignal): Promise<number | undefined>;
-  /**
-   * Identifiers that distinguish this store from a copy of it, as far as possible. Two results for one store have one
-   * in common.
-   * @param name a small object that is never replaced. If it is missing, the result may be empty.
-   */
-  identify?(name: string, signal?: AbortSignal): Promise<readonly string[]>;
+  /** Whether the object exists. */
+  has(name: string, signal?: AbortSignal): Promise<boolean>;
+  /** The size of an object, or undefined if it is missing. */
+  sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /**
    * The objects whose names begin with `prefix`. Those of one folder come in ascending order of their names.
    * A listing has every object that exists throughout it, or it fails. Its memory does not grow with its length.
@@ -44,4 +32,20 @@ export interface ObjectStore {
   delete(name: string, signal?: AbortSignal): Promise<void>;
   /** Closes open connections. */
   close?(): void;
+}
+
+/** What a witness needs in addition. Both kinds of store provide it. */
+export interface ConditionalStore extends ObjectStore {
+  /**
+   * Creates an object unless its name exists, atomically and durably.
+   * @returns false if the name exists; nothing has changed then. After a rejection the outcome is unknown.
+   * If a request had to be repeated, an object with exactly these bytes counts as created, so rivals need different bytes.
+   */
+  create(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean>;
+  /**
+   * Identifiers that distinguish this store from a copy of it, as far as possible. Two results for one store have one
+   * in common.
+   * @param name a small object that is never replaced. If it is missing, the result may be empty.
+   */
+  identify(name: string, signal?: AbortSignal): Promise<readonly string[]>;
 }

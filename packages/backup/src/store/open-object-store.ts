@@ -1,6 +1,6 @@
 import { checkType } from "@quorate/common";
 import { DirectoryStore } from "./directory-store.js";
-import type { ObjectStore, StorePurpose } from "./object-store.js";
+import type { ConditionalStore, StorePurpose } from "./object-store.js";
 import type { S3Options } from "./s3-clients.js";
 import { S3Store } from "./s3-store.js";
 import { parseS3Endpoint, parseStoreUrl } from "./store-url.js";
@@ -12,7 +12,7 @@ import { parseS3Endpoint, parseStoreUrl } from "./store-url.js";
 export function openObjectStore(
   url: string,
   options: S3Options & Readonly<{ purpose?: StorePurpose }> = {},
-): ObjectStore {
+): ConditionalStore {
   checkType(url, "url", "string");
   const location = parseStoreUrl(url, options.purpose);
   if (location.kind === "directory") return new DirectoryStore(location.path, options.purpose ?? "backup");

@@ -5,7 +5,7 @@ import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { CompletedPart, PutObjectRequest, S3 } from "@aws-sdk/client-s3";
 import { invalidArgument, withCode } from "@quorate/common/internal";
 import { holds } from "./holds.js";
-import type { ObjectInfo, ObjectStore, StorePurpose } from "./object-store.js";
+import type { ObjectInfo, ConditionalStore, StorePurpose } from "./object-store.js";
 import { idleTimeoutDefaultMs, listPage, S3Clients, type S3Options, secretsOf } from "./s3-clients.js";
 import { describeS3Failure } from "./s3-failure.js";
 import { areOutOfOrder, inOrder } from "./s3-listing.js";
@@ -29,7 +29,7 @@ const mayBeCredentials = ({ name, $metadata }: SdkError): boolean =>
   name === "CredentialsProviderError" || [400, 401, 403].includes($metadata?.httpStatusCode ?? 0);
 
 /** Stores objects under a prefix of an S3 bucket. */
-export class S3Store implements ObjectStore {
+export class S3Store implements ConditionalStore {
   readonly #bucket: string;
   readonly #prefix: string;
   readonly #options: S3Options;

@@ -30,6 +30,8 @@ export class MemoryStore extends ModelStore implements ObjectStore {
   readonly #port = openModelStore(this, StoreError);
   readonly put = this.#port.put;
   readonly get = this.#port.get;
+  readonly has = this.#port.has;
+  readonly sizeOf = this.#port.sizeOf;
   readonly list = this.#port.list;
   readonly delete = this.#port.delete;
 }

@@ -1,17 +1,19 @@
 import { createHash, randomBytes } from "node:crypto";
 import { expect, it } from "vitest";
-import { type ObjectStore, StoreError } from "../../src/index.js";
+import { type ConditionalStore, StoreError } from "../../src/index.js";
+
+type Store = Omit<ConditionalStore, "identify">;
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const digest = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
-export async function read(store: ObjectStore, name: string): Promise<Buffer> {
+export async function read(store: Store, name: string): Promise<Buffer> {
   const chunks = [];
   for await (const chunk of store.get(name)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
-export async function names(store: ObjectStore, prefix = ""): Promise<string[]> {
+export async function names(store: Store, prefix = ""): Promise<string[]> {
   const found = [];
   for await (const { name, bytes } of store.list(prefix)) found.push(`${name}:${bytes}`);
   return found.sort();
@@ -22,8 +24,8 @@ export async function* pieces(bytes: Uint8Array, atEnd?: () => unknown): AsyncGe
   await atEnd?.();
 }
 
-/** The behaviour of every `ObjectStore`. @param open returns an empty store. */
-export function objectStoreConformance(open: () => ObjectStore): void {
+/** The behaviour of every `Store`. @param open returns an empty store. */
+export function objectStoreConformance(open: () => Store): void {
   it("lists nothing at first", async () => {
     expect(await names(open())).toEqual([]);
   });
@@ -47,23 +49,19 @@ export function objectStoreConformance(open: () => ObjectStore): void {
   it("tells whether it has an object", async () => {
     const store = open();
     await store.put("a/bc", text("x"));
-    expect([await store.has?.("a/bc"), await store.has?.("a/b"), await store.has?.("c/d")]).toEqual([
-      true,
-      false,
-      false,
-    ]);
+    expect([await store.has("a/bc"), await store.has("a/b"), await store.has("c/d")]).toEqual([true, false, false]);
   });
 
   it("tells the size of an object", async () => {
     const store = open();
     await store.put("a/bc", text("xyz"));
-    expect([await store.sizeOf?.("a/bc"), await store.sizeOf?.("a/b")]).toEqual([3, undefined]);
+    expect([await store.sizeOf("a/bc"), await store.sizeOf("a/b")]).toEqual([3, undefined]);
   });
 
   it("creates an object only if its name is free", async () => {
     const store = open();
-    expect(await store.create?.("a/b", text("first"))).toBe(true);
-    expect(await store.create?.("a/b", text("second"))).toBe(false);
+    expect(await store.create("a/b", text("first"))).toBe(true);
+    expect(await store.create("a/b", text("second"))).toBe(false);
     expect(String(await read(store, "a/b"))).toBe("first");
     expect(await names(store)).toEqual(["a/b:5"]);
   });
@@ -71,15 +69,15 @@ export function objectStoreConformance(open: () => ObjectStore): void {
   it("lets one of several racing creations succeed", async () => {
     const store = open();
     const bodies = ["a", "b", "c", "d", "e", "f"];
-    const outcomes = await Promise.all(bodies.map((body) => store.create?.("a/b", text(body))));
+    const outcomes = await Promise.all(bodies.map((body) => store.create("a/b", text(body))));
     expect(bodies.filter((_, at) => outcomes[at])).toEqual([String(await read(store, "a/b"))]);
   });
 
   it("answers every request that follows a refused creation", async () => {
     const store = open();
     const race = async (name: string): Promise<number> => {
-      const outcomes = await Promise.all(["a", "b"].map((body) => store.create?.(name, text(body))));
-      outcomes.push(await store.create?.(name, text("c")), await store.create?.(name, text("d")));
+      const outcomes = await Promise.all(["a", "b"].map((body) => store.create(name, text(body))));
+      outcomes.push(await store.create(name, text("c")), await store.create(name, text("d")));
       return outcomes.filter(Boolean).length;
     };
     for (const round of [1, 2])
@@ -156,20 +154,20 @@ export function objectStoreConformance(open: () => ObjectStore): void {
 /** What can happen to the place behind a store. Each function returns what undoes it. */
 export type Outages = Record<"fill" | "stop" | "freeze", (() => Promise<() => unknown>) | undefined>;
 
-/** The behaviour of every `ObjectStore` whose server or volume fails. A failure never looks like a result. */
-export function objectStoreOutages(open: () => ObjectStore, { fill, stop, freeze }: Outages): void {
-  const prepared = async (): Promise<{ store: ObjectStore; kept: Buffer }> => {
+/** The behaviour of every `Store` whose server or volume fails. A failure never looks like a result. */
+export function objectStoreOutages(open: () => Store, { fill, stop, freeze }: Outages): void {
+  const prepared = async (): Promise<{ store: Store; kept: Buffer }> => {
     const [store, kept] = [open(), randomBytes(100_000)];
     await store.put("a/kept", kept);
-    await store.create?.("a/record", text("first"));
+    await store.create("a/record", text("first"));
     return { store, kept };
   };
   /** The same store works again, and has lost nothing. */
-  const expectRecovery = async (store: ObjectStore, kept: Buffer): Promise<void> => {
+  const expectRecovery = async (store: Store, kept: Buffer): Promise<void> => {
     const write = () => store.put("a/after", kept, AbortSignal.timeout(20_000)).then(() => "stored", String);
     await expect.poll(write, { interval: 500 }).toBe("stored");
     await expect.poll(() => read(store, "a/kept").then(digest, String), { interval: 500 }).toBe(digest(kept));
-    expect([await store.create?.("a/record", text("second")), await store.create?.("a/next", text("x"))]).toEqual([
+    expect([await store.create("a/record", text("second")), await store.create("a/next", text("x"))]).toEqual([
       false,
       true,
     ]);
@@ -184,7 +182,7 @@ export function objectStoreOutages(open: () => ObjectStore, { fill, stop, freeze
     it("fails while it is stopped, and has its objects after the restart", async () => {
       const { store, kept } = await prepared();
       await during(stop, async () => {
-        const calls = [read(store, "a/kept"), store.create?.("a/record", text("x")), store.put("a/new", text("x"))];
+        const calls = [read(store, "a/kept"), store.create("a/record", text("x")), store.put("a/new", text("x"))];
         for (const outcome of await Promise.allSettled(calls))
           expect(outcome).toMatchObject({ reason: { fault: { code: "store/failed" } } });
       });
@@ -196,7 +194,7 @@ export function objectStoreOutages(open: () => ObjectStore, { fill, stop, freeze
       const { store, kept } = await prepared();
       await during(freeze, async () => {
         const signal = AbortSignal.timeout(300);
-        const calls = [store.has?.("a/kept", signal), store.put("a/new", text("x"), signal)];
+        const calls = [store.has("a/kept", signal), store.put("a/new", text("x"), signal)];
         for (const outcome of await Promise.allSettled(calls)) expect(outcome).toMatchObject({ reason: signal.reason });
       });
       await expectRecovery(store, kept);
@@ -208,9 +206,9 @@ export function objectStoreOutages(open: () => ObjectStore, { fill, stop, freeze
       await during(fill, async () => {
         const body = randomBytes(200_000);
         await expect(store.put("a/kept", body)).rejects.toThrow(StoreError);
-        await expect(store.create?.("a/new", body)).rejects.toThrow(StoreError);
+        await expect(store.create("a/new", body)).rejects.toThrow(StoreError);
         // Servers answer this with 412, so it does not show that a store has free space.
-        expect(await store.create?.("a/record", body).catch(() => false)).toBe(false);
+        expect(await store.create("a/record", body).catch(() => false)).toBe(false);
         expect(await names(store)).toEqual(["a/kept:100000", "a/record:5"]);
         expect(digest(await read(store, "a/kept"))).toBe(digest(kept));
       });

@@ -23,12 +23,12 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { type ObjectStore, openObjectStore, type StorePurpose } from "../../src/index.js";
+import { type ConditionalStore, openObjectStore, type StorePurpose } from "../../src/index.js";
 import { DirectorySlots, mountOf, parseMounts } from "../../src/store/directory-slots.js";
 import { batchNamesMax } from "../../src/store/folder-calls.js";
 import { names, objectStoreConformance, read } from "./conformance.js";
 
-function open(): { store: ObjectStore; root: string } {
+function open(): { store: ConditionalStore; root: string } {
   const parent = mkdtempSync(join(tmpdir(), "quorate-store-"));
   onTestFinished(() => rmSync(parent, { recursive: true }));
   const root = join(parent, "an archive");
@@ -113,7 +113,7 @@ describe("DirectoryStore", () => {
 
   it("leaves no temporary file after a creation", async () => {
     const { store, root } = open();
-    for (const body of ["x", "y"]) await store.create?.("a/b", Buffer.from(body));
+    for (const body of ["x", "y"]) await store.create("a/b", Buffer.from(body));
     expect(readdirSync(join(root, "a"))).toEqual(["b"]);
   });
 

@@ -96,7 +96,7 @@ describe("DirectoryStore", () => {
     for (let round = 0; round < 2; round++) {
       const uncover = coverWithHungShare(share);
       await afterMounting();
-      const calls = [...stores, ...stores].map((store) => store.has?.("a/b", AbortSignal.timeout(200)));
+      const calls = [...stores, ...stores].map((store) => store.has("a/b", AbortSignal.timeout(200)));
       expect((await Promise.allSettled(calls)).map(({ status }) => status)).toEqual(Array(4).fill("rejected"));
       uncover();
       await afterMounting();
@@ -109,12 +109,12 @@ describe("DirectoryStore", () => {
     await store.put("a/b", Buffer.from("x"));
     const uncover = coverWithHungShare(root);
     for (let round = 0; round < 2; round++) {
-      await expect(store.has?.("a/b", AbortSignal.timeout(200))).rejects.toThrow();
+      await expect(store.has("a/b", AbortSignal.timeout(200))).rejects.toThrow();
       await afterMounting();
     }
     uncover();
     await afterMounting();
-    expect(await store.has?.("a/b")).toBe(true);
+    expect(await store.has("a/b")).toBe(true);
   });
 
   it("spends no more threads on a hung share when other shares are mounted", async () => {
@@ -123,9 +123,9 @@ describe("DirectoryStore", () => {
     for (let round = 0; round < 6; round++) {
       onTestFinished(coverWithHungShare(round === 0 ? share : mkdtempSync(`${path()}/`)));
       await afterMounting();
-      await Promise.allSettled(["a", "b"].map((name) => backup.has?.(name, AbortSignal.timeout(200))));
+      await Promise.allSettled(["a", "b"].map((name) => backup.has(name, AbortSignal.timeout(200))));
     }
-    expect(await open().create?.("a/b", Buffer.from("x"))).toBe(true);
+    expect(await open().create("a/b", Buffer.from("x"))).toBe(true);
   });
 
   it("serves other directories and leaves the thread pool free after many attempts on a hung share", async () => {
@@ -135,10 +135,10 @@ describe("DirectoryStore", () => {
     onTestFinished(uncover);
     await afterMounting();
     for (let n = 0; n < 20; n++)
-      await expect(open(`${share}/${n}`).has?.("a", AbortSignal.timeout(20))).rejects.toThrow();
+      await expect(open(`${share}/${n}`).has("a", AbortSignal.timeout(20))).rejects.toThrow();
     await promisify(pbkdf2)("the pool", "still works", 1, 8, "sha256");
     const sound = open();
-    await sound.create?.("a/b", Buffer.from("x"));
+    await sound.create("a/b", Buffer.from("x"));
     expect(String(await read(sound, "a/b"))).toBe("x");
   });
 });

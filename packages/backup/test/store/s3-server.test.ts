@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { ArchiveWriter, type ObjectStore, openObjectStore, type S3Options } from "../../src/index.js";
+import { ArchiveWriter, type ConditionalStore, openObjectStore, type S3Options } from "../../src/index.js";
 import { names, objectStoreConformance, pieces, read } from "./conformance.js";
 import { isServerInstalled, kmsKeyId, s3Environment, serverKinds, startS3Server } from "./s3-servers.js";
 
@@ -23,7 +23,7 @@ for (const kind of serverKinds) {
       vi.unstubAllEnvs();
     });
 
-    const open = (options: S3Options = {}): ObjectStore => {
+    const open = (options: S3Options = {}): ConditionalStore => {
       const { bucket, endpoint, credentials } = server;
       return openObjectStore(`s3://${bucket}/case/${++count}`, { endpoint, credentials, pageSize: 2, ...options });
     };
@@ -71,7 +71,7 @@ for (const kind of serverKinds) {
         async (options) => {
           const [store, large] = [open(options), randomBytes(9 << 20)];
           await store.put("put", Buffer.from("x"));
-          await store.create?.("created", Buffer.from("x"));
+          await store.create("created", Buffer.from("x"));
           await store.put("parts", pieces(large));
           for (const name of ["put", "created", "parts"]) {
             const found = await server.client.headObject({ Bucket: server.bucket, Key: `case/${count}/${name}` });
@@ -79,7 +79,7 @@ for (const kind of serverKinds) {
             expect(found.SSEKMSKeyId).toBe(options.kmsKeyId && `arn:aws:kms:${kmsKeyId}`);
           }
           expect((await read(store, "parts")).equals(large)).toBe(true);
-          expect([await names(store, "pa"), await store.sizeOf?.("parts")]).toEqual([[`parts:${9 << 20}`], 9 << 20]);
+          expect([await names(store, "pa"), await store.sizeOf("parts")]).toEqual([[`parts:${9 << 20}`], 9 << 20]);
         },
       );
 

@@ -11,7 +11,7 @@ import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
 import { type ModelFault, ModelStore, serveModelStore } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { type ObjectStore, openObjectStore, type S3Options } from "../../src/index.js";
+import { type ConditionalStore, openObjectStore, type S3Options } from "../../src/index.js";
 import { parseStoreUrl } from "../../src/store/store-url.js";
 import { Throttling } from "../../src/store/throttling.js";
 import { names, pieces, read } from "./conformance.js";
@@ -19,7 +19,7 @@ import { s3Environment } from "./s3-servers.js";
 
 const credentials = { accessKeyId: "VISIBLEKEYID", secretAccessKey: "visible-secret" };
 
-async function storeAt(listener: RequestListener, options: S3Options = {}): Promise<ObjectStore> {
+async function storeAt(listener: RequestListener, options: S3Options = {}): Promise<ConditionalStore> {
   const server = createServer(listener).listen(0, "127.0.0.1");
   await once(server, "listening");
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -72,7 +72,7 @@ describe("S3Store", () => {
     const { model, store, server } = await modelServer();
     if (existing !== undefined) model.objects.set("a", Buffer.from(existing));
     model.fault = ({ operation }) => (operation === "create" ? faults[model.requests.create - 1] : undefined);
-    expect(await store.create?.("a", Buffer.from("ours")).catch(() => "unknown")).toBe(outcome);
+    expect(await store.create("a", Buffer.from("ours")).catch(() => "unknown")).toBe(outcome);
     expect(server.uploads.map((headers) => headers["if-none-match"])).toEqual(faults.map(() => "*"));
     if (outcome !== "unknown") expect(String(model.objects.get("a"))).toBe(existing ?? "ours");
   });
@@ -81,7 +81,7 @@ describe("S3Store", () => {
     const { model, store } = await modelServer();
     model.fault = ({ operation }) =>
       operation === "get" ? "denied" : model.requests.create === 1 ? "loses-response" : undefined;
-    await expect(store.create?.("a", Buffer.from("ours"))).rejects.toThrow("AccessDenied");
+    await expect(store.create("a", Buffer.from("ours"))).rejects.toThrow("AccessDenied");
   });
 
   it("does not reuse the connection of a refused upload", async () => {
@@ -89,7 +89,7 @@ describe("S3Store", () => {
     const store = await storeAt(({ socket }, response) => {
       response.writeHead(ports.push(socket.remotePort) === 2 ? 412 : 200).end();
     });
-    for (let n = 0; n < 3; n++) await store.create?.("a", Buffer.from("x"));
+    for (let n = 0; n < 3; n++) await store.create("a", Buffer.from("x"));
     expect(ports.map((port) => port === ports[0])).toEqual([true, true, false]);
   });
 
@@ -103,7 +103,7 @@ describe("S3Store", () => {
 
   const rows = (...keys: string[]): string =>
     keys.map((key) => `<Contents><Key>prefix/${key}</Key><Size>1</Size></Contents>`).join("");
-  const inServerOrder = (store: ObjectStore): Promise<string[]> =>
+  const inServerOrder = (store: ConditionalStore): Promise<string[]> =>
     Readable.from(store.list(""))
       .map(({ name }) => name)
       .toArray();
@@ -155,11 +155,11 @@ describe("S3Store", () => {
 
   it("tells a missing object from a missing bucket without a listing", async () => {
     const { model, store } = await modelServer();
-    expect([await store.sizeOf?.("a"), model.requests.list]).toEqual([undefined, 0]);
+    expect([await store.sizeOf("a"), model.requests.list]).toEqual([undefined, 0]);
     const lost = await storeAt((_, response) =>
       response.writeHead(404).end("<Error><Code>NoSuchBucket</Code></Error>"),
     );
-    await expect(lost.sizeOf?.("a")).rejects.toThrow("the bucket does not exist");
+    await expect(lost.sizeOf("a")).rejects.toThrow("the bucket does not exist");
   });
 
   it("reuses the connections of 64 concurrent reads, also of those that stop early, without a warning", async () => {
@@ -211,7 +211,7 @@ describe("S3Store", () => {
     };
     const store = await storeAt(listener, { serverSideEncryption: "aws:kms", kmsKeyId: "alias/k" });
     await store.put("a", Buffer.from("x"));
-    await store.create?.("a", Buffer.from("x"));
+    await store.create("a", Buffer.from("x"));
     await store.put("b", pieces(Buffer.alloc(9 << 20)));
     await (await storeAt(listener)).put("a", Buffer.from("x"));
     const encrypted = ["PUT", "PUT", "POST"].map((method) => `${method} aws:kms alias/k`);
@@ -240,9 +240,9 @@ describe("S3Store", () => {
         await store.put("a", Buffer.from("x"));
         issue("SECOND");
         const calls = {
-          create: () => store.create?.("b", Buffer.from("x")),
+          create: () => store.create("b", Buffer.from("x")),
           put: () => store.put("b", Buffer.from("x")).then(() => true),
-          has: () => store.has?.("a"),
+          has: () => store.has("a"),
           list: () => names(store).then(({ length }) => length === 1),
         };
         expect(await calls[call]()).toBe(true);

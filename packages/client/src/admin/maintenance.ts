@@ -122,7 +122,7 @@ export class Maintenance {
       .call(rpcs.healthCheck, { service: "readiness" }, options)
       .catch((error: unknown) => {
         if (!(error instanceof ClientError) || error.status !== StatusCode.NotFound) throw error;
-        // etcd and Quorate 0.5 know only the empty name.
+        // etcd knows only the empty name.
         return this.#caller.call(rpcs.healthCheck, {}, options);
       });
     return answer.status === HealthCheckResponse_ServingStatus.SERVING;

@@ -32,19 +32,17 @@ export type MvccSafeguards = Readonly<{
   checks?: boolean;
 }>;
 
-type OpenedMvcc = Mvcc & Required<Pick<Mvcc, "openHistory">>;
-
 /**
  * Opens the store, or makes a new one. Reads a few thousand rows whatever the number of keys.
  * @param given omitted ports default to the real ones of the system. The default `fatal` ends the process.
  * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path;
  * "mvcc/locked" when the store is already open.
  */
-export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): OpenedMvcc {
+export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): Mvcc {
   if (options?.checks !== false) checkStoreOptions(options);
   const open = (path: string): Mvcc => openUnguarded({ ...options, path }, given);
   const store = options.lock === false ? open(options.path) : openLocked(options.path, open);
-  return (options.checks === false ? store : addChecks(store)) as OpenedMvcc;
+  return options.checks === false ? store : addChecks(store);
 }
 
 function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {

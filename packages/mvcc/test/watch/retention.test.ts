@@ -100,7 +100,7 @@ describe("history that is retained for watchers", () => {
 it("a reader of the history keeps its compaction until it is closed, and ends with its store", async () => {
   const store = openWithHistory();
   compact(store, 3);
-  const [closed, open] = [store.openHistory?.(), store.openHistory?.()];
+  const [closed, open] = [store.openHistory(), store.openHistory()];
   compact(store, 5);
   const limits = { revisionsMax: 2, bytesMax: 999 };
   const read = (reader: typeof open, from: number) =>

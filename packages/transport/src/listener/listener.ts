@@ -123,7 +123,7 @@ export interface Listener {
    */
   dropStalled(stalledMs: number): boolean;
   /** Changes the limits on bytes in memory, also for open connections. */
-  resize?(limits: MemoryLimits): void;
+  resize(limits: MemoryLimits): void;
   /** Adds the counts since the last call to the meter. Call it before metrics are read. */
   report(): void;
 }

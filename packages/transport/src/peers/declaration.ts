@@ -1,5 +1,5 @@
 // The capabilities that both ends declare when a stream of messages opens: the caller in its request headers,
-// and the other end in its response headers. Earlier releases ignore both.
+// and the other end in its response headers.
 
 export const capabilitiesHeader = "quorate-capabilities";
 

@@ -53,8 +53,7 @@ export class PeerService {
   }
 
   /**
-   * The client for calls over a member's inbound connection. Undefined if it has none, or its release has no reverse
-   * streams.
+   * The client for calls over a member's inbound connection. Undefined if it has none.
    */
   reverseChannel(member: MemberId): ReverseChannel | undefined {
     return this.reverse.get(member)?.channel;

@@ -35,7 +35,7 @@ const refusedLines: Readonly<Record<Refusal, Readonly<{ warn: string; error?: st
 
 type Write = (message: string, fields: Readonly<Record<string, string>>) => void;
 
-/** IDs are hexadecimal. Members up to version 0.5.0 do not state their cluster when they refuse. */
+/** IDs are hexadecimal. `peerCluster` is absent if the peer has not stated it. */
 type Parties = Readonly<{ self: string; cluster: string; peer: string; peerCluster: string | undefined }>;
 
 export function logRefused(log: Readonly<{ warn: Write; error: Write }>, refusal: Refusal, parties: Parties): void {

@@ -1,45 +1,25 @@
-import { createHash, type Hash } from "node:crypto";
 import { crc32c } from "@node-rs/crc32";
 
-/**
- * The digest guards against accidents, not against an attacker, so CRC-32C serves, at a fraction of the CPU time.
- * Releases up to 0.5.0 know only SHA-256.
- */
-export type DigestKind = "sha256" | "crc32c";
-
-/** The header with which a sender offers CRC-32C. The receiver's first frame says whether it accepts. */
+/** Every sender sets this header. Without it, a receiver of 0.6.0 would expect SHA-256. */
 export const crcOffer = ["quorate-snapshot-digest", "crc32c"] as const;
 
-/** The digest of a snapshot's bytes so far. */
-export interface SnapshotDigest {
-  readonly kind: DigestKind;
-  update(bytes: Uint8Array): void;
-  copy(): SnapshotDigest;
-  /** Finalizes the digest. It must not be updated afterwards. */
-  digest(): Uint8Array;
-}
+/** The digest of a snapshot's bytes so far. It guards against accidents, not against an attacker, so CRC-32C serves. */
+export class SnapshotDigest {
+  #crc: number;
 
-export function createDigest(kind: DigestKind): SnapshotDigest {
-  return kind === "sha256" ? sha256Digest(createHash("sha256")) : crcDigest(0);
-}
+  constructor(crc = 0) {
+    this.#crc = crc;
+  }
 
-function sha256Digest(hash: Hash): SnapshotDigest {
-  return {
-    kind: "sha256",
-    update: (bytes) => void hash.update(bytes),
-    copy: () => sha256Digest(hash.copy()),
-    digest: () => hash.digest(),
-  };
-}
+  update(bytes: Uint8Array): void {
+    this.#crc = crc32c(bytes, this.#crc);
+  }
 
-function crcDigest(initial: number): SnapshotDigest {
-  let crc = initial;
-  return {
-    kind: "crc32c",
-    update: (bytes) => {
-      crc = crc32c(bytes, crc);
-    },
-    copy: () => crcDigest(crc),
-    digest: () => Uint8Array.of(crc >>> 24, crc >>> 16, crc >>> 8, crc),
-  };
+  copy(): SnapshotDigest {
+    return new SnapshotDigest(this.#crc);
+  }
+
+  digest(): Uint8Array {
+    return Uint8Array.of(this.#crc >>> 24, this.#crc >>> 16, this.#crc >>> 8, this.#crc);
+  }
 }

@@ -1,11 +1,10 @@
 import { crc32c } from "@node-rs/crc32";
-import type { DigestKind } from "./snapshot-digest.js";
 
 /** The frames of a snapshot's sender: one "begin", the chunks, and one "end". */
 export type SenderFrame =
   | Readonly<{ kind: "begin"; sizeBytes: number; header: Uint8Array }>
   | Readonly<{ kind: "chunk"; offset: number; data: Uint8Array }>
-  /** `digest` covers the bytes from `digestFrom` to the end, and is of the kind that the receiver has chosen. */
+  /** `digest` covers the bytes from `digestFrom` to the end. */
   | Readonly<{ kind: "end"; digestFrom: number; digest: Uint8Array }>;
 
 /**
@@ -13,11 +12,12 @@ export type SenderFrame =
  * "taken" acknowledges written bytes.
  */
 export type ReceiverFrame =
-  | Readonly<{ kind: "begun"; receivedBytes: number; digestFrom: number; digestKind: DigestKind }>
+  | Readonly<{ kind: "begun"; receivedBytes: number; digestFrom: number }>
   | Readonly<{ kind: "taken"; receivedBytes: number }>;
 
-const Tag = { begin: 1, chunk: 2, end: 3, begun: 4, taken: 5, begunWithCrc: 6 } as const;
-const digestLengths: readonly number[] = [4, 32];
+/** Do not reuse 4, with which a receiver asks a sender of 0.6.0 for SHA-256. */
+const Tag = { begin: 1, chunk: 2, end: 3, taken: 5, begun: 6 } as const;
+const digestBytes = 4;
 /** Tag, CRC-32C of the rest, offset. */
 const chunkHeadBytes = 13;
 
@@ -56,15 +56,14 @@ export function decodeSenderFrame(bytes: Uint8Array): SenderFrame | string {
   if (count === undefined) return "malformed frame";
   const rest = view.subarray(9);
   if (view[0] === Tag.begin) return { kind: "begin", sizeBytes: count, header: rest };
-  if (view[0] === Tag.end && digestLengths.includes(rest.length))
-    return { kind: "end", digestFrom: count, digest: rest };
+  if (view[0] === Tag.end && rest.length === digestBytes) return { kind: "end", digestFrom: count, digest: rest };
   return "malformed frame";
 }
 
 /** Encodes a frame of the receiver. */
 export function encodeReceiverFrame(frame: ReceiverFrame): Buffer {
   const bytes = Buffer.allocUnsafe(frame.kind === "begun" ? 17 : 9);
-  bytes[0] = frame.kind === "begun" && frame.digestKind === "crc32c" ? Tag.begunWithCrc : Tag[frame.kind];
+  bytes[0] = Tag[frame.kind];
   bytes.writeBigUInt64BE(BigInt(frame.receivedBytes), 1);
   if (frame.kind === "begun") bytes.writeBigUInt64BE(BigInt(frame.digestFrom), 9);
   return bytes;
@@ -72,14 +71,13 @@ export function encodeReceiverFrame(frame: ReceiverFrame): Buffer {
 
 /** Reads a frame of the receiver; undefined when it cannot be read. */
 export function decodeReceiverFrame(bytes: Buffer): ReceiverFrame | undefined {
-  const isBegun = bytes[0] === Tag.begun || bytes[0] === Tag.begunWithCrc;
+  const isBegun = bytes[0] === Tag.begun;
   if (bytes.length !== (isBegun ? 17 : 9) || (!isBegun && bytes[0] !== Tag.taken)) return undefined;
   const receivedBytes = countAt(bytes, 1);
   if (receivedBytes === undefined) return undefined;
   if (!isBegun) return { kind: "taken", receivedBytes };
   const digestFrom = countAt(bytes, 9);
-  const digestKind = bytes[0] === Tag.begun ? "sha256" : "crc32c";
-  return digestFrom === undefined ? undefined : { kind: "begun", receivedBytes, digestFrom, digestKind };
+  return digestFrom === undefined ? undefined : { kind: "begun", receivedBytes, digestFrom };
 }
 
 /** Reads a 64-bit byte count. Returns undefined if it is not a safe integer, which no valid count can be. */

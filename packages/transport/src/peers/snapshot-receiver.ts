@@ -3,7 +3,7 @@ import { equalBytes, formatId, type SnapshotSink } from "@quorate/common/interna
 import { Code } from "../grpc/status.js";
 import type { IncomingStream } from "./peer-calls.js";
 import type { ServiceHost } from "./service-host.js";
-import { crcOffer, createDigest, type SnapshotDigest } from "./snapshot-digest.js";
+import { crcOffer, SnapshotDigest } from "./snapshot-digest.js";
 import { decodeSenderFrame, encodeReceiverFrame, type SenderFrame } from "./snapshot-frames.js";
 
 /** A digest of the bytes from `from` to `upTo` of the snapshot with that header. */
@@ -22,6 +22,10 @@ export class SnapshotReceivers {
 
   /** Starts an attempt on an incoming call, and cancels the member's previous attempt. */
   accept(from: MemberId, call: IncomingStream): void {
+    if (call.metadata.get(crcOffer[0]) !== crcOffer[1]) {
+      const message = "the sender runs a release before 0.6.0; upgrade through 0.6.0";
+      return call.fail({ code: Code.FailedPrecondition, message });
+    }
     const receiver = this.host.receiver();
     const before = this.active.get(from);
     before?.cancel();
@@ -148,10 +152,8 @@ class SnapshotReceive {
     this.startMs = host.clock.monotonicMs();
     this.metric = host.metrics.snapshotBegins("receive", from);
     const known = this.digests.get(from);
-    const digestKind = call.metadata.get(crcOffer[0]) === crcOffer[1] ? "crc32c" : "sha256";
-    const isKnown =
-      known?.hash.kind === digestKind && known.upTo === this.takenBytes && equalBytes(known.header, header);
-    const fresh = { header, from: this.takenBytes, upTo: this.takenBytes, hash: createDigest(digestKind) };
+    const isKnown = known?.upTo === this.takenBytes && equalBytes(known.header, header);
+    const fresh = { header, from: this.takenBytes, upTo: this.takenBytes, hash: new SnapshotDigest() };
     this.running = isKnown && known.from !== this.takenBytes ? [known, fresh] : [fresh];
     this.digests.set(from, this.running[0] as Digest);
     const digestFrom = (this.running[0] as Digest).from;
@@ -161,7 +163,7 @@ class SnapshotReceive {
       "incoming-snapshot-bytes": sizeBytes,
       "received-bytes": this.takenBytes,
     });
-    call.send(encodeReceiverFrame({ kind: "begun", receivedBytes: this.takenBytes, digestFrom, digestKind }));
+    call.send(encodeReceiverFrame({ kind: "begun", receivedBytes: this.takenBytes, digestFrom }));
   }
 
   private async write(offset: number, first: Uint8Array): Promise<void> {

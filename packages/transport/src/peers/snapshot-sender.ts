@@ -15,7 +15,7 @@ import { peerMethods } from "./lane-stream.js";
 import type { OutgoingStream, StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
-import { crcOffer, createDigest, type DigestKind, type SnapshotDigest } from "./snapshot-digest.js";
+import { crcOffer, SnapshotDigest } from "./snapshot-digest.js";
 import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
 
 /** The destination of a snapshot, and the means to connect to it. */
@@ -50,7 +50,7 @@ export class SnapshotSender {
   private changed: (() => void) | undefined;
   private stallTimer: Timer | undefined;
   private digestFrom = 0;
-  private hash = createDigest("crc32c");
+  private hash = new SnapshotDigest();
   /** The digest's state at each offset at which the receiver might resume. */
   private readonly digests = new Map<number, SnapshotDigest>();
 
@@ -178,7 +178,7 @@ export class SnapshotSender {
       if (this.hasBegun) return this.end("broken", "malformed answer");
       this.hasBegun = true;
       this.takenBytes = frame.receivedBytes;
-      this.goOnDigesting(frame.receivedBytes, frame.digestFrom, frame.digestKind);
+      this.goOnDigesting(frame.receivedBytes, frame.digestFrom);
     } else this.takenBytes = Math.max(this.takenBytes, frame.receivedBytes);
     for (const offset of this.digests.keys()) if (offset < this.takenBytes) this.digests.delete(offset);
     this.watch();
@@ -188,10 +188,10 @@ export class SnapshotSender {
   /**
    * Resumes the digest at `offset` if a saved state matches the receiver's digest. Otherwise starts a new one there.
    */
-  private goOnDigesting(offset: number, digestFrom: number, kind: DigestKind): void {
-    const known = digestFrom === this.digestFrom && kind === this.hash.kind ? this.digests.get(offset) : undefined;
+  private goOnDigesting(offset: number, digestFrom: number): void {
+    const known = digestFrom === this.digestFrom ? this.digests.get(offset) : undefined;
     if (known === undefined) this.digestFrom = offset;
-    this.hash = known?.copy() ?? createDigest(kind);
+    this.hash = known?.copy() ?? new SnapshotDigest();
     this.digests.clear();
     this.digests.set(offset, this.hash.copy());
   }

@@ -85,7 +85,7 @@ describe("a listener", () => {
     }
     expect([listener.dropStalled(0), listener.unsentBytes(), listener.stats().droppedForMemory]).toEqual([false, 0, 4]);
     expect(warnings()).toEqual(["queuedBytesTotal: the client does not read, and 6 bytes wait for it"]);
-    listener.resize?.({ queuedBytesTotal: 99_999, queuedBytesPerConnection: 1, admittedBytes: 1, heldBytesTotal: 1 });
+    listener.resize({ queuedBytesTotal: 99_999, queuedBytesPerConnection: 1, admittedBytes: 1, heldBytesTotal: 1 });
     const last = accept({ isStuck: true });
     await last.exchange(get);
     calls.pop()?.answer(200, [], "a".repeat(70_000));

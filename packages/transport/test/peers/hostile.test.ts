@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { Code } from "../../src/index.js";
 import { sealBatch } from "../../src/peers/batch.js";
 import { callHeaders } from "../../src/peers/handshake.js";
+import { crcOffer } from "../../src/peers/snapshot-digest.js";
 import { encodeSenderFrame } from "../../src/peers/snapshot-frames.js";
 import { ManualClock } from "../support/manual-clock.js";
 import {
@@ -27,6 +28,7 @@ function headersOf(from: bigint, to: bigint, changes: Record<string, string> = {
   const metadata = new Metadata();
   const identity = { self: from as MemberId, cluster, version };
   for (const [name, value] of callHeaders(identity, to as MemberId)) metadata.set(name, value);
+  metadata.set(...crcOffer);
   for (const [name, value] of Object.entries(changes)) metadata.set(name, value);
   return metadata;
 }
@@ -179,7 +181,7 @@ describe("a peer that is not what it should be", () => {
     const b = await startPeer(2, { receiver: { snapshot } });
     const begin = encodeSenderFrame({ kind: "begin", sizeBytes: 4, header: Buffer.from("h") });
     const chunk = encodeSenderFrame({ kind: "chunk", offset: 0, data: Buffer.from("data") });
-    const end = encodeSenderFrame({ kind: "end", digestFrom: 0, digest: Buffer.alloc(32) });
+    const end = encodeSenderFrame({ kind: "end", digestFrom: 0, digest: Buffer.alloc(4) });
     const late = encodeSenderFrame({ kind: "chunk", offset: 1, data: Buffer.from("dat") });
     const corrupt = Buffer.from(chunk).fill(0, 13);
     const told = async (...frames: Buffer[]): Promise<string> =>

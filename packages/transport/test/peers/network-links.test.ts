@@ -70,8 +70,8 @@ describe("the list of peers", () => {
 
   it("knows nothing of other members", async () => {
     const { network, values } = build();
-    network.suspect?.(third);
-    expect([network.status(third), await network.passesSmallPackets?.(third, 1)]).toEqual([undefined, false]);
+    network.suspect(third);
+    expect([network.status(third), await network.passesSmallPackets(third, 1)]).toEqual([undefined, false]);
     expect([network.send(third, [batch]), network.send(peer, [batch])]).toEqual([false, false]);
     expect(values).toEqual({ "peer.send_failures To=2": 1 });
   });
@@ -82,7 +82,7 @@ describe("a message", () => {
     const { network, up, stream } = build({ messageBytesMax: 9 });
     up();
     network.send(peer, [batch]);
-    network.sendSeparately?.(peer, [Buffer.of(1)]);
+    network.sendSeparately(peer, [Buffer.of(1)]);
     expect(network.stats().queuedBytes).toBe(10);
     network.flush();
     const lanes = [-1, -2].map((place) => [
@@ -140,7 +140,7 @@ describe("a message", () => {
       ordered.queuedBytes = queuedBytes;
       return laneOf(() => network.send(peer, [Buffer.alloc(length)], urgency));
     };
-    const separately = () => laneOf(() => network.sendSeparately?.(peer, [batch]));
+    const separately = () => laneOf(() => network.sendSeparately(peer, [batch]));
     expect(separately()).toBe("ordered");
     accept("Messages", ["quorate-lane", "urgent"]);
     expect([separately(), at(10, 1, "urgent"), at(11, 1, "urgent")]).toEqual(["urgent", "ordered", "urgent"]);
@@ -223,7 +223,7 @@ describe("a link of the network", () => {
     }
     expect([opened.length, receiver.connectionRefused.mock.calls.length]).toEqual([10, 4]);
     reject();
-    expect(await network.passesSmallPackets?.(peer, 1)).toBe(false);
+    expect(await network.passesSmallPackets(peer, 1)).toBe(false);
     await network.stop();
     expect(clock.pending).toBe(0);
   });

@@ -11,7 +11,7 @@ it("replaces a silent link when new connections work again", async () => {
   await untilLinked(a, b);
   const suspectUntil = (isSo: () => boolean) =>
     until(() => {
-      a.network.suspect?.(b.id);
+      a.network.suspect(b.id);
       return isSo();
     });
   relay.stall();

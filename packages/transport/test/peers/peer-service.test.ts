@@ -8,7 +8,7 @@ import { Code, createPeerNetwork, GrpcServices, type PeerLimits } from "../../sr
 import { readFrames, sealBatch } from "../../src/peers/batch.js";
 import { callHeaders } from "../../src/peers/handshake.js";
 import { decodeReverseFrame, encodeReverseFrame } from "../../src/peers/reverse-frames.js";
-import { createDigest, crcOffer } from "../../src/peers/snapshot-digest.js";
+import { crcOffer, SnapshotDigest } from "../../src/peers/snapshot-digest.js";
 import { decodeReceiverFrame, encodeSenderFrame, type SenderFrame } from "../../src/peers/snapshot-frames.js";
 import { buildRecorder, settle } from "../support/recorder.js";
 
@@ -199,7 +199,7 @@ describe("a snapshot", () => {
   const ids = { "local-member-id": "1", "remote-snapshot-sender-id": "2" };
 
   function end(digestFrom: number, text: string): SenderFrame {
-    const hash = createDigest("crc32c");
+    const hash = new SnapshotDigest();
     hash.update(Buffer.from(text));
     return { kind: "end", digestFrom, digest: hash.digest() };
   }
@@ -242,7 +242,7 @@ describe("a snapshot", () => {
     ]);
     expect(told.join()).toMatch(/^write a,abort,write b(,write )?cd,finish$/);
     const answers = second.messages.map(decodeReceiverFrame);
-    expect(answers[0]).toEqual({ kind: "begun", receivedBytes: 1, digestFrom: 0, digestKind: "crc32c" });
+    expect(answers[0]).toEqual({ kind: "begun", receivedBytes: 1, digestFrom: 0 });
     expect(answers.at(-1)).toEqual({ kind: "taken", receivedBytes: 4 });
     const sized = { ...ids, "incoming-snapshot-bytes": 4 };
     expect(lines).toEqual([
@@ -284,8 +284,9 @@ describe("a snapshot", () => {
   });
 
   it("is refused by a member that is starting, or does not want it", () => {
-    expect(build().call("Snapshot").status).toEqual(unavailable("the member is starting"));
-    const attempt = build({ snapshot: () => undefined }).call("Snapshot");
+    expect(build().call("Snapshot").status).toMatchObject({ message: expect.stringContaining("through 0.6.0") });
+    expect(build().call("Snapshot", crcOffer).status).toEqual(unavailable("the member is starting"));
+    const attempt = build({ snapshot: () => undefined }).call("Snapshot", crcOffer);
     attempt.local.request(encodeSenderFrame(begin));
     expect(attempt.status).toEqual({ code: Code.FailedPrecondition, message: "the snapshot is not wanted" });
   });

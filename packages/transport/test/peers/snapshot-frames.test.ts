@@ -14,11 +14,10 @@ const senders: readonly SenderFrame[] = [
   { kind: "begin", sizeBytes: 0, header: Buffer.alloc(0) },
   { kind: "chunk", offset: large, data: Buffer.from("data") },
   { kind: "chunk", offset: 0, data: Buffer.alloc(0) },
-  { kind: "end", digestFrom: 7, digest: Buffer.alloc(32, 5) },
+  { kind: "end", digestFrom: 7, digest: Buffer.alloc(4, 5) },
 ];
 const receivers: readonly ReceiverFrame[] = [
-  { kind: "begun", receivedBytes: 5, digestFrom: 3, digestKind: "sha256" },
-  { kind: "begun", receivedBytes: 5, digestFrom: 3, digestKind: "crc32c" },
+  { kind: "begun", receivedBytes: 5, digestFrom: 3 },
   { kind: "taken", receivedBytes: large },
 ];
 
@@ -38,7 +37,7 @@ describe("frames of a snapshot's sender", () => {
 
   it("are refused when they are too short, of no kind, or count beyond what can be", () => {
     const tooFar = encodeSenderFrame(senders[0] as SenderFrame).fill(255, 1, 9);
-    const shortDigest = encodeSenderFrame(senders[4] as SenderFrame).subarray(0, 40);
+    const shortDigest = encodeSenderFrame(senders[4] as SenderFrame).subarray(0, 12);
     const malformed = [
       Buffer.alloc(0),
       Buffer.alloc(20),

@@ -9,8 +9,7 @@ import { FakeChannel, type FakeStream } from "../support/fake-channel.js";
 import { buildRecorder, settle } from "../support/recorder.js";
 
 const fields = { "remote-peer-id": "2", bytes: 6 };
-const begun = (receivedBytes: number, digestFrom = 0) =>
-  ({ kind: "begun", receivedBytes, digestFrom, digestKind: "crc32c" }) as const;
+const begun = (receivedBytes: number, digestFrom = 0) => ({ kind: "begun", receivedBytes, digestFrom }) as const;
 
 /** Sends a snapshot of six bytes in chunks of two, to a receiver that is the test. */
 function start(limits: Partial<PeerLimits> = {}, content = "abcdef") {
@@ -102,7 +101,6 @@ it.each([
   [begun(2), "cd,ef,end 0"],
   [begun(3), "de,f,end 3"],
   [begun(2, 2), "cd,ef,end 2"],
-  [{ ...begun(2), digestKind: "sha256" } as const, "cd,ef,end 2"],
 ])("continues its digest only where the receiver's is the same: %j", async (frame, expected) => {
   const { answer, breakAttempt } = start();
   await answer(begun(0));

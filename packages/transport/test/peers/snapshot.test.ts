@@ -1,9 +1,8 @@
 import type { MemberId, PeerReceiver, SnapshotSource } from "@quorate/common";
 import type { SnapshotSink } from "@quorate/common/internal";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { Metadata } from "../../src/grpc/metadata.js";
 import type { PeerMetrics } from "../../src/peers/peer-metrics.js";
-import { crcOffer, createDigest } from "../../src/peers/snapshot-digest.js";
+import { SnapshotDigest } from "../../src/peers/snapshot-digest.js";
 import { ManualClock } from "../support/manual-clock.js";
 import { startPeer, startRelay, type TestPeer, until, untilLinked } from "./support.js";
 
@@ -89,48 +88,33 @@ function send(peer: TestPeer, source: SnapshotSource): Promise<boolean> {
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** A receiver of 0.5.0 ignores the offer of CRC-32C, and a sender of that release makes none. @returns how often it was looked for. */
-function hideCrcOffer(isHidden: () => boolean): () => number {
-  const { get } = Metadata.prototype;
-  const spy = vi.spyOn(Metadata.prototype, "get").mockImplementation(function (this: Metadata, name) {
-    return name === crcOffer[0] && isHidden() ? undefined : get.call(this, name);
-  });
-  return () => spy.mock.calls.filter(([name]) => name === crcOffer[0]).length;
-}
-
 describe("the digest of a snapshot", () => {
-  it.each([
-    ["crc32c", "e3069283"],
-    ["sha256", "15e2b0d3c33891ebb0f1ef609ec419420c20e320ce94c65fbc8c3312448eb225"],
-  ] as const)("has the check value of %s, also as a copy", (kind, expected) => {
-    const digest = createDigest(kind);
+  it("has the check value of CRC-32C, also as a copy", () => {
+    const digest = new SnapshotDigest();
     digest.update(Buffer.from("1234"));
     const copy = digest.copy();
     digest.update(Buffer.from("other"));
     copy.update(Buffer.from("56789"));
-    expect(Buffer.from(copy.digest()).toString("hex")).toBe(expected);
+    expect(Buffer.from(copy.digest()).toString("hex")).toBe("e3069283");
   });
 
-  it.each(["0000", "1111", "0101", "1001"])("follows what each attempt agrees on (1: SHA-256): %s", async (kinds) => {
+  it("continues across attempts", async () => {
     const shelf = new Shelf();
     const { a, relay } = await startPair(shelf);
     let cuts = 0;
-    const offers = hideCrcOffer(() => kinds[cuts] === "1");
     shelf.onBytes = (received) => {
       if (cuts >= 3 || received < (cuts + 1) * 600_000) return;
       cuts++;
       relay.cut();
     };
-    const source = sourceOf(contents(3_000_000));
-    expect(await send(a, source)).toBe(true);
+    expect(await send(a, sourceOf(contents(3_000_000)))).toBe(true);
     expect(shelf.bytes.equals(contents(3_000_000))).toBe(true);
-    expect([shelf.finished, shelf.aborted, offers()]).toEqual([1, [false, false, false], 4]);
+    expect([shelf.finished, shelf.aborted]).toEqual([1, [false, false, false]]);
   });
 
-  it.each([false, true])("finds bytes that change after a chunk has left (SHA-256: %s)", async (isHidden) => {
+  it("finds bytes that change after a chunk has left", async () => {
     const shelf = new Shelf();
     const { a } = await startPair(shelf);
-    hideCrcOffer(() => isHidden);
     const bytes = contents(1000);
     // The sender counts a chunk between its frame and the digest.
     const { metrics } = a.network as unknown as { metrics: PeerMetrics };

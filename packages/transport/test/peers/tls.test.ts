@@ -121,10 +121,10 @@ describe("small packets", () => {
       const relay = await startRelay(b.port);
       a.network.setPeers([{ member: two, urls: [relay.url.replace("http", scheme)] }]);
       await untilLinked(a, b);
-      expect(await a.network.passesSmallPackets?.(two, 60_000)).toBe(true);
+      expect(await a.network.passesSmallPackets(two, 60_000)).toBe(true);
       expect(JSON.stringify(b.lines)).not.toContain("rejected connection");
       relay.stall();
-      expect(await a.network.passesSmallPackets?.(two, 100)).toBe(false);
+      expect(await a.network.passesSmallPackets(two, 100)).toBe(false);
     },
   );
 
@@ -132,6 +132,6 @@ describe("small packets", () => {
     const a = await startSecure(1, { context: () => ({ cert: file("missing.crt") }) });
     const b = await startSecure(2, { context: () => own });
     a.network.setPeers([{ member: two, urls: [b.url] }]);
-    expect(await a.network.passesSmallPackets?.(two, 60_000)).toBe(false);
+    expect(await a.network.passesSmallPackets(two, 60_000)).toBe(false);
   });
 });

@@ -99,7 +99,7 @@ describe("a peer in trouble", () => {
     a.network.send(two, [Buffer.alloc(30_000)]);
     await until(() => b.messages.length === 1); // The relay stalls after the chunk that crosses its limit.
     a.network.send(two, [Buffer.from("urgent")], "urgent");
-    expect(a.network.sendSeparately?.(two, [Buffer.from("separate")])).toBe(true);
+    expect(a.network.sendSeparately(two, [Buffer.from("separate")])).toBe(true);
     await until(() => b.messages.length > 1);
     expect(b.messages.slice(1)).toEqual(["1:separate"]);
     relay.resume();

@@ -17,7 +17,9 @@ async function isConverted({ clientUrl }: MemberProcess): Promise<boolean> {
 
 // The harness fails the test if a member reports corruption, repairs itself or logs an error.
 it.each(Object.entries(samples))("the data directories of %s open whole", async (name, { size, hasAuth, contents }) => {
-  await using cluster = await prepareCluster({ size });
+  // A member checks its database once if an earlier run has reported corruption.
+  const explained = name.includes("false-corruption") ? [/checking the database, in which damage was met/] : [];
+  await using cluster = await prepareCluster({ size, explained });
   startOn(`${directory}${name}.tar.gz`, cluster);
   let token = "";
   for (const member of cluster.members) {

@@ -285,9 +285,7 @@ export class Hosts implements AsyncDisposable {
           },
         ),
       occupantOf: async () => host.occupant,
-      checkPeers: async () => ({
-        hasFormat2: others.some((other) => this.serving(other)?.member.state.mvcc.format === 2),
-      }),
+      checkPeers: async () => {},
     };
   }
 

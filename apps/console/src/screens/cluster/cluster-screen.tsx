@@ -50,18 +50,13 @@ export function ClusterScreen() {
     if (diagnosis !== undefined) setSilent(conditions.some(({ silent }) => silent === true));
   }, [diagnosis]);
   const links = diagnosis?.network?.links ?? [];
-  const causes = diagnosis?.analysis?.causes ?? diagnosis?.findings?.map((finding) => ({ finding })) ?? [];
+  const causes = diagnosis?.analysis?.causes ?? [];
   const hasProblem = causes[0]?.finding.severity !== undefined;
-  const hasLinkFault = diagnosis?.findings?.some(({ kind }) => kind === "cut-link" || kind === "slow-link") === true;
   const verdict =
     members.length === 0 ? (
       <p class="faint">{say("Loading member status…")}</p>
     ) : (
-      <Verdict
-        members={members}
-        hasProblem={hasProblem}
-        risk={diagnosis?.analysis?.risk ?? (hasLinkFault ? say("Some links between members are faulty.") : undefined)}
-      />
+      <Verdict members={members} hasProblem={hasProblem} risk={diagnosis?.analysis?.risk} />
     );
   return (
     <>

@@ -65,8 +65,7 @@ export async function revisionOf(
   const askedMs = world.now().getTime();
   const { revisionAt, nowUs } = await askRevisionAt(session, atMs, timeoutMs);
   const memberMs = Number(nowUs / 1000n);
-  // Earlier releases do not send their clock.
-  const skewMs = nowUs === 0n ? 0 : Math.max(askedMs - memberMs, memberMs - world.now().getTime());
+  const skewMs = Math.max(askedMs - memberMs, memberMs - world.now().getTime());
   if (skewMs > Math.max(skewMinMs, (askedMs - atMs) * skewShare)) {
     throw refusal(`the clocks of this machine and of the member differ by ${Math.round(skewMs / 1000)}s`);
   }

@@ -2,7 +2,6 @@ import { setTimeout as delay } from "node:timers/promises";
 import { ClientError, rpcs } from "@quorate/client";
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, IntegrityResponse } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
-import { errorText } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
 import { type CommandContext, defineCommand } from "../../frame/command.js";
@@ -73,9 +72,8 @@ async function awaitRepair(
       state = now?.repairState ?? "";
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      // The only endpoint may be the member itself. Version 0.2 reports its progress in the error.
-      state = /repairing its database: (.*)/.exec(`${error.message}\n${errorText(error)}`)?.[1] ?? "";
-      if (state === "" && (await repairingEndpoints(context, session.endpoints)).length > 0) state = "in progress";
+      // The only endpoint may be the member itself.
+      state = (await repairingEndpoints(context, session.endpoints)).length > 0 ? "in progress" : "";
     }
     if (state === "") continue;
     heardMs = clock.nowMs();

@@ -119,7 +119,7 @@ function comparisonTimeoutOf(context: CommandContext<FlagTable>): number {
   return isGiven ? context.timeoutMs : comparisonMs;
 }
 
-/** Describes which data has not been compared, and since when. Quorate 0.5.0 reports no time. */
+/** Describes which data has not been compared, and since when. */
 function uncheckedText({ members, hashRevision, uncheckedSince }: MigrationStatusResponse): string {
   const since = uncheckedSince === 0n ? "" : ` since ${timeText(uncheckedSince)}`;
   const names = members.filter(({ hash }) => hash === Hash.UNCHECKED).map(({ ID, name }) => name || ID.toString(16));

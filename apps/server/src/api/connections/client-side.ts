@@ -127,7 +127,7 @@ export class ClientSide {
 
   /** The memory budget has changed. */
   resized(): void {
-    for (const { listener } of this.#listeners) listener.resize?.(clientMemoryLimits(this.#config));
+    for (const { listener } of this.#listeners) listener.resize(clientMemoryLimits(this.#config));
   }
 
   /** @see Listener.dropStalled */

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { duplexPair } from "node:stream";
-import { checkServerIdentity, connect, createServer, type SecureContextOptions } from "node:tls";
+import { connect, createServer, type SecureContextOptions } from "node:tls";
 import { authoritiesOf, loadPeerVerifier, type Logger, presentedCertificates, readTlsFiles } from "@quorate/common";
-import { certificatesIn, findIncompatibilities, matchesHostname, subjectAltNames } from "@quorate/common/internal";
+import { certificatesIn, findIncompatibilities, subjectAltNames } from "@quorate/common/internal";
 import { findEtcdFiles } from "@quorate/datadir";
-import type { Config, PeerTlsSettings, TlsSettings } from "../../config/config.js";
+import type { Config, PeerTlsSettings } from "../../config/config.js";
 import { loadTlsFiles } from "../../config/tls-paths.js";
 import { discoveryFailed, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 
@@ -21,7 +21,7 @@ export async function checkCertificates(
   { logger }: { logger: Logger },
   beginsMigration = config.migrateFromEtcd && findEtcdFiles(config) === "member",
 ): Promise<StartFailure | undefined> {
-  const { tls, peerTls, advertisedClientUrls } = config;
+  const { tls, peerTls } = config;
   const given = [tls, peerTls].filter((one) => one !== undefined && one.ownCertificate === undefined);
   const files = new Map<string, readonly [string | undefined, Use]>();
   const add = (path: string | undefined, use: Use): unknown => files.set(`${use} ${path}`, [path, use]);
@@ -45,49 +45,12 @@ export async function checkCertificates(
     }
     for (const { reason } of found) logger.warn(mayFail, { file, reason });
   }
-  const reason = whyLegacyName(tls, advertisedClientUrls);
-  if (reason !== undefined) logger.warn(mayFail, { file: tls?.certFile, reason });
   return undefined;
 }
 
 const mayFail = "connections that need this certificate may fail";
 
-/**
- * Stops a member whose certificate names its host in a way that only earlier releases accept. Peers of those releases can still
- * connect to it, so a rolling upgrade would look healthy until its last step, and then lose the quorum.
- * @param peerUrls the member's own, from the member list.
- */
-export function checkPeerName(
-  { peerTls }: Pick<Config, "peerTls">,
-  { peerUrls, hasPeers }: { peerUrls: readonly string[]; hasPeers: boolean },
-  { logger }: { logger: Logger },
-): StartFailure | undefined {
-  const [file, reason] = [peerTls?.certFile, whyLegacyName(peerTls, peerUrls)];
-  if (reason === undefined) return undefined;
-  if (!hasPeers) return void logger.warn(mayFail, { file, reason });
-  const advice = `Other members of this release could not connect to this one. Replace the certificate in ${file}, and those like it on the other members, before you upgrade them; running members need no restart for that.`;
-  return withAdvice(discoveryFailed(`${file}: ${reason}`), advice);
-}
-
-/** Reports a host that the certificate matches by Node's rules, which release 0.2 applied, but not by Go's. */
-function whyLegacyName(settings: TlsSettings | undefined, urls: readonly string[]): string | undefined {
-  const [certificate] = settings?.ownCertificate === undefined ? readCertificates(settings?.certFile) : [];
-  if (certificate === undefined) return undefined;
-  const host = urls
-    .filter((url) => url.startsWith("https:"))
-    .map((url) => URL.parse(url)?.hostname ?? "")
-    .find(
-      (one) =>
-        checkServerIdentity(one, certificate.toLegacyObject()) === undefined &&
-        !matchesHostname(certificate.subjectAltName, one),
-    );
-  if (host === undefined) return undefined;
-  return `the certificate is not valid for ${host}, because its common name and partial wildcards do not count: reissue it with the subjectAltName DNS:${host}`;
-}
-
-/**
- * Returns nothing for an unreadable file. The validation of the settings has already reported those that are needed.
- */
+/** Returns nothing for an unreadable file. The validation of the settings has already reported those that are needed. */
 export function readCertificates(name: string | undefined): ReturnType<typeof certificatesIn> {
   try {
     return name ? certificatesIn(readTlsFiles({ authorities: { name, bytes: readFileSync(name) } }).ca ?? "") : [];

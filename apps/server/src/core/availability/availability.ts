@@ -14,7 +14,6 @@ import type { Leadership } from "../lead/leadership.js";
 import type { ReadGate } from "../lead/read-gate.js";
 import type { LinkObserver, SendReport } from "../peers/link-observer.js";
 import type { OtherMembers } from "../peers/other-members.js";
-import { PeerQuestion } from "../peers/peer-questions.js";
 import type { VoteDelay } from "../peers/vote-delay.js";
 import type { ClaimKeeper } from "../witness/claim-keeper.js";
 import type { Action, TimerName } from "./action.js";
@@ -262,7 +261,7 @@ export class Availability implements LinkObserver {
       case "send-bypass-report":
         return this.#send?.(action.to, encodeBypassReport(action.report), "separately");
       case "suspect":
-        return this.#ports.network?.suspect?.(action.peer);
+        return this.#ports.network?.suspect(action.peer);
       case "probe-small":
         return void this.#probe(action).then((passed) => this.#machine.links.smallProbeEnded(action.peer, passed));
       case "poll-conditions":
@@ -322,12 +321,7 @@ export class Availability implements LinkObserver {
   }
 
   async #probe({ peer, timeoutMs }: ActionOf<"probe-small">): Promise<boolean> {
-    const { network } = this.#ports;
-    // On real TCP, a large packet soon blocks the connection for peer requests too.
-    if (network?.passesSmallPackets !== undefined) return network.passesSmallPackets(peer, timeoutMs);
-    const options = { members: [peer], timeoutMs };
-    const ignored = { decode: () => true };
-    return (await this.#parts.others.ask(PeerQuestion.serverVersion, new Uint8Array(0), ignored, options)).length > 0;
+    return (await this.#ports.network?.passesSmallPackets(peer, timeoutMs)) ?? false;
   }
 
   #logService({ level, cause }: Service): void {

@@ -107,7 +107,7 @@ export class LeaderTerm {
     return Math.min(2 ** (reason === "disk-stalled" ? 1 : this.#transfers), limits.backoffFactorMax) * electionMs;
   }
 
-  /** Disks are compared by polling the members' conditions, which earlier releases support too. */
+  /** Disks are compared by polling the members' conditions. */
   #poll(nowMs: number, everyMs: number): void {
     if (this.#isPolling || nowMs - this.#polledAtMs < everyMs) return;
     this.#isPolling = true;

@@ -5,7 +5,7 @@ import type { MemberId } from "@quorate/common";
 /**
  * How well entries pass a link. The position is the number on the wire.
  * - `unsteady`: it was late recently, but too rarely to act on.
- * - `unknown`: the peer is connected and sends no reports, like etcd and releases up to 0.4.
+ * - `unknown`: the peer is connected and sends no reports, like etcd.
  */
 export const linkGrades = ["good", "unsteady", "unknown", "slow", "cut"] as const;
 export type LinkGrade = (typeof linkGrades)[number];
@@ -20,7 +20,7 @@ export type MemberStatus = Readonly<{
   isBackingOff: boolean;
   /** Its CPU limit or its host pauses it often. */
   isThrottled: boolean;
-  /** It gets the CPU time that it asks for, and has no limit on that. Release 0.5 states neither. */
+  /** It gets the CPU time that it asks for, and has no limit on that. */
   hasSpareCpu: boolean;
   isUnlimited: boolean;
   /** It is a quorum without the other voter, by the decision of their witness. */
@@ -106,7 +106,7 @@ export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }:
   return out;
 }
 
-/** A bypass report is encoded as a report with the number 0, which release 0.5 ignores, and two further fields. */
+/** A bypass report is encoded as a report with the number 0 and two further fields. */
 export function encodeBypassReport({ status, after, entryBytes, isBlocked }: BypassReport): Uint8Array {
   const echo = { number: 0, acknowledged: 0, heldMs: 0 };
   const fields = Buffer.alloc(2 * numberBytes);

@@ -27,7 +27,6 @@ export const findingKinds = [
   "memory-pressure",
   "near-quota",
   "no-leader",
-  "old-data-format",
   "prefix-fills-quota",
   "probable-bug",
   "quota-reached",

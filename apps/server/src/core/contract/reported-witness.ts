@@ -5,7 +5,7 @@ import type { MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/
 
 type Members = readonly MemberCondition[];
 
-/** Releases up to 0.5 report neither field. */
+/** etcd, a silent member and one under repair report neither field. */
 export function supportsWitness({ witness, resources }: MemberCondition): boolean {
   return witness !== undefined || resources !== undefined;
 }

@@ -24,7 +24,7 @@ export const serviceCauses = [
   "disk-stalled",
   "disk-full",
   "catching-up",
-  // Only older releases report this cause, so a diagnosis may still receive it. Its metric series stays at zero.
+  // No member has this cause. Its series stay at zero, because dashboards may select them.
   "cpu-starved",
 ] as const;
 export type ServiceCause = (typeof serviceCauses)[number];

@@ -133,8 +133,7 @@ export class PromoteLearner implements RequestOwner {
           const isAwaited = forwarded.delete(serial);
           const fault = refusalOf(error);
           if (!isAwaited) return;
-          // A leader of version 0.2 rejects a request with a trace context.
-          if (fault === undefined) retry(undefined);
+          if (fault === undefined) retry(trace);
           else requests.fail(serial, fault);
         },
       );

@@ -8,7 +8,7 @@ import { PeerQuestion } from "./peer-questions.js";
 /** A hash of the history up to one revision. `compacted` is -1 before the first compaction. */
 export type HistoryHash = Readonly<{ hash: number; compacted: number }>;
 
-/** `revision` is the one that was hashed. `newestRevision` is 0 for members of Quorate 0.5.0, which do not state it. */
+/** `revision` is the one that was hashed. */
 export type PeerHash = HistoryHash & Readonly<{ member: MemberId; revision: number; newestRevision: number }>;
 
 /** @throws MvccError if the revision is compacted or not yet reached. */

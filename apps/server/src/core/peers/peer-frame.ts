@@ -15,10 +15,7 @@ import { withoutAskedIn } from "../wire/read-question.js";
 const formatVersion = 1;
 const section = { own: 0, passedOn: 1, traces: 2, inTerm: 3, checked: 4, returned: 5 } as const;
 const lifeBytes = 6;
-/**
- * Releases up to 0.4 choose an incarnation ID below this. They send no link reports, and cannot read the sections from
- * `inTerm` on.
- */
+/** The lowest incarnation number. 0.6.0 sends the sections from `inTerm` on only to a member with at least this one. */
 export const currentLifeMin = 3 * 2 ** 46;
 const lifeAt = 1;
 const toAt = lifeAt + lifeBytes;
@@ -80,10 +77,7 @@ export function encodeBoundHead(byteLength: number, { onlyInTerm, checkedAt, isR
   return out;
 }
 
-/**
- * A link report travels as a ReadIndex response of term 0. Earlier releases ignore that, whereas a new section kind
- * would make them drop the batch.
- */
+/** A link report travels as a ReadIndex response of term 0. 0.6.0 expects it in that form. */
 export function wrapReport(context: Uint8Array): RaftMessage {
   return { kind: "read-index-response", term: 0 as Term, index: 0 as LogIndex, context };
 }

@@ -8,7 +8,8 @@ import type { Binding, ClientProposal, ForwardedProposals, ProposeMessage } from
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
-import { type Capabilities, readsBoundProposals } from "./capabilities.js";
+import type { Capabilities } from "./capabilities.js";
+import { OldPeers } from "./old-peers.js";
 import type { DirectRoute, RoutedNetwork } from "./direct-route.js";
 import { FrameWindow } from "./frame-window.js";
 import type { LinkObserver, SendReport } from "./link-observer.js";
@@ -119,6 +120,7 @@ export class PeerMail implements PeerReceiver {
   readonly #logger: Logger;
   readonly #turn: Turn;
   readonly #life: number;
+  readonly #oldPeers: OldPeers;
   readonly #direct: DirectRoute | undefined;
   readonly #encoder = new MessageEncoder();
   /** Its chunks are small, because an entry keeps the batches around it in memory. */
@@ -139,6 +141,7 @@ export class PeerMail implements PeerReceiver {
     this.#turn = ports.turn;
     this.#logger = ports.logger;
     this.#life = currentLifeMin + ports.random.integer(0, 2 ** 46 - 1);
+    this.#oldPeers = new OldPeers(parts.network, ports);
     parts.links?.attach((to, report, way) => this.#putReport(to, report, way));
     parts.network.receive(this);
     this.#direct = parts.network.direct;
@@ -162,11 +165,11 @@ export class PeerMail implements PeerReceiver {
     for (let i = 0; i < envelopes.length; i++) this.#put(envelopes[i] as Envelope);
   }
 
-  /** @returns false if the request is large or cannot be bound, or if the leader is etcd or an earlier release. */
+  /** @returns false if the request is large or cannot be bound, or if the leader is etcd or has not sent a frame yet. */
   forwardChecked(to: MemberId, proposal: ClientProposal, { term, index }: EntryId): boolean {
     const { forwarded, spans, member } = this.#parts;
     const box = this.#box(to);
-    if (this.#direct?.carries(to) === true || !readsBoundProposals(box.window.life)) return false;
+    if (this.#direct?.carries(to) === true || box.window.life === 0) return false;
     if (proposal.data.length > checkedBytesMax) return false;
     if (forwarded?.bindChecked(proposal, { to, parts: box.parts.ordered }) !== true) return false;
     const message = { kind: "propose", entries: [{ kind: "normal", data: proposal.data }] } as const;
@@ -299,9 +302,9 @@ export class PeerMail implements PeerReceiver {
     if (parts.length === 0) return true;
     box.parts[urgency] = [];
     parts[0] = this.#nextHead(box);
+    if (this.#oldPeers.has(box.to)) return false;
     const { network, links } = this.#parts;
-    if (urgency === "urgent" && links?.needsBypass(box.to) === true && network.sendSeparately !== undefined)
-      return network.sendSeparately(box.to, parts);
+    if (urgency === "urgent" && links?.needsBypass(box.to) === true) return network.sendSeparately(box.to, parts);
     return network.send(box.to, parts, urgency);
   }
 
@@ -315,7 +318,7 @@ export class PeerMail implements PeerReceiver {
     if (this.#direct?.carries(to) === true) return this.#sendDirect(this.#direct, envelope);
     const box = this.#box(to);
     if (from !== this.#parts.member) return this.#write(box, message, from);
-    if (message.kind === "propose" && readsBoundProposals(box.window.life)) return this.#writeProposals(box, message);
+    if (message.kind === "propose" && box.window.life !== 0) return this.#writeProposals(box, message);
     const nowMs = this.#clock.monotonicMs();
     if (box.postponed.takes(message, nowMs)) this.#releaseAfter(box.postponed.remainingMs(nowMs));
     else this.#write(box, message);
@@ -338,11 +341,11 @@ export class PeerMail implements PeerReceiver {
    * own batch.
    */
   #putReport(to: MemberId, report: Uint8Array, way: Parameters<SendReport>[2]): void {
-    if (this.#isStopped || this.#direct?.carries(to) === true) return;
+    if (this.#isStopped || this.#direct?.carries(to) === true || this.#oldPeers.has(to)) return;
     if (way === "behind-entries") return this.#write(this.#box(to), wrapReport(report));
     const body = Buffer.concat(this.#encoder.encodeParts(wrapReport(report)));
     const frame = [this.#nextHead(this.#box(to)), encodeMessageHead(body.length, undefined), body];
-    this.#parts.network.sendSeparately?.(to, frame);
+    this.#parts.network.sendSeparately(to, frame);
   }
 
   /** Resends proposals once a link works again. The batches keep their numbers, so the leader drops duplicates. */
@@ -411,13 +414,12 @@ export class PeerMail implements PeerReceiver {
 
   #open(from: MemberId, bytes: Uint8Array): readonly Delivered[] {
     const { head, start } = decodeFrameHead(bytes);
-    const all = decodeFrameBody(bytes, start, from);
     const box = this.#box(from);
     const { life } = box.window;
+    if (head.life !== life && !this.#oldPeers.admits(from)) return [];
+    const all = decodeFrameBody(bytes, start, from);
     if (!box.window.take(head.life, head.number)) return [];
     if (head.life !== life) this.#parts.links?.restarted(from);
-    // A member that was rolled back to release 0.4 would drop a whole batch that contains a returned proposal.
-    if (!readsBoundProposals(head.life)) box.returns.length = 0;
     // Returned proposals are resent only in their own term.
     while (box.returns[0] !== undefined && box.returns[0].onlyInTerm < this.#parts.raft.term) box.returns.shift();
     if (box.hasLost) this.#repeatProposals(box);

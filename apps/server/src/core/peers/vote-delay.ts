@@ -32,10 +32,7 @@ export class VoteDelay {
   readonly #parts: Parts;
   readonly #clock: Clock;
   readonly #network: PeerNetwork | undefined;
-  /**
-   * The lease that is assumed for a leader that has not reported its own. Earlier releases use this length, and cannot
-   * report it.
-   */
+  /** The lease that is assumed for a leader that has not reported its own. */
   readonly #longestLeaseMs: number;
   readonly #restartUntilMs: number;
   #confirmation: Confirmation | undefined;
@@ -110,8 +107,8 @@ export class VoteDelay {
       (answer) => {
         confirmation.leaseMs = decodeLease(answer, confirmation.term) ?? confirmation.leaseMs;
       },
-      (error: unknown) => {
-        if (this.#parts.capabilities.of(leader, "leader-lease", { error }) === "no") return;
+      () => {
+        if (this.#parts.capabilities.of(leader, "leader-lease") === "no") return;
         this.#clock.after(askTimeoutMs, () => {
           confirmation.isAsked = false;
         });

@@ -1,12 +1,8 @@
 import type { MemberId } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
-import { MemberCondition } from "@quorate/proto";
-import type { RaftNode } from "@quorate/raft";
 import type { CorePorts } from "../contract/core-options.js";
-import type { Capabilities } from "../peers/capabilities.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerQuestion } from "../peers/peer-questions.js";
-import { microseconds } from "../tracing/microseconds.js";
 import { fromJson, type ReadBackAnswer, type ReadBackQuestion, readBack, toJson } from "./read-back.js";
 import type { VerifiedStore } from "./verified-store.js";
 import type { WitnessLink } from "./witness-link.js";
@@ -25,14 +21,10 @@ const textBytes = 300;
 
 const notYet = "the first check with its peer has not finished";
 const noAnswer = "its peer has not answered";
-const noNewRecord =
-  "its peer runs an earlier release, and the two have not read a new record yet; the restart of either member adds one";
 export const differentStores = "its peer sees a different store at this URL";
 
 export type CheckParts = Readonly<{
-  raft: Pick<RaftNode, "leader" | "term">;
   others: Pick<OtherMembers, "ask">;
-  capabilities: Pick<Capabilities, "of">;
 }>;
 type Ports = Pick<CorePorts, "clock" | "logger" | "random"> & Readonly<{ failed(): void }>;
 
@@ -66,10 +58,6 @@ export class StoreCheck {
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #retryMs = retryMs.min;
   #object: Readonly<{ name: string; createdAtMs: number }> | undefined;
-  /** The two different latest records that the last check with an older peer found. */
-  #disagreement: string | undefined;
-  /** This member and an older peer have both read a record that was too new to be in a copy. */
-  #hasSharedNewRecord = false;
 
   constructor(link: WitnessLink, verified: VerifiedStore, self: MemberId, parts: CheckParts, ports: Ports) {
     this.#link = link;
@@ -87,8 +75,7 @@ export class StoreCheck {
   /** Whether a check has passed at the store that this member has read last, perhaps before a restart. */
   get isStoreVerified(): boolean {
     const { client } = this.#link;
-    // Only an earlier release, which did not record its verified store, can have made this claim. Its member may have
-    // no peer to ask.
+    // Only 0.6.0, which did not record its verified store, can have made this claim. Its member may have no peer to ask.
     if (this.#verified.isUnknown) return client.latest?.members.join() === `${this.#self}`;
     return this.#verified.is(client.marks);
   }
@@ -219,8 +206,7 @@ export class StoreCheck {
     object: Omit<ReadBackQuestion, "record">,
   ): Promise<Readonly<{ doubt?: string | undefined; isOutdated?: true }>> {
     if (peer === undefined) return {};
-    const { others, capabilities } = this.#parts;
-    if (capabilities.of(peer, "witness-read-back") === "no") return { doubt: await this.#compareRecords(peer) };
+    const { others } = this.#parts;
     const question: ReadBackQuestion = { ...object, record: this.#link.client.latest?.number ?? 0 };
     const codec = { decode: fromJson<ReadBackAnswer> };
     const options = { members: [peer], timeoutMs: answerMs };
@@ -230,37 +216,6 @@ export class StoreCheck {
     if (answer.outcome === "read") return {};
     if (answer.outcome === "created") return { doubt: this.#differs(peer) };
     return { doubt: "its peer does not get what it has just stored", isOutdated: true };
-  }
-
-  /**
-   * An older peer reads only records. Its restart adds some, so a copy of the store soon has another latest one.
-   * A record that is being written explains one disagreement, but not the same one in the next check.
-   */
-  async #compareRecords(peer: MemberId): Promise<string | undefined> {
-    const link = this.#link;
-    const options = { members: [peer], timeoutMs: answerMs };
-    const [found] = await this.#parts.others.ask(
-      PeerQuestion.witnessCheck,
-      new Uint8Array(0),
-      MemberCondition,
-      options,
-    );
-    const [theirs, own] = [found?.answer.witness, link.client.latest];
-    const before = this.#disagreement;
-    this.#disagreement = undefined;
-    if (theirs?.id !== link.client.address.id) return noAnswer;
-    if (theirs.problem !== "" || theirs.record === undefined || own === undefined)
-      return `its peer cannot use the witness: ${theirs.problem}`;
-    const records = [`${own.number} ${microseconds(own.timeMs)}`, `${theirs.record.number} ${theirs.record.timeUs}`];
-    this.#hasReadPeer = records[0] === records[1];
-    if (this.#hasReadPeer) {
-      // If both members were stopped when the store was copied, they agree on a record of an earlier term.
-      const { leader, term } = this.#parts.raft;
-      this.#hasSharedNewRecord ||= leader !== undefined && own.term === term && own.members.length === 2;
-      return this.#hasSharedNewRecord ? undefined : noNewRecord;
-    }
-    this.#disagreement = records.join();
-    return this.#disagreement === before ? this.#differs(peer) : "its peer has read another latest record";
   }
 
   #differs(peer: MemberId): string {

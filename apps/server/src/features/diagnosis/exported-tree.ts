@@ -32,7 +32,7 @@ function addWrite(tree: SpanTree, root: string, { parts, queued, startMs, endMs 
 function addLeader(tree: SpanTree, parent: string, leader: MemberPart): void {
   const propose = pieceNamed(leader, "core.propose");
   if (propose === undefined) return;
-  // Version 0.2 does not report its write separately.
+  // The write may not have ended when the spans are collected.
   const append = pieceNamed(leader, "wal.append") ?? propose;
   const commit = pieceNamed(leader, "core.replicate") ?? append;
   tree.add(parent, leader.member, { ...propose, name: "raft.propose", endMs: commit.startMs });

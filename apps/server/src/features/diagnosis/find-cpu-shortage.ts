@@ -1,4 +1,4 @@
-import { type Finding, Finding_Severity as Severity, type MemberCondition, type PeerCondition } from "@quorate/proto";
+import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { isShortOfCpu, isSyncCpuBound, isThrottled, throttledDelayUs } from "../../core/condition/disk-speed.js";
 import { duration } from "./explain-request.js";
 import { starvationOfSilent } from "./find-absent.js";
@@ -16,7 +16,7 @@ export function isRoundTripCpuBound(roundTripUs: bigint, one: MemberCondition, o
   if ([one, other].some((end) => starvationOfSilent(end, [one, other]) !== undefined)) return true;
   // A round trip that spans a pause also waits for the backlog behind it.
   if ([one, other].some((end) => isShortOfCpu(end) && roundTripUs - end.delayMaxUs < throttledDelayUs)) return true;
-  // Members that measure their shortage directly need no allowance for the delays that ticks miss.
+  // Only etcd needs an allowance for unmeasured delays, because it reports no shortage of CPU time.
   const factor = one.resources === undefined || other.resources === undefined ? delaysPerProbe : 1n;
   return factor * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
 }
@@ -92,24 +92,11 @@ function describeSilent(member: MemberCondition, members: readonly MemberConditi
   ];
 }
 
-/** Names the members that lack CPU time, or whose late main thread would otherwise be reported as a slow link or disk. */
-export function findCpuShortage(members: readonly MemberCondition[], heartbeatMs: number): Finding[] {
-  const delaysLink = (member: MemberCondition, other: MemberCondition): boolean => {
-    if (member.resources !== undefined) return false;
-    const isSlow = ({ connected, roundTripUs }: PeerCondition): boolean =>
-      connected && roundTripUs >= heartbeatMs * 1000 && isRoundTripCpuBound(roundTripUs, member, other);
-    const ends = [
-      ...member.peers.filter(({ memberId }) => memberId === other.memberId),
-      ...other.peers.filter(({ memberId }) => memberId === member.memberId),
-    ];
-    // The member with much the smaller delay only waits for the other one.
-    return !isShortOfCpu(other) && 2n * member.delayMaxUs >= other.delayMaxUs && ends.some(isSlow);
-  };
+/** Names the members that lack CPU time, or whose late main thread would otherwise be reported as a slow disk. */
+export function findCpuShortage(members: readonly MemberCondition[]): Finding[] {
   const saturated = members
     .filter((member) => !isThrottled(member))
-    .filter(
-      (member) => isShortOfCpu(member) || isSyncCpuBound(member) || members.some((other) => delaysLink(member, other)),
-    )
+    .filter((member) => isShortOfCpu(member) || isSyncCpuBound(member))
     .map(describeWaiting);
   return [
     ...members.filter(isThrottled).map(describeThrottling),

@@ -58,7 +58,7 @@ export function findTroubles(evidence: Evidence): Finding[] {
     ...findSilent(evidence.members),
     ...findLinkFaults(links, members),
     ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
-    ...findCpuShortage(members, evidence.heartbeatMs),
+    ...findCpuShortage(members),
     ...findClocksApart(members),
     ...findSlowClients(members),
     ...findBackupTroubles(members),

@@ -3,7 +3,6 @@
 import { PeerError } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
-import { unknownQuestion } from "../../core/peers/peer-questions.js";
 import {
   decodeSnapshotHeader,
   encodeSnapshotHeader,
@@ -36,5 +35,5 @@ export function whyNot(error: unknown): string {
   if (error instanceof MvccError && error.fault.code === "mvcc/no-space") return error.fault.reason;
   if (!(error instanceof PeerError)) return messageOf(error);
   if (error.fault.code !== "peer/refused") return "it is unreachable";
-  return error.fault.reason === unknownQuestion ? "its release does not support repairs" : error.fault.reason;
+  return error.fault.reason;
 }

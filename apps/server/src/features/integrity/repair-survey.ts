@@ -53,7 +53,7 @@ export async function hasApplyingVoter(kernel: Kernel): Promise<boolean> {
   return [...(await presentVoters(kernel)).values()].some(isApplying);
 }
 
-/** The conditions of the other voters that answer and are not leaving for a repair. Version 0.1.0 states none. */
+/** The conditions of the other voters that answer and are not leaving for a repair. */
 async function presentVoters({ state, others }: Kernel): Promise<Map<MemberId, IntegrityCondition | undefined>> {
   const members = state.membership.voters().flatMap(({ id }) => (id === state.member ? [] : [id]));
   const answers = await others.ask(PeerQuestion.condition, empty, MemberCondition, { members });

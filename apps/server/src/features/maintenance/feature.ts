@@ -4,7 +4,7 @@ import type { KernelView } from "../../core/kernel.js";
 import { ifSampled } from "../../core/tracing/sampled.js";
 import { AutoCompaction } from "./auto-compaction.js";
 import { CorruptionCheck } from "./corruption-check.js";
-import { FormatAgreement } from "./format-agreement.js";
+import { FormatUpgrade } from "./format-upgrade.js";
 import { MaintenanceJobs } from "./maintenance-jobs.js";
 import { OriginCheck, type OriginRecord } from "../../origin/driver/origin-check.js";
 import { describeClient } from "../../core/respond/describe-client.js";
@@ -24,7 +24,6 @@ type Kernel = KernelView<
   | "proposals"
   | "questions"
   | "others"
-  | "capabilities"
   | "flows"
   | "gate"
 >;
@@ -33,19 +32,17 @@ type Kernel = KernelView<
 export function openMaintenance(
   kernel: Kernel,
   origin: OriginRecord,
-): Feature<keyof typeof maintenanceRpcs> &
-  Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck; findings: FormatAgreement["findings"] }> {
+): Feature<keyof typeof maintenanceRpcs> & Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck }> {
   const { options, ports } = kernel;
   const origins = new OriginCheck({ ...kernel, origin }, options, ports);
   const orphanedAlarms = new OrphanedAlarms({ ...kernel, origin: origin.found }, ports);
   const autoCompaction = new AutoCompaction(kernel, options, ports);
   const corruptionCheck = new CorruptionCheck(kernel, options, ports);
-  const formats = new FormatAgreement(kernel, options, ports);
+  const formats = new FormatUpgrade(kernel, options, ports);
   const jobs = new MaintenanceJobs(kernel, options, ports);
   return {
     origins,
     corruptionCheck,
-    findings: () => formats.findings(),
     routes: routesOf(maintenanceRpcs, {
       status: ({ serial }) => jobs.status(serial),
       hash: ({ serial, trace }) => jobs.hash(serial, ifSampled(trace)),
@@ -64,7 +61,7 @@ export function openMaintenance(
     },
     applied: () => origins.applied(),
     stop() {
-      for (const part of [jobs, autoCompaction, corruptionCheck, origins, formats]) part.stop();
+      for (const part of [jobs, autoCompaction, corruptionCheck, origins]) part.stop();
     },
   };
 }

@@ -121,7 +121,7 @@ async function scan(
     if (reason.includes("mvcc/future-revision")) return "future";
     return hash ?? (reason.includes("mvcc/compacted") ? "not-scanned" : "unknown");
   };
-  // etcd 3.4 and Quorate 0.5.0 cannot confirm this.
+  // etcd 3.4 cannot confirm this.
   const isCaughtUp = (await caughtUpAmong(others, [member])).length > 0;
   let found = await ask(asked);
   for (let attempt = 1; found === "future" && !isCaughtUp && attempt < attemptsMax; attempt++) {
@@ -130,12 +130,7 @@ async function scan(
   }
   if (found === "future") return isCaughtUp ? "lacking" : "not-scanned";
   if (typeof found === "string") return found;
-  if (isCaughtUp && found.newestRevision < revision) return "lacking";
-  // Quorate 0.5.0 does not state its newest revision. In an idle cluster, it must refuse the next one.
-  if (found.newestRevision > 0 || isEtcd(state, member) || state.mvcc.revision > revision) return found;
-  const next = await ask(revision + 1);
-  if (next === "future") return found;
-  return typeof next === "string" ? next : { ...found, newestRevision: next.revision };
+  return isCaughtUp && found.newestRevision < revision ? "lacking" : found;
 }
 
 /** Those of the members that confirm to have applied every entry that is committed now. */

@@ -37,8 +37,8 @@ export class TopReports {
     }
     const own = this.#own(request);
     const absent: MemberLoad[] = [];
-    const failed = (memberId: MemberId, error: unknown): void => {
-      const isOlder = capabilities.of(memberId, "load-reports", { error }) === "no";
+    const failed = (memberId: MemberId): void => {
+      const isOlder = capabilities.of(memberId, "load-reports") === "no";
       const notReporting = isOlder ? "etcd or an older release" : "no response";
       absent.push(MemberLoad.create({ memberId, memberName: others.nameOf(memberId), notReporting }));
     };

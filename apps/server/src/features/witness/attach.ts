@@ -163,7 +163,7 @@ export class AttachWitness {
   }
 
   #whyLacking(member: MemberId): string {
-    return `member ${this.#kernel.others.nameOf(member)} runs a release that does not support a witness, or is being repaired; upgrade it first`;
+    return `member ${this.#kernel.others.nameOf(member)} is being repaired, or runs a release before 0.6.0`;
   }
 
   #probe(client: WitnessClient): Promise<ProbeResult> {

@@ -56,6 +56,21 @@ export function clientEndpoint(client: Client): JoinEndpoint {
           peers.some((peer) => peer.memberId === id && peer.connected);
         return running.filter((member) => !reaches(member)).map(({ memberName }) => memberName);
       }),
+    checkReleases: () =>
+      explained("ask the members for their releases", async () => {
+        const { members } = await client.call(rpcs.diagnose, {}).catch((error: unknown) => {
+          // etcd's gRPC proxy does not forward this method.
+          if (error instanceof ClientError && error.code === "etcd/unimplemented") return { members: [] };
+          throw error;
+        });
+        // 0.1.0 reports no version.
+        const old = members.find(({ silent, version }) => !silent && /^(0\.[0-5]\.|$)/.test(version));
+        if (old === undefined) return;
+        throw new JoinRefused(
+          `member ${old.memberName} runs a release before 0.6.0`,
+          "Upgrade every member to 0.6.0 first, or join with the release that the other members run.",
+        );
+      }),
     addLearner: (peerUrls) =>
       explained("add a learner", async () => {
         const added = await client.cluster.add(peerUrls, { isLearner: true });

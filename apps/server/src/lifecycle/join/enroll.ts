@@ -12,7 +12,7 @@ type Addresses = Readonly<{ urls: readonly string[]; peerUrls: readonly string[]
 type Joiner = Addresses & Readonly<{ learnersMax: number; former: FormerCluster }>;
 
 /** The ID of the new learner, and its cluster. */
-export type Enrollment = ClusterView & Readonly<{ member: MemberId; hasFormat2: boolean }>;
+export type Enrollment = ClusterView & Readonly<{ member: MemberId }>;
 
 /** How often a removed member asks whether it was replaced. It retries because an election may be in progress. */
 const successorRounds = { count: 3, pauseMs: 1000 };
@@ -51,7 +51,10 @@ async function addSelf(joiner: Joiner, endpoint: JoinEndpoint, ports: JoinPorts)
   const others = members.filter((member) => !former.includes(member));
   // Check the peers first, because etcd members cannot report whether a member is gone. If there are no others, the
   // former member itself has just responded.
-  const { hasFormat2 } = others.length > 0 ? await ports.checkPeers(others) : { hasFormat2: false };
+  if (others.length > 0) {
+    await ports.checkPeers(others);
+    await endpoint.checkReleases();
+  }
   for (const member of former) await checkGone(member, endpoint, ports);
   if (former.some(({ isLearner }) => !isLearner)) checkLearners(others, joiner.learnersMax);
   // Removing a member that is down cannot cost the quorum, and neither can adding a learner.
@@ -62,7 +65,7 @@ async function addSelf(joiner: Joiner, endpoint: JoinEndpoint, ports: JoinPorts)
       "removed-member-name": name,
     });
   }
-  return { ...(await endpoint.addLearner(peerUrls)), hasFormat2 };
+  return endpoint.addLearner(peerUrls);
 }
 
 /**

@@ -15,6 +15,8 @@ export interface JoinEndpoint {
   isInContact(member: MemberId): Promise<boolean>;
   /** The running voters whose own connections to the member's peer URL are down, by name. */
   notReaching(member: MemberId): Promise<readonly string[]>;
+  /** @throws JoinRefused if a running member has a release before 0.6.0. */
+  checkReleases(): Promise<void>;
   addLearner(peerUrls: readonly string[]): Promise<ClusterView & Readonly<{ member: MemberId }>>;
   remove(member: MemberId): Promise<void>;
   promote(member: MemberId): Promise<void>;
@@ -30,7 +32,7 @@ export type JoinAccess = Readonly<{
   connect(url: string): JoinEndpoint;
   occupantOf(peerUrl: string): Promise<Occupant>;
   /** Checks that this member could replicate with the other members. @throws JoinDelayed, JoinRefused. */
-  checkPeers(others: readonly MemberRecord[]): Promise<Readonly<{ hasFormat2: boolean }>>;
+  checkPeers(others: readonly MemberRecord[]): Promise<void>;
 }>;
 
 /** The dependencies of both phases of a join: adding the learner, and promoting it. */

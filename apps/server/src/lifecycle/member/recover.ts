@@ -3,7 +3,7 @@
 // then delivers the committed entries after that index again, and they are applied as usual.
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
-import { decodeMark } from "@quorate/datadir/internal";
+import { decodeMark, migrationOf } from "@quorate/datadir/internal";
 import { type Mvcc, type MvccPorts, openMvcc } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
 import {
@@ -66,15 +66,16 @@ export async function recoverMember(
     purgeReceived(settings.databasePath, ports.logger);
     const origin = await loadOrigin({ log: recovered, mark }, ports);
     const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
+    const migration = migrationOf(ports.files);
+    const isMigrating = migration !== undefined && migration.isFinished !== true;
     const mvcc = openMvcc(
       {
         path: settings.databasePath,
         lock: false, // The member holds the lock on its directory.
         checks: false,
         storeThread: settings.hasStoreThread,
-        // Format 1 does not compress, so the data of a cluster that has agreed on format 2 could exceed the quota in
-        // it.
-        format: ports.files.has("format") && settings.store.dataFormatMax !== 1 ? 2 : 1,
+        // During a migration, a new database has the format of one that was converted from etcd's.
+        format: settings.store.dataFormatMax === 1 || isMigrating ? 1 : 2,
         conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * conversionQuotaShare,
         quotaBytes: settings.store.quotaBytes,
         ...storeMemoryOf(settings),

@@ -1,5 +1,4 @@
-import { type ObjectStore, openObjectStore, StoreError } from "@quorate/backup";
-import { assert } from "@quorate/common";
+import { type ConditionalStore, openObjectStore, StoreError } from "@quorate/backup";
 import type { S3Settings } from "../../config/backup-settings.js";
 import type { WitnessStore } from "../../core/contract/witness-store.js";
 
@@ -10,9 +9,7 @@ export function openWitnessStore(url: string, s3: S3Settings): WitnessStore {
   return witnessStoreIn(openObjectStore(url, { ...s3, purpose: "witness" }));
 }
 
-export function witnessStoreIn(store: ObjectStore): WitnessStore {
-  assert(store.create !== undefined, "both kinds of store create conditionally");
-  assert(store.identify !== undefined, "both kinds of store identify themselves");
+export function witnessStoreIn(store: ConditionalStore): WitnessStore {
   return {
     async read(name, signal) {
       let bytes = Buffer.alloc(0);

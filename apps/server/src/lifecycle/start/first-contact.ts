@@ -1,6 +1,6 @@
 import type { Config } from "../../config/config.js";
 
-/** Members of version 0.4.0 dial an absent peer every two seconds. */
+/** Members dial an absent peer at least every two seconds. */
 const contactMs = 2500;
 
 const thisMachine = /^(?:unixs?:|https?:\/\/(?:localhost|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]):)/i;

@@ -12,8 +12,6 @@ export type Identified = Readonly<{
   hasRun?: Answer | undefined;
   /** Present when it joins a cluster that is etcd's, or is being migrated. */
   migration?: MigrationRecord | undefined;
-  /** A member of the cluster that it joins has data format 2. */
-  hasFormat2?: boolean | undefined;
 }>;
 
 /** `--join`. `urls` are the client URLs of the other members. */

@@ -43,9 +43,9 @@ export class JoinSteps {
     }
     const { learnersMax } = this.#settings.bootstrap;
     const joiner = { ...join, learnersMax, former: formerCluster(this.#settings, ports) };
-    const { cluster, member, members, hasFormat2 } = await enroll(joiner, { ...ports, ...(await join.load()) });
+    const { cluster, member, members } = await enroll(joiner, { ...ports, ...(await join.load()) });
     const settings = { identity: { member, cluster }, initialMembers: [], isJoining: true, knownMembers: members };
-    return { settings, hasFormat2 };
+    return { settings };
   }
 
   /**

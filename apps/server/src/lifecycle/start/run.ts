@@ -181,14 +181,14 @@ class Start {
   }
 
   /** Writes the marker files before the WAL is created, because a member with a WAL does not ask its peers again. */
-  async #beginAs({ settings, migration, hasFormat2 }: Identified): Promise<Outcome> {
+  async #beginAs({ settings, migration }: Identified): Promise<Outcome> {
     const { files } = this.#ports;
     this.#settings = { ...this.#settings, ...settings };
     this.#host.createLogDirectory?.();
     // An existing marker is left over from deleted data, unless an embedding program has written it for a migration.
     if (this.#host.etcd !== undefined) await files.ensure("migration", encodeMigration(migration));
     await files.ensure("logOutdated", undefined);
-    await files.ensure("format", hasFormat2 === true ? "2\n" : undefined);
+    await files.ensure("format", undefined);
     return "done";
   }
 

@@ -1,58 +1,35 @@
-import { type MemberId, PeerError, type PeerStatus } from "@quorate/common";
+import type { MemberId, PeerStatus } from "@quorate/common";
 import { expect, it } from "vitest";
-import { Capabilities, type Reply } from "../../../src/core/peers/capabilities.js";
+import { Capabilities } from "../../../src/core/peers/capabilities.js";
 import { OtherMembers } from "../../../src/core/peers/other-members.js";
-import { PeerQuestions, unknownQuestion } from "../../../src/core/peers/peer-questions.js";
+import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questions.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
 const [self, peer] = [1n, 2n] as [MemberId, MemberId];
-const refusal = (reason: string) => ({ error: new PeerError({ code: "peer/refused", member: peer, reason }) });
-const timeout = { error: new PeerError({ code: "peer/timeout", member: peer }) };
 
-/** A member with one peer, whose every question fails. */
-function build(status: Partial<PeerStatus>, { error } = timeout) {
-  const asked: MemberId[] = [];
-  const ask: OtherMembers["ask"] = async (_kind, _body, _codec, { members = [], failed } = {}) => {
-    asked.push(...members);
-    for (const member of members) failed?.(member, error);
-    return [];
-  };
-  const parts = { member: self, others: { ids: [peer], ask }, questions: new PeerQuestions() };
+function build(status: Partial<PeerStatus>) {
+  const questions = new PeerQuestions();
   const network = { status: () => status as PeerStatus };
-  return { capabilities: new Capabilities(parts, { store: {} }, { network }), asked };
+  const parts = { member: self, others: { ids: [peer] }, questions };
+  return { capabilities: new Capabilities(parts, { store: {} }, { network }), questions };
 }
 
-it("declares only names that the handshake carries", () => {
-  expect(build({}).capabilities.own.join()).toMatch(/^[a-z0-9-]{1,32}(,[a-z0-9-]{1,32}){0,63}$/);
+it("declares and answers all that 0.6.0 looks for", async () => {
+  const { capabilities, questions } = build({});
+  expect(capabilities.own.join()).toBe(
+    "leader-lease,load-reports,large-deletions,data-format-2,witness,witness-read-back",
+  );
+  expect(await questions.answer(peer, Uint8Array.of(PeerQuestion.largeEntries))).toHaveLength(0);
 });
 
-it("takes a declaration as complete, whatever the reply, and ignores unknown names", () => {
-  const { capabilities } = build({ capabilities: ["of-a-later-release", "leader-lease"] });
-  expect(capabilities.of(peer, "leader-lease", refusal("the member stops"))).toBe("yes");
-  expect(capabilities.of(peer, "load-reports", { answer: new Uint8Array(0) })).toBe("no");
-});
-
-it.each<[Parameters<Capabilities["of"]>[1], Reply | undefined, string]>([
-  ["leader-lease", undefined, "unknown"],
-  ["leader-lease", timeout, "unknown"],
-  ["leader-lease", refusal(unknownQuestion), "no"],
-  ["load-reports", refusal("etcd has no such request"), "no"],
-  ["load-reports", { answer: new Uint8Array(0) }, "yes"],
-  ["data-format-2", { answer: Uint8Array.of(1, 1) }, "no"],
-  ["data-format-2", { answer: Uint8Array.of(2, 1) }, "yes"],
-])("infers %s of a member that declares nothing, case %#", (capability, reply, support) => {
-  expect(build({ capabilities: [] }).capabilities.of(peer, capability, reply)).toBe(support);
-});
-
-it.each([
-  { who: "this release", declared: ["large-deletions"], reply: timeout, isAsked: false, lacks: false },
-  { who: "a release that omits it", declared: ["other"], reply: timeout, isAsked: false, lacks: true },
-  { who: "an early release", declared: [], reply: refusal(unknownQuestion), isAsked: true, lacks: true },
-  { who: "etcd", declared: [], reply: refusal("etcd has no such request"), isAsked: true, lacks: false },
-  { who: "a member that is down", declared: undefined, reply: timeout, isAsked: true, lacks: false },
-])("finds that $who lacks large deletions: $lacks", async ({ declared, reply, isAsked, lacks }) => {
-  const { capabilities, asked } = build({ capabilities: declared }, reply);
-  expect([await capabilities.anyLacksLargeDeletions(), asked]).toEqual([lacks, isAsked ? [peer] : []]);
+it.each<[string, Partial<PeerStatus>, string]>([
+  ["declares it among unknown names", { capabilities: ["of-a-later-release", "leader-lease"] }, "yes"],
+  ["declares others", { capabilities: ["load-reports"] }, "no"],
+  ["is being repaired", { capabilities: [] }, "no"],
+  ["runs etcd", { isConnected: true, etcdVersion: "3.6.0" }, "no"],
+  ["is not connected", { isConnected: false, etcdVersion: "3.6.0" }, "unknown"],
+])("finds the support of a member that %s", (_, status, support) => {
+  expect(build(status).capabilities.of(peer, "leader-lease")).toBe(support);
 });
 
 it("names the learner that lacks a capability, and forgets a declaration when its process ends", async () => {

@@ -3,7 +3,7 @@ import { silentLogger } from "@quorate/common";
 import { type Entry, type Envelope, emptyConfState, type RaftInput, type RaftMessage } from "@quorate/raft";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { currentLifeMin, encodeFrameHead } from "../../../src/core/peers/peer-frame.js";
+import { currentLifeMin, decodeFrameHead, encodeFrameHead } from "../../../src/core/peers/peer-frame.js";
 import { PeerMail } from "../../../src/core/peers/peer-mail.js";
 import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questions.js";
 
@@ -12,7 +12,14 @@ type Sent = { to: MemberId; parts: readonly Uint8Array[]; urgency: MessageUrgenc
 
 function buildMail(
   member: MemberId,
-  options: { isDown?: boolean; logger?: Logger; seed?: number; voters?: number; parts?: object } = {},
+  options: {
+    isDown?: boolean;
+    logger?: Logger;
+    seed?: number;
+    voters?: number;
+    declared?: () => string[];
+    parts?: object;
+  } = {},
 ) {
   const sent: Sent[] = [];
   const pushed: (readonly RaftInput[])[] = [];
@@ -23,10 +30,11 @@ function buildMail(
       sent.push({ to, parts, urgency });
       return options.isDown !== true;
     },
+    status: () => ({ capabilities: options.declared?.() }),
     receive: (next: PeerReceiver) => {
       receiver = next;
     },
-  } as Partial<PeerNetwork> as PeerNetwork;
+  } as unknown as PeerNetwork;
   const clock = new SimulatedClock();
   const questions = new PeerQuestions();
   const mail = new PeerMail(
@@ -78,16 +86,44 @@ const transfer: RaftMessage = { kind: "transfer", term: 1 as Term, transferee: 2
 const proposal: RaftMessage = { kind: "propose", entries: [{ kind: "normal", data: new Uint8Array([7]) }] };
 const fromOne = (to: MemberId, message: RaftMessage): Envelope => ({ from: one, to, message });
 
+it("exchanges no message with a release before 0.6.0, names the upgrade path, and resumes after the upgrade", async () => {
+  const errors: string[] = [];
+  const logger = { ...silentLogger, error: (message: string) => void errors.push(message) };
+  let declared: string[] = [];
+  const { mail, sent, pushed, clock } = buildMail(two, { logger, declared: () => declared });
+  const peer = buildMail(one);
+  const exchange = () => {
+    peer.mail.put([fromOne(two, heartbeat)]);
+    peer.mail.flush();
+    deliver(mail, one, peer.sent.at(-1) as Sent);
+    mail.put([{ from: two, to: one, message: heartbeat }]);
+    mail.flush();
+    return { stepped: pushed.flat().filter(({ kind }) => kind === "message").length, sent: sent.length };
+  };
+  exchange();
+  expect(exchange()).toEqual({ stepped: 0, sent: 0 });
+  expect(errors).toEqual([expect.stringContaining("upgrade through 0.6.0")]);
+  await clock.advance(10_000);
+  exchange();
+  expect(errors).toHaveLength(2);
+  declared = ["witness"];
+  expect(exchange()).toEqual({ stepped: 1, sent: 1 });
+});
+
+it("chooses an incarnation number for which 0.6.0 binds its proposals to a term", () => {
+  const { mail, sent } = buildMail(one);
+  mail.put([fromOne(two, heartbeat)]);
+  mail.flush();
+  expect(decodeFrameHead(Buffer.concat(sent[0]?.parts ?? [])).head.life).toBeGreaterThanOrEqual(3 * 2 ** 46);
+});
+
 describe("a request that was checked without a read index", () => {
   const checkedAt = { term: 1 as Term, index: 5 as LogIndex };
   const request = { kind: "propose", data: new Uint8Array([7]), proposalId: 1, checkedAt } as const;
 
-  it.each([
-    { leader: "of this release", life: currentLifeMin, isSent: true },
-    { leader: "of release 0.4", life: currentLifeMin - 1, isSent: false },
-  ])("is sent to a leader $leader: $isSent", ({ life, isSent }) => {
+  it.each([true, false])("is sent only to a leader whose incarnation is known: %s", (isSent) => {
     const { mail, sent } = buildMail(two, { parts: { forwarded: { bindChecked: () => true } } });
-    mail.message(one, encodeFrameHead({ life, to: 0, number: 1 }));
+    if (isSent) mail.message(one, encodeFrameHead({ life: currentLifeMin, to: 0, number: 1 }));
     expect(mail.forwardChecked(one, request, checkedAt)).toBe(isSent);
     mail.flush();
     expect(sent).toHaveLength(isSent ? 1 : 0);
@@ -98,17 +134,6 @@ describe("a request that was checked without a read index", () => {
     mail.message(one, encodeFrameHead({ life: currentLifeMin, to: 0, number: 1 }));
     const isSent = (bytes: number) => mail.forwardChecked(one, { ...request, data: new Uint8Array(bytes) }, checkedAt);
     expect([isSent(1024), isSent(1025)]).toEqual([true, false]);
-  });
-
-  it("is not returned again to a member that was rolled back to release 0.4", () => {
-    const { mail, sent } = buildMail(one);
-    mail.message(two, encodeFrameHead({ life: currentLifeMin, to: 0, number: 1 }));
-    mail.returnProposal(two, proposal as never);
-    mail.flush();
-    mail.linkLost(two);
-    mail.message(two, encodeFrameHead({ life: currentLifeMin - 1, to: 0, number: 1 }));
-    mail.flush();
-    expect(sent).toHaveLength(1);
   });
 
   it("is forgotten when the term of its return has ended", () => {

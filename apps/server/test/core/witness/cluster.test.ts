@@ -314,11 +314,11 @@ describe("witness add", () => {
   });
 
   it("refuses a member that declares no support", async () => {
-    const undeclared = vi.spyOn(PeerMail.prototype, "capabilities", "get").mockReturnValue(undefined);
+    const undeclared = vi.spyOn(PeerMail.prototype, "capabilities", "get").mockReturnValue(["leader-lease"]);
     onTestFinished(() => undeclared.mockRestore());
     const { errorOf, leader, follower } = await build();
     expect(await errorOf(leader, "Witness/Add", { url })).toContain(
-      `m${follower} runs a release that does not support`,
+      `m${follower} is being repaired, or runs a release`,
     );
   });
 });

@@ -2,7 +2,7 @@ import type { ModelFault } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 import { encodeRecord } from "../../../src/core/witness/record-format.js";
 import { MemoryWitness } from "../../support/memory-witness.js";
-import { address, idA, idB, nameOf, putRecord, Site, SiteMember } from "./support/site.js";
+import { address, idA, idB, nameOf, putRecord, Site } from "./support/site.js";
 
 const fields = { "witness-url": address.url };
 const checksIn = ({ objects }: MemoryWitness): string[] =>
@@ -504,83 +504,5 @@ describe("a failed check does not prevent a failover if", () => {
     await site.run(89_000);
     await site.run(1000);
     expect([await claimsOf(site, site.a), site.store.hanging]).toEqual([[true], 2]);
-  });
-});
-
-describe("with a peer of the previous release", () => {
-  /** Only member a runs checks of its own. It has verified its store in an earlier run. */
-  function mixed(storeOf = (store: MemoryWitness) => store): Site {
-    const site = new Site();
-    site.notes.set(idA, JSON.stringify({ witness: address.id, marks: site.store.marks }));
-    site.a = new SiteMember(site, idA, site.store);
-    site.a.raft.role = "leader";
-    Object.assign(site.b, { isOlder: true, store: storeOf(site.store) });
-    return site;
-  }
-
-  it("the check passes if both find the same latest record", async () => {
-    const site = mixed();
-    await site.run(200);
-    expect(site.a.isWell).toBe(true);
-    site.store.fault = ({ client }) => (client === idA ? "full" : undefined);
-    await site.run(100_000);
-    expect(site.a.report.problem).toBe("disk full");
-  });
-
-  it.each([
-    ["an earlier record", () => {}],
-    ["another record of that number", (copy: MemoryWitness) => putRecord(copy, 1, { timeMs: 5 })],
-  ])("the stores differ if the peer finds %s twice", async (_, change) => {
-    const site = mixed(copyOf);
-    putRecord(site.store, 1);
-    change(site.b.store);
-    await site.run(500);
-    expect(site.a.report).toMatchObject({ obstacle: undefined, unverified: "its peer has read another latest record" });
-    await site.run(1000);
-    expect(site.a.report.obstacle).toBe("different-stores");
-    site.b.store = site.store;
-    putRecord(site.store, 2);
-    await site.run(5000);
-    expect(site.a.isWell).toBe(true);
-  });
-
-  it.each<[string, (site: Site) => unknown]>([
-    ["is of an earlier term", (site) => Object.assign(site.a.raft, { term: 3 })],
-    ["may be of an earlier term", (site) => Object.assign(site.a.raft, { leader: undefined })],
-    ["is a claim", (site) => putRecord(site.store, 0, { members: [idB] })],
-  ])("agreement on a record that %s is not enough, because a copy has that too", async (_, change) => {
-    const site = mixed();
-    change(site);
-    await site.run(500);
-    expect(site.a.report).toMatchObject({ problem: undefined, unverified: expect.stringContaining("new record") });
-    Object.assign(site.a.raft, { term: 3, leader: idA });
-    putRecord(site.store, 1, { term: 3 });
-    await site.run(1000);
-    expect(site.a.isWell).toBe(true);
-    site.a.raft.term++;
-    await site.run(100_000);
-    expect(site.a.isWell).toBe(true);
-  });
-
-  it("records that are added meanwhile prove nothing", async () => {
-    const site = mixed();
-    site.store.fault = ({ name, operation }) =>
-      void (operation !== "get" && name.includes("/check-a") && putRecord(site.store, site.store.records.length));
-    await site.run(5000);
-    expect(site.a.report).toMatchObject({ obstacle: undefined, unverified: "its peer has read another latest record" });
-  });
-
-  it.each<[string, (site: Site) => unknown]>([
-    ["its peer cannot use the witness: no route to the store", (site) => site.store.cutOff.add(idB)],
-    ["its peer has not answered", (site) => Object.assign(site, { losesQuestions: true })],
-    ["its peer has not answered", (site) => Object.assign(site.b.membership, { witness: undefined })],
-  ])("the member still claims when %s", async (unverified, spoil) => {
-    const site = mixed();
-    await site.run(500);
-    spoil(site);
-    putRecord(site.store, 1);
-    await site.run(115_000);
-    expect(site.a.report.unverified).toBe(unverified);
-    expect(await claimsOf(site, site.a)).toEqual([true]);
   });
 });

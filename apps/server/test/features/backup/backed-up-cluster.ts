@@ -15,6 +15,7 @@ export class FakeTarget extends ModelStore implements ObjectStore {
   readonly put = this.#port.put;
   readonly get = this.#port.get;
   readonly has = this.#port.has;
+  readonly sizeOf = this.#port.sizeOf;
   readonly delete = this.#port.delete;
 
   list(prefix: string, signal?: AbortSignal) {

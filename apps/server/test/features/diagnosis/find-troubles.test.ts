@@ -169,10 +169,10 @@ describe("a diagnosis", () => {
     ]);
   });
 
-  it("blames the CPU for a round trip that a late main thread accounts for", () => {
+  it("does not blame the network for a round trip that a late main thread accounts for", () => {
     const peers = link(1n, { roundTripUs: 2_400_000n, clockDifferenceUs: 1_100_000n });
     const evidence = buildEvidence({ one: { delayMaxUs: 900_000n }, two: { peers, delayMaxUs: 2_000n } });
-    expect(findTroubles(evidence)).toMatchObject([{ kind: "cpu-saturated", memberIds: [1n] }]);
+    expect(findTroubles(evidence)).toEqual([]);
   });
 
   it("blames the network for a round trip far above the delays of the main threads", () => {

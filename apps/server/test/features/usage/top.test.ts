@@ -136,14 +136,14 @@ describe("Top", () => {
     expect((await top({}, await logIn(ask, "root"))).clients.map(({ name }) => name)).toContain("alice");
   });
 
-  it("lists older and unreachable members as not reporting", async () => {
+  it("lists unreachable members, and those without the capability, as not reporting", async () => {
     const { register } = PeerQuestions.prototype;
     const older = vi.spyOn(PeerQuestions.prototype, "register");
     onTestFinished(() => older.mockRestore());
     older.mockImplementation(function (this: PeerQuestions, kind, answer) {
       if (kind !== PeerQuestion.load) register.call(this, kind, answer);
     });
-    const undeclared = vi.spyOn(PeerMail.prototype, "capabilities", "get").mockReturnValue(undefined);
+    const undeclared = vi.spyOn(PeerMail.prototype, "capabilities", "get").mockReturnValue(["leader-lease"]);
     onTestFinished(() => undeclared.mockRestore());
     const { harness, follower, top } = await started(3);
     harness.cluster.crash(follower, "process");

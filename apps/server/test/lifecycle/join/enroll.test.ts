@@ -1,5 +1,6 @@
 import { type ClusterId, type MemberId, RealClock, RealRandom, silentLogger } from "@quorate/common";
 import { expect, it } from "vitest";
+import { clientEndpoint } from "../../../src/lifecycle/join/client-endpoint.js";
 import { enroll } from "../../../src/lifecycle/join/enroll.js";
 import { type JoinPorts, JoinRefused } from "../../../src/lifecycle/join/join-ports.js";
 
@@ -24,6 +25,7 @@ it("refuses a cluster of etcd members before it asks them whether its former mem
       list: async () => ({ cluster: 1n as ClusterId, members }),
       isInContact: unexpected,
       notReaching: unexpected,
+      checkReleases: unexpected,
       addLearner: unexpected,
       remove: unexpected,
       promote: unexpected,
@@ -35,4 +37,18 @@ it("refuses a cluster of etcd members before it asks them whether its former mem
   await expect(
     enroll({ urls: ["http://e1:2379"], peerUrls: ["http://e3:2380"], learnersMax: 1, former: {} }, ports),
   ).rejects.toBe(refusal);
+});
+
+it.each([
+  { version: "0.5.0+80e4096a", silent: false, isRefused: true },
+  { version: "", silent: false, isRefused: true },
+  { version: "", silent: true, isRefused: false },
+  { version: "0.6.0", silent: false, isRefused: false },
+  { version: "0.10.0", silent: false, isRefused: false },
+])("joins only members of 0.6.0 or later: %j", async ({ isRefused, ...member }) => {
+  const client = { call: async () => ({ members: [{ memberName: "m2", ...member }] }) };
+  const advice = await clientEndpoint(client as never)
+    .checkReleases()
+    .catch((error: JoinRefused) => error.advice);
+  expect(advice).toEqual(isRefused ? expect.stringContaining("Upgrade every member to 0.6.0 first") : undefined);
 });

@@ -124,14 +124,6 @@ it.each([true, false])(
   },
 );
 
-it("upgrades the data format when an initial member that never started is removed", async () => {
-  const [first, second, third] = await prepareHosts(3);
-  await startAll([first, second]);
-  await first.process?.waitForLog("the database keeps format 1");
-  await first.ctl("member", "remove", await first.idOf(third));
-  await first.process?.waitForLog("upgraded the database to format 2");
-});
-
 it("repairs a member that still runs with --force-new-cluster, without forcing another cluster", async () => {
   const hosts = await launchHosts(2);
   const [first, second] = hosts;

@@ -1,6 +1,6 @@
 import type { MigrationRecord } from "@quorate/datadir";
 import type { Config } from "../../../config/config.js";
-import { type AskUrl, isTimeout, type RemoteVersion, timeoutAttemptsMax } from "./remote-cluster.js";
+import type { AskUrl, RemoteVersion } from "./remote-cluster.js";
 
 /** Why a member cannot start, and what the operator should do. */
 export type Refusal = Readonly<{ error: string; advice: string }>;
@@ -17,8 +17,7 @@ export async function judgeCluster(
   versions: readonly RemoteVersion[],
   ask: AskUrl,
 ): Promise<MigrationRecord | Refusal | undefined> {
-  const isEtcd = await Promise.all(versions.map((version) => runsEtcd(version, ask)));
-  const etcds = versions.filter((_, at) => isEtcd[at]);
+  const etcds = versions.filter(({ isQuorate }) => !isQuorate);
   const witness = etcds[0] ?? versions.find(({ isMigrating }) => isMigrating);
   if (witness === undefined) return undefined;
   const found = `the member at ${witness.url} ${witness.isMigrating ? "is migrating from etcd" : `runs etcd ${witness.server}`}`;
@@ -48,21 +47,6 @@ export async function judgeCluster(
     };
   }
   return { etcdReleases: [...new Set(etcds.flatMap(({ server }) => server ?? []))].sort(), isQuotaUnchecked: true };
-}
-
-/** Quorate's first release answers `/version` exactly as etcd 3.7 does, but has no probing route. */
-async function runsEtcd({ url, server, isQuorate }: RemoteVersion, ask: AskUrl): Promise<boolean> {
-  if (isQuorate) return false;
-  if (/^3\.[0-6]\./.test(server ?? "")) return true;
-  for (let attempt = 1; attempt <= timeoutAttemptsMax; attempt++) {
-    try {
-      await ask(`${url}/raft/probing`);
-      return true;
-    } catch (error) {
-      if (!isTimeout(error)) break;
-    }
-  }
-  return false;
 }
 
 /** etcd 3.4 has neither downgrades nor the route. */

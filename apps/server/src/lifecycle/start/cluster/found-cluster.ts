@@ -24,7 +24,6 @@ import {
   describeRemote,
   fetchCluster,
   fetchVersions,
-  hasFormat2,
   isCompatible,
   isDecided,
   type RemoteCluster,
@@ -50,7 +49,6 @@ export type Founding = Readonly<{
   known: readonly MemberRecord[];
   /** Present when the cluster that it joins is etcd's, or is being migrated. */
   migration?: MigrationRecord | undefined;
-  hasFormat2?: boolean | undefined;
   lines: readonly LogLine[];
 }>;
 
@@ -148,7 +146,6 @@ async function join(config: Config, cluster: InitialCluster, ports: FoundPorts):
     hasRun,
     known: remote.members,
     migration,
-    hasFormat2: hasFormat2(versions),
     lines,
   };
 }

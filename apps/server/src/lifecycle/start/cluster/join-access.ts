@@ -6,7 +6,7 @@ import { instanceHeader } from "../../../api/http/peer-pages.js";
 import { connectEndpoint } from "../../join/connect-endpoint.js";
 import { type JoinAccess, JoinDelayed, JoinRefused, type Occupant } from "../../join/join-ports.js";
 import { judgeCluster } from "./etcd-cluster.js";
-import { type AskUrl, fetchVersions, hasFormat2, isCompatible, isDecided } from "./remote-cluster.js";
+import { type AskUrl, fetchVersions, isCompatible, isDecided } from "./remote-cluster.js";
 
 /** `instance` is the random ID that this process reports on its peer port, by which it recognizes itself. */
 type JoinWorld = Readonly<{ ask: AskUrl; instance: string }>;
@@ -30,11 +30,7 @@ function occupantOf(peerUrl: string, { ask, instance }: JoinWorld): Promise<Occu
 }
 
 /** Runs before any change, so that a member that could never catch up leaves the cluster as it is. */
-async function checkPeers(
-  config: Config,
-  others: readonly MemberRecord[],
-  ask: AskUrl,
-): ReturnType<JoinAccess["checkPeers"]> {
+async function checkPeers(config: Config, others: readonly MemberRecord[], ask: AskUrl): Promise<void> {
   const lines: LogLine[] = [];
   const versions = await fetchVersions(others, ask, lines);
   if (!versions.some(isDecided)) {
@@ -45,7 +41,7 @@ async function checkPeers(
   if (!isCompatible(versions, lines)) {
     throw new JoinRefused("incompatible with current running cluster", "Use the release that the other members run.");
   }
-  if ((await judgeCluster(config, versions, ask)) === undefined) return { hasFormat2: hasFormat2(versions) };
+  if ((await judgeCluster(config, versions, ask)) === undefined) return;
   throw new JoinRefused(
     "--join does not support a cluster that runs etcd or is migrating from it",
     'Add the member with "etcdctl member add --learner", and start it with the printed settings and --migrate-from-etcd, without --join.',

@@ -13,11 +13,9 @@ export type RemoteVersion = Readonly<{
   url: string;
   server: string | undefined;
   cluster: string | undefined;
-  /** False for etcd, and for the first release of Quorate. */
+  /** False for etcd. */
   isQuorate: boolean;
   isMigrating: boolean;
-  /** The format of its database, if it reports one. */
-  dataFormat?: string | undefined;
 }>;
 
 /** Sends a GET for a path below a peer URL. @throws if there is no successful response. */
@@ -102,14 +100,7 @@ export async function fetchVersions(
 
 export const isDecided = ({ cluster }: RemoteVersion): boolean => rankOf(cluster) !== undefined;
 
-/** One member with data format 2 proves that all members have accepted that format. */
-export const hasFormat2 = (told: readonly RemoteVersion[]): boolean =>
-  told.some(({ dataFormat }) => dataFormat === "2");
-
-/**
- * Whether this server may join: at least one member must report a cluster version, and all reported ones must be
- * supported.
- */
+/** Whether this server may join: at least one member must report a cluster version, and all reported ones must be supported. */
 export function isCompatible(told: readonly RemoteVersion[], lines: LogLine[]): boolean {
   for (const { member, cluster } of told) {
     const rank = rankOf(cluster);
@@ -136,8 +127,7 @@ async function fetchVersion(
       const read = JSON.parse(answer.body) as { etcdserver?: string; etcdcluster?: string; migrating?: boolean };
       const isMigrating = read.migrating === true;
       const isQuorate = isMigrating || answer.header("x-quorate-server") !== undefined;
-      const dataFormat = answer.header("x-quorate-data-format");
-      const versions = { server: read.etcdserver, cluster: read.etcdcluster, dataFormat };
+      const versions = { server: read.etcdserver, cluster: read.etcdcluster };
       return { member: member.id, url, ...versions, isQuorate, isMigrating };
     } catch (error) {
       const fields = { address, "remote-member-id": member.id.toString(16), error: messageOf(error) };

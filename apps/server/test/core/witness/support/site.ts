@@ -1,7 +1,5 @@
 // Two real claim keepers and a model store. The test plays Raft, the policy and the network.
 import { type MemberId, silentLogger } from "@quorate/common";
-import { messageOf } from "@quorate/common/internal";
-import { MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { settled } from "@quorate/testkit/internal";
 import { encodeQuestion, PeerQuestion, PeerQuestions } from "../../../../src/core/peers/peer-questions.js";
@@ -9,7 +7,6 @@ import { OtherMembers } from "../../../../src/core/peers/other-members.js";
 import { ClaimKeeper } from "../../../../src/core/witness/claim-keeper.js";
 import type { ClaimWish } from "../../../../src/core/witness/claims.js";
 import { encodeRecord, recordName } from "../../../../src/core/witness/record-format.js";
-import { WitnessClient } from "../../../../src/core/witness/witness-client.js";
 import { MemoryWitness } from "../../../support/memory-witness.js";
 
 export const [idA, idB] = [0xan as MemberId, 0xbn as MemberId];
@@ -70,7 +67,6 @@ export class SiteMember {
   readonly keeper: ClaimKeeper;
   wish: ClaimWish = "rest";
   /** Like a member of the previous release, it does not read objects back. */
-  isOlder = false;
   store: MemoryWitness;
   openStores = 0;
   isDiskFull = false;
@@ -109,9 +105,6 @@ export class SiteMember {
         },
       },
       others: new OtherMembers(state as never, { clock, network: network as never }),
-      capabilities: {
-        of: (_: MemberId, name: string) => (peer().isOlder && name === "witness-read-back" ? "no" : "yes"),
-      },
       questions: this.questions,
       files: {
         read: () => site.notes.get(id),
@@ -148,11 +141,6 @@ export class SiteMember {
       },
     };
     this.keeper = new ClaimKeeper(parts as never, { heartbeatMs: 100, periodMs: 1000 }, ports as never);
-    let client: WitnessClient | undefined;
-    this.questions.register(PeerQuestion.witnessCheck, () => {
-      client ??= new WitnessClient(address, state as never, 2000, ports as never);
-      return this.#condition(client);
-    });
   }
 
   get report() {
@@ -168,17 +156,6 @@ export class SiteMember {
   async askReadBack(question: object, from: MemberId): Promise<unknown> {
     const body = encodeQuestion(PeerQuestion.witnessReadBack, Buffer.from(JSON.stringify(question)));
     return JSON.parse(Buffer.from(await this.questions.answer(from, body)).toString());
-  }
-
-  /** What an older member answers: it reads the latest record. */
-  async #condition(client: WitnessClient): Promise<Uint8Array> {
-    if (this.membership.witness === undefined) return MemberCondition.encode({});
-    const problem = await client.refresh().then(() => "", messageOf);
-    const read = client.latest;
-    const record = read && WitnessRecord.create({ number: BigInt(read.number), timeUs: BigInt(read.timeMs * 1000) });
-    return MemberCondition.encode({
-      witness: WitnessCondition.create({ id: address.id, problem, ...(record && { record }) }),
-    });
   }
 }
 
@@ -206,10 +183,9 @@ export class Site {
     return site;
   }
 
-  /** An older member gets no ticks, because it runs no checks. */
   async run(ms: number, tickMs = ms > 10_000 ? 1000 : 100): Promise<void> {
     for (let left = ms; left > 0; left -= tickMs) {
-      for (const member of [this.a, this.b]) if (!member.isOlder) member.keeper.ticked();
+      for (const member of [this.a, this.b]) member.keeper.ticked();
       await settled();
       await this.clock.advance(tickMs);
     }

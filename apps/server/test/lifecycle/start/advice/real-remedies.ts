@@ -8,7 +8,7 @@ import { checkoutLauncher, until } from "@quorate/tests-harness";
 import { expect } from "vitest";
 import type { FindingKind } from "../../../../src/core/condition/finding.js";
 import { scratchDirectory } from "../../process/scratch.js";
-import { expectHealthy, type Host, launchHosts, prepareHosts, startAll, under } from "../site.js";
+import { expectHealthy, type Host, launchHosts, startAll, under } from "../site.js";
 import { issue } from "./certificate.js";
 import { corrupt, follow, named } from "./follow.js";
 
@@ -86,22 +86,6 @@ export const realRemedies: Remedies = {
       await remedy(host, kind, "Run:");
       expect(await host.ctl("get", "key")).toContain("precious");
     }
-  },
-
-  "old-data-format": async (kind) => {
-    const [first, second, third] = await prepareHosts(3);
-    const removed = await third.start("--max-data-format=1");
-    await startAll([first, second]);
-    await first.put("red");
-    await expectHealthy(first.all);
-    await first.ctl("member", "remove", await first.idOf(third));
-    await remedy(second, kind, "If there will be none", async (advice) => {
-      await follow(advice, "If there will be none", second);
-      await first.process?.waitForLog("upgraded the database to format 2");
-      await removed.exit;
-      const farewell = JSON.parse(removed.log.split("\n").find((line) => line.includes("must be removed")) ?? "");
-      await follow(farewell.advice, "To join the cluster again", third);
-    });
   },
 
   "quota-reached": async (kind) => {

@@ -1,0 +1,52 @@
+import type { Logger } from "@quorate/common";
+import type { MemberFiles } from "@quorate/datadir";
+import type { MemberState } from "@quorate/state-machine";
+import type { StoreOptions } from "../../core/contract/core-options.js";
+import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+
+type Parts = Readonly<{ state: MemberState; files: MemberFiles; questions: PeerQuestions }>;
+
+/** Upgrades this member's database from format 1 to format 2. Every supported release reads both. */
+export class FormatUpgrade {
+  readonly #parts: Parts;
+  readonly #accepted: number;
+  readonly #logger: Logger;
+  #isUpgrading = false;
+  #isRecorded: boolean;
+
+  constructor(parts: Parts, { store }: { store: Pick<StoreOptions, "dataFormatMax"> }, ports: { logger: Logger }) {
+    this.#parts = parts;
+    this.#accepted = store.dataFormatMax ?? 2;
+    this.#logger = ports.logger;
+    this.#isRecorded = parts.files.has("format");
+    // Before 0.6.0 upgrades its own database, it asks every member for the newest format that it accepts, and the one that it has.
+    parts.questions.register(PeerQuestion.dataFormat, async () =>
+      Uint8Array.of(this.#accepted, parts.state.mvcc.format),
+    );
+  }
+
+  /** Call it only while this member has applied an entry of the current term. One that its cluster rejects then keeps its format. */
+  check(): void {
+    const { mvcc, compatibility } = this.#parts.state;
+    if (mvcc.format === 2) return this.#record();
+    if (this.#accepted < 2 || compatibility.isMigrating || this.#isUpgrading) return;
+    this.#isUpgrading = true;
+    mvcc
+      .upgradeFormat()
+      .catch((error: unknown) =>
+        this.#logger.debug("the database was not upgraded this time", { error: String(error) }),
+      )
+      .finally(() => {
+        this.#isUpgrading = false;
+      });
+  }
+
+  /** After a rollback, 0.6.0 reads this file to choose the format in which it rebuilds a lost database. */
+  #record(): void {
+    if (this.#isRecorded) return;
+    this.#isRecorded = true;
+    this.#parts.files.write("format", "2\n").catch((error: unknown) => {
+      this.#logger.warn("failed to record the data format", { error: String(error) });
+    });
+  }
+}

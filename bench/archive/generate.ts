@@ -1,5 +1,4 @@
 // Writes the archive that a member would have after some hours, and that member's data directory.
-import { equal } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, createReadStream, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -11,6 +10,7 @@ import { memberPaths, writeLog } from "@quorate/datadir/internal";
 import type { Entry } from "@quorate/raft";
 import { openReplica } from "@quorate/state-machine/replay";
 import { MemberProcess } from "@quorate/tests-harness";
+import { ExpectedStore } from "./expected-store.ts";
 import { Workload, writesPerSecond } from "./workload.ts";
 
 /** Only the last `busyHours` have the full load. Each segment before them has one write. */
@@ -84,45 +84,38 @@ async function write(
     entryAt: () => undefined,
   };
   const writer = await ArchiveWriter.open(options, { clock });
-  let replica = openReplica(database, settings);
-  const workload = new Workload(replica.revision);
+  const expected = new ExpectedStore(database);
+  const workload = new Workload(expected);
   const count = Math.round((hours * 3600) / spacingSeconds);
   const bases = Math.max(2, Math.round(hours / 6));
   const totals = { bases, segments: count + 1, bytes: 0 };
-  let at: Mark = { index: replica.index, revision: replica.revision, timeMs: clock.wallMs() - hours * 3_600_000 };
+  let at: Mark = { index: expected.initialIndex, revision: expected.revision, timeMs: clock.wallMs() - hours * 3_600_000 };
 
   const appendSegment = async (length: number): Promise<Entry[]> => {
     const marks: Mark[] = [];
     const entries = Array.from({ length }, (): Entry => {
       const data = workload.next();
-      at = { index: at.index + 1, revision: workload.revision, timeMs: at.timeMs + (1000 * spacingSeconds) / length };
+      at = { index: at.index + 1, revision: expected.revision, timeMs: at.timeMs + (1000 * spacingSeconds) / length };
       marks.push(at);
       return { index: at.index as LogIndex, term, kind: "normal", data };
     });
     totals.bytes += (await writer.append({ entries, marks })).bytes;
     return entries;
   };
-  const closeReplica = async () => {
-    await replica.settle();
-    equal(replica.revision, at.revision, "every update has succeeded");
-    const hash = await replica.hashKv(replica.revision);
-    await replica.close();
-    return hash;
-  };
+  const buildDatabase = (): void => expected.build(database, { index: at.index as LogIndex, term });
 
   for (let n = 0; n < count; n++) {
     const isBusy = (count - n) * spacingSeconds <= busyHours * 3600 + 1;
-    for (const entry of await appendSegment(isBusy ? Math.round(spacingSeconds * writesPerSecond) : 1)) {
-      replica.apply(entry, undefined);
-      if (replica.isFull) await replica.settle();
-    }
+    await appendSegment(isBusy ? Math.round(spacingSeconds * writesPerSecond) : 1);
     if (n % Math.ceil(count / bases) !== 0) continue;
-    const hash = await closeReplica();
+    buildDatabase();
+    const replica = openReplica(database, settings);
+    const hash = await replica.hashKv(replica.revision);
+    await replica.close();
     totals.bytes += (await writer.writeBase({ ...at, hash, chunks: createReadStream(database) })).bytes;
-    replica = openReplica(database, settings);
     console.error(`generated ${((n / count) * hours).toFixed(1)} of ${hours} hours`);
   }
-  await closeReplica();
+  buildDatabase();
   // The member recognizes its timeline by the last entry, so that one is in its WAL.
   const confState = { voters: [identity.member], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
   const mark = { index: at.index as LogIndex, term, confState };

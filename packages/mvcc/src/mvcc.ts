@@ -84,6 +84,11 @@ export type MvccOptions = Readonly<{
    */
   compactionRewriteBytes?: number | undefined;
   /**
+   * For a fast replay of a log. Compactions still reject older reads at once, but they take no hash, and remove their rows
+   * together once the store has grown by this much, or when `whenCompacted` or `defragment` waits. The default, 0, turns this off.
+   */
+  compactionBacklogBytes?: number | undefined;
+  /**
    * Memory for the checksums with which the hash of a compaction skips unchanged records. They take less than 1% of the store's
    * size before compression. With less than that, more of the neighbors of each removed record are read. 32 MiB.
    */

@@ -30,7 +30,7 @@ function withNormalizing<T>(data: Uint8Array, apply: (data: Uint8Array) => T): T
 }
 
 /** Opens a copy of a member's database and applies log entries to it as the member did. */
-export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
+export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes = Number.POSITIVE_INFINITY }) => {
   const clock = new RealClock();
   const mvcc = openMvcc(
     {
@@ -38,9 +38,15 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds }) => {
       lock: false,
       checks: false,
       storeThread: false,
-      cacheBytes: 32 * mebibyte,
-      headBytesMax: 16 * mebibyte,
-      flushBytes: 8 * mebibyte,
+      // A replay looks up the keys that it writes, and reads little else.
+      cacheBytes: 8 * mebibyte,
+      caches: { recentBytes: 4 * mebibyte },
+      headBytesMax: 8 * mebibyte,
+      flushBytes: 4 * mebibyte,
+      checkpointBytes: 32 * mebibyte,
+      // One rewrite of the file for many compactions costs a fraction of what they cost one by one. The rows that
+      // wait for it must not fill a small volume.
+      compactionBacklogBytes: Math.min(128 * mebibyte, Math.floor(freeBytes / 16)),
       compactionBatchLimit: 10_000,
       compactionSleepMs: 0,
     },

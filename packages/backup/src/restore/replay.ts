@@ -1,4 +1,4 @@
-import { mkdir, open, rm } from "node:fs/promises";
+import { mkdir, open, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { type Archive, readBase } from "../archive/objects.js";
 import { type ArchiveError, corrupt } from "../archive-error.js";
@@ -61,7 +61,8 @@ export class Replay {
         bytes += piece.length;
         ports.onProgress?.({ kind: "base", name: base.name, bytes });
       }).finally(() => file.close());
-      const replica = ports.openReplica(path, metadata);
+      const { bavail, bsize } = await statfs(directory);
+      const replica = ports.openReplica(path, { ...metadata, freeBytes: bavail * bsize });
       if (replica.index !== base.at.index || replica.revision !== base.at.revision) {
         await replica.close();
         throw corrupt(base.name, "it does not hold the state that its name states");

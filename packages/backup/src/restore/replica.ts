@@ -20,5 +20,8 @@ export interface Replica {
   close(): Promise<void>;
 }
 
-/** Opens the database file of a base. */
-export type OpenReplica = (path: string, settings: Readonly<{ minLeaseTtlSeconds: number }>) => Replica;
+/** Opens the database file of a base. `freeBytes` is the free space beside it. */
+export type OpenReplica = (
+  path: string,
+  settings: Readonly<{ minLeaseTtlSeconds: number; freeBytes?: number | undefined }>,
+) => Replica;

@@ -28,6 +28,7 @@ export type CompactionSettings = Readonly<{
   compactionBatchLimit: number;
   compactionSleepMs: number;
   compactionRewriteBytes: number;
+  compactionBacklogBytes: number;
   quotaBytes: number;
 }>;
 
@@ -40,6 +41,8 @@ type Parts = RewriteParts &
     ports: Pick<MvccPorts, "clock" | "logger">;
     finishedOne: () => void;
     chargedBytes: () => number;
+    /** Whether a caller or a defragmentation waits for any compaction. */
+    isAnyAwaited: () => boolean;
   }>;
 
 type Stage =
@@ -71,6 +74,8 @@ export class Compactions implements BackgroundTask {
   /** True if the compaction was resumed at startup, so an earlier process may have removed some of its rows. */
   #isResumed = false;
   #startedMs = 0;
+  /** The size in use after the last compaction, or at the start. */
+  #compactedBytes: number;
   readonly #queue: (CompactionRequest & Claim)[] = [];
   readonly #hashes: CompactionHash[] = [];
   #finished: Revision | undefined;
@@ -84,6 +89,7 @@ export class Compactions implements BackgroundTask {
   constructor(parts: Parts, state: { finished: Revision | undefined; requested: Revision | undefined }) {
     this.#parts = parts;
     this.#sleep = new Pause(parts.scheduler);
+    this.#compactedBytes = inUseBytesOf(parts.size());
     this.#finished = state.finished;
     this.#requested = state.requested;
     if (state.requested !== undefined && state.requested !== state.finished) {
@@ -108,6 +114,9 @@ export class Compactions implements BackgroundTask {
   start(requests: readonly CompactionRequest[]): void {
     const since = this.#parts.owner.delayed;
     for (const request of requests) this.#queue.push({ ...request, kind: "compaction", revision: request.to, since });
+    // Without hashes to take, the latest compaction does the work of all those that have not begun.
+    const begun = this.#stage === undefined ? 0 : 1;
+    if (this.#hasBacklog) this.#queue.splice(begun, this.#queue.length - begun - 1);
   }
 
   /** The hash taken by the compaction to `revision`, if it is remembered. */
@@ -122,7 +131,9 @@ export class Compactions implements BackgroundTask {
   whenFinished(revision: Revision | undefined): Promise<void> {
     if (revision === undefined || (this.#finished !== undefined && this.#finished >= revision))
       return Promise.resolve();
-    return new Promise((resolve, reject) => this.#waiters.push({ revision, resolve, reject }));
+    const finished = new Promise<void>((resolve, reject) => this.#waiters.push({ revision, resolve, reject }));
+    if (this.#hasBacklog) this.#parts.scheduler.pump();
+    return finished;
   }
 
   nextJob(): BodyJob | undefined {
@@ -130,6 +141,7 @@ export class Compactions implements BackgroundTask {
     const isEnding = this.#stage?.kind === "rewrite" && this.#stage.rewrite.isEnding;
     if (request === undefined || (this.#sleep.isOn && !isEnding)) return undefined;
     if (this.#stage === undefined) {
+      if (this.#isPostponed()) return undefined;
       this.#startedMs = this.#parts.ports.clock.monotonicMs();
       this.#removed = 0;
       this.#span = this.#parts.telemetry.start("mvcc.compact", { "mvcc.revision": request.to }, request);
@@ -195,7 +207,18 @@ export class Compactions implements BackgroundTask {
    * A resumed one cannot, because some of its rows may be gone. In a long queue, the later hashes would displace this one.
    */
   #needsHash(): boolean {
-    return !this.#isResumed && this.#queue.length <= hashesKept;
+    return !this.#hasBacklog && !this.#isResumed && this.#queue.length <= hashesKept;
+  }
+
+  get #hasBacklog(): boolean {
+    return this.#parts.settings.compactionBacklogBytes > 0;
+  }
+
+  /** A resumed compaction works in place, which is slow for a large backlog, so it starts at once. */
+  #isPostponed(): boolean {
+    const { settings, size, isAnyAwaited } = this.#parts;
+    if (!this.#hasBacklog || this.#isResumed || isAnyAwaited()) return false;
+    return inUseBytesOf(size()) - this.#compactedBytes < settings.compactionBacklogBytes;
   }
 
   #afterRows(request: Claim, { afterSeq, removal, size }: BodyResult): Stage {
@@ -243,6 +266,7 @@ export class Compactions implements BackgroundTask {
     this.#stage = undefined;
     this.#isResumed = false;
     this.#finished = request.to;
+    this.#compactedBytes = inUseBytesOf(result.size);
     const { clock } = this.#parts.ports;
     this.#parts.telemetry.countCompaction({ tookMs: clock.monotonicMs() - this.#startedMs, wallMs: clock.wallMs() });
     this.#log(request.to, result.size);

@@ -24,6 +24,7 @@ export function checkStoreOptions(options: MvccOptions): void {
     compactionBatchLimit: 1,
     compactionSleepMs: 0,
     compactionRewriteBytes: 0,
+    compactionBacklogBytes: 0,
     compactionHashBytes: 0,
     compactionVerifyBytes: 0,
     quotaBytes: 1,

@@ -137,6 +137,7 @@ function openStore(
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,
     compactionSleepMs: options.compactionSleepMs ?? 10,
     compactionRewriteBytes: options.compactionRewriteBytes ?? 8 * mebibyte,
+    compactionBacklogBytes: options.compactionBacklogBytes ?? 0,
     quotaBytes: options.quotaBytes ?? Number.POSITIVE_INFINITY,
     writesBack: ports.pacing !== undefined || runtime.kind === "simulated",
   };

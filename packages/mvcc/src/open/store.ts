@@ -245,11 +245,13 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const writing = { host: this, scheduler: this.#scheduler, flusher: this.#flusher, telemetry: this.#telemetry };
     this.#largeWrites = new LargeWrites(writing, settings, ports);
     const { owner } = parts;
+    const isAwaited = (revision: number): boolean =>
+      this.#compactions.isAwaited(revision) || this.#defragmentations.awaits(revision);
     owner.attach({
       usedBytes: () => (this.#size.pages - this.#size.freePages) * this.#size.pageBytes + this.#size.extremeBytes,
       fileBytes: () => this.size().totalBytes + this.head.bytes,
       wake: () => this.#scheduler.pump(),
-      isAwaited: (revision) => this.#compactions.isAwaited(revision) || this.#defragmentations.awaits(revision),
+      isAwaited,
     });
     this.#live = new LiveBackups({
       path: parts.path,
@@ -277,7 +279,14 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
     };
     this.#compactions = new Compactions(
-      { ...rewriting, settings, ports, finishedOne, chargedBytes: () => this.chargedBytes() },
+      {
+        ...rewriting,
+        settings,
+        ports,
+        finishedOne,
+        chargedBytes: () => this.chargedBytes(),
+        isAnyAwaited: () => isAwaited(0),
+      },
       { finished, requested: this.#compacted },
     );
     const { logger } = ports;

@@ -1,4 +1,4 @@
-import { ChunkReader } from "../format/envelope.js";
+import { ChunkReader } from "../format/chunk-reader.js";
 import type { ObjectStore } from "../store/object-store.js";
 import { StoreError } from "../store/store-error.js";
 import type { Written } from "./find-position.js";

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { Readable } from "node:stream";
 import { ArchiveError, corrupt } from "../archive-error.js";
+import { ChunkReader } from "../format/chunk-reader.js";
 import {
   decodeEntries,
   encodeMetadata,
@@ -10,7 +11,7 @@ import {
   type SegmentMetadata,
   segmentBytesMax,
 } from "../format/content.js";
-import { ChunkReader, frameBytes, seal, unseal } from "../format/envelope.js";
+import { frameBytes, seal, unseal } from "../format/envelope.js";
 import type { ArchiveKey } from "../format/key.js";
 import {
   beforeSegmentsAt,
@@ -21,6 +22,7 @@ import {
   type SegmentName,
   type TimelineName,
 } from "../format/names.js";
+import { freeBuffer } from "../free-buffer.js";
 import type { ObjectInfo, ObjectStore } from "../store/object-store.js";
 import { StoreError } from "../store/store-error.js";
 
@@ -157,7 +159,7 @@ export async function probeWrite({ store, signal }: Omit<Archive, "key">): Promi
   await store.delete(probeName, signal).catch(() => {}); // only retention needs that permission
 }
 
-/** Streams a base's database to `write`. It is complete only if this resolves. @throws ArchiveError. */
+/** Streams a base's database to `write`, which must not keep the bytes. It is complete only if this resolves. @throws ArchiveError. */
 export function readBase(
   archive: Archive,
   name: string,
@@ -165,8 +167,10 @@ export function readBase(
 ): Promise<Metadata> {
   return withContent(archive, name, async (content) => {
     const metadata = await readMetadata(name, content);
-    for (let bytes = await content.read(frameBytes); bytes.length > 0; bytes = await content.read(frameBytes)) {
+    // Each result is the rest of one frame.
+    for (let bytes = await content.readSome(frameBytes); bytes.length > 0; bytes = await content.readSome(frameBytes)) {
       await write(bytes);
+      freeBuffer(bytes);
     }
     return metadata;
   });

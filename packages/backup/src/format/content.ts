@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { decodeEntry, type Entry } from "@quorate/raft";
 import { encodeEntryHead } from "@quorate/raft/internal";
 import { corrupt } from "../archive-error.js";
-import type { ChunkReader } from "./envelope.js";
+import type { ChunkReader } from "./chunk-reader.js";
 import type { Mark } from "./names.js";
 
 /** A result of HashKV on the member that uploaded. */

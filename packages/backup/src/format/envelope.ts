@@ -4,6 +4,8 @@ import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } f
 import { promisify } from "node:util";
 import { constants, zstdCompress, zstdDecompress, zstdDecompressSync } from "node:zlib";
 import { ArchiveError, corrupt } from "../archive-error.js";
+import { freeBuffer } from "../free-buffer.js";
+import { ChunkReader, type Chunks } from "./chunk-reader.js";
 import { type ArchiveKey, keyIdBytes } from "./key.js";
 import { formatVersion } from "./names.js";
 
@@ -16,8 +18,6 @@ const lastFlag = 0x8000_0000;
 export const frameBytes = 1 << 20;
 /** Compression adds a little to data that it cannot shrink. */
 const storedFrameBytesMax = frameBytes + (frameBytes >> 4);
-
-type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Turns content into the bytes of the object `name`, in bounded memory. */
 export async function* seal(name: string, content: Chunks, key: ArchiveKey | undefined): AsyncGenerator<Uint8Array> {
@@ -33,14 +33,17 @@ export async function* seal(name: string, content: Chunks, key: ArchiveKey | und
   const params = { [constants.ZSTD_c_compressionLevel]: 1 };
   try {
     for (let isLast = false; !isLast; ) {
-      const plain = await reader.read(frameBytes);
+      const plain = await reader.borrow(frameBytes);
       isLast = plain.length < frameBytes;
       // Each chunk of output waits for a turn of the event loop, so one chunk has to hold the frame.
       const chunkSize = plain.length + (plain.length >> 6) + 1024;
       const compressed = await promisify(zstdCompress)(plain, { chunkSize, params });
       const word = Buffer.alloc(4);
       word.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
-      yield Buffer.concat([word, ...sealer.seal(word, compressed)]);
+      const [body, tag] = sealer.seal(word, compressed);
+      const frame = Buffer.concat([word, body, tag]);
+      for (const used of [compressed, body]) freeBuffer(used);
+      yield frame;
     }
   } finally {
     await reader.close();
@@ -49,13 +52,13 @@ export async function* seal(name: string, content: Chunks, key: ArchiveKey | und
 
 /**
  * The content of an object. Each piece is authenticated before it is yielded, but only the end of
- * the iteration shows that the object is complete.
+ * the iteration shows that the object is complete. The caller owns the memory of each piece.
  * @throws ArchiveError.
  */
 export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | undefined): AsyncGenerator<Uint8Array> {
   const reader = new ChunkReader(stored);
-  const take = async (bytes: number): Promise<Buffer> => {
-    const read = await reader.read(bytes);
+  const take = async (bytes: number, how: "read" | "borrow" = "read"): Promise<Buffer> => {
+    const read = await reader[how](bytes);
     if (read.length < bytes) throw corrupt(name, "it is truncated");
     return read;
   };
@@ -69,12 +72,15 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
       isLast = word.readUInt32BE() >= lastFlag;
       const length = word.readUInt32BE() % lastFlag;
       if (length > storedFrameBytesMax) throw corrupt(name, "a frame has an impossible length");
-      const frame = await take(length + tagBytes);
+      const frame = await take(length + tagBytes, "borrow");
       const compressed = sealer.open(word, frame.subarray(0, length), frame.subarray(length));
       if (compressed === undefined) throw corrupt(name, "its checksum does not match its content and name");
-      yield await decompress(compressed).catch((error) => {
+      const plain = await decompress(compressed).catch((error) => {
         throw corrupt(name, "a frame cannot be decompressed", error);
       });
+      // Without a key, it is a view of the stored bytes.
+      if (used !== undefined) freeBuffer(compressed);
+      yield plain;
     }
     if ((await reader.read(1)).length > 0) throw corrupt(name, "it has data after its end");
   } finally {
@@ -85,7 +91,7 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
 /** A small frame, as nearly every segment has, takes less time than a trip to the thread pool. */
 async function decompress(frame: Buffer): Promise<Buffer> {
   if (frame.length <= 65_536) return zstdDecompressSync(frame, { chunkSize: 1 << 17, maxOutputLength: frameBytes });
-  return promisify(zstdDecompress)(frame, { chunkSize: 1 << 18, maxOutputLength: frameBytes });
+  return promisify(zstdDecompress)(frame, { chunkSize: frameBytes + 1, maxOutputLength: frameBytes });
 }
 
 function checkHeader(object: string, header: Buffer, key: ArchiveKey | undefined): void {
@@ -152,39 +158,5 @@ class FrameSealer {
       .update(body)
       .digest()
       .subarray(0, tagBytes);
-  }
-}
-
-/** Reads a stream of chunks in pieces of a chosen size. */
-export class ChunkReader {
-  readonly #chunks: AsyncIterator<Uint8Array> | Iterator<Uint8Array>;
-  #rest: Uint8Array = new Uint8Array(0);
-
-  constructor(chunks: Chunks) {
-    this.#chunks = Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]();
-  }
-
-  /** Returns fewer bytes only at the end of the stream. */
-  async read(bytes: number): Promise<Buffer> {
-    const parts: Uint8Array[] = [];
-    for (let missing = bytes; missing > 0; ) {
-      if (this.#rest.length === 0) {
-        const next = await this.#chunks.next();
-        if (next.done === true) break;
-        this.#rest = next.value;
-      }
-      const part = this.#rest.subarray(0, missing);
-      this.#rest = this.#rest.subarray(part.length);
-      parts.push(part);
-      missing -= part.length;
-    }
-    const [only] = parts;
-    return only !== undefined && parts.length === 1
-      ? Buffer.from(only.buffer, only.byteOffset, only.length)
-      : Buffer.concat(parts);
-  }
-
-  async close(): Promise<void> {
-    await this.#chunks.return?.();
   }
 }

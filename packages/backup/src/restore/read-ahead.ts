@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { type Archive, type Listed, readSegment } from "../archive/objects.js";
 import type { Segment } from "../format/content.js";
 import type { SegmentName } from "../format/names.js";
@@ -20,6 +21,9 @@ export async function* readAhead(archive: Archive, names: AsyncIterable<Listed<S
       while (waiting.length >= aheadSegmentsMax || (waiting.length > 0 && bytes + name.bytes > aheadBytesMax)) {
         const next = waiting.shift() as Fetched;
         bytes -= next.bytes;
+        // A request is sent only when the event loop runs. Without this, all would be sent together after the last
+        // downloaded segment has been used, and the replay would then wait for a whole round trip.
+        await setImmediate();
         yield next;
       }
       const download = chunksOf(archive.store.get(name.name, signal));

@@ -1,7 +1,7 @@
-import { subtle } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import type { ListObjectsV2Request, S3 } from "@aws-sdk/client-s3";
+import { digestOf } from "./digest.js";
 import { addressedToProxy, type SignedRequest, s3Agents } from "./s3-agents.js";
 import { ListingPage } from "./s3-listing.js";
 
@@ -133,10 +133,8 @@ async function connect(options: S3Options, agents: Agents): Promise<S3> {
   s3.middlewareStack.add(
     (next) => async (call) => {
       const { body, headers } = call.request as { body?: unknown; headers: Record<string, string> };
-      if (body instanceof Uint8Array) {
-        const digest = await subtle.digest("SHA-256", body as Uint8Array<ArrayBuffer>);
-        headers["x-amz-content-sha256"] = Buffer.from(digest).toString("hex");
-      }
+      if (body instanceof Uint8Array)
+        headers["x-amz-content-sha256"] = (await digestOf("sha256", body)).toString("hex");
       return next(call);
     },
     { step: "build" },

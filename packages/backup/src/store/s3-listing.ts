@@ -1,5 +1,6 @@
 // Reads the objects of a listing's page. The SDK's parser would build several objects and a date for each of them.
 import { withCode } from "@quorate/common/internal";
+import { freeBuffer } from "../free-buffer.js";
 import type { ObjectInfo } from "./object-store.js";
 
 const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
@@ -44,11 +45,9 @@ export class ListingPage {
     this.rest = Buffer.concat([...rest, bytes.subarray(at)]);
   }
 
-  /** Frees the bytes. The garbage collector would let 64 MiB of pages pile up. */
+  /** Frees the bytes. The page cannot be read afterwards. */
   release(): void {
-    const { buffer, length } = this.#bytes;
-    // A small buffer is part of Node's pool.
-    if (buffer.byteLength === length) (buffer as ArrayBuffer).transfer(0);
+    freeBuffer(this.#bytes);
   }
 
   /** The objects in the server's order. Their names are whole keys. */

@@ -1,9 +1,9 @@
-import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { finished } from "node:stream/promises";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
-import type { CompletedPart, PutObjectRequest, S3 } from "@aws-sdk/client-s3";
+import type { CompletedPart, ListObjectsV2Request, PutObjectRequest, S3 } from "@aws-sdk/client-s3";
 import { invalidArgument, withCode } from "@quorate/common/internal";
+import { digestOf } from "./digest.js";
 import { holds } from "./holds.js";
 import type { ObjectInfo, ConditionalStore, StorePurpose } from "./object-store.js";
 import { idleTimeoutDefaultMs, listPage, S3Clients, type S3Options, secretsOf } from "./s3-clients.js";
@@ -15,7 +15,6 @@ import { untilAborted } from "./until-aborted.js";
 
 /** With S3's limit of 10,000 parts, an object can have 78 GiB. */
 const partBytes = 8_388_608;
-const hashedBytes = 1_048_576;
 const abortTimeoutMs = 5000;
 /** The SDK repeats requests after 429, 503 and broken connections, but not after the 409 of concurrent creations. */
 const conflictPausesMs = [50, 200];
@@ -176,21 +175,17 @@ export class S3Store implements ConditionalStore {
     const start = folder + (/^[0-~]*/.exec(after.slice(folder.length))?.[0] ?? "").slice(0, -1);
     const skips = start > prefix && after.startsWith(prefix) && !after.includes("/", folder.length);
     const query = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, MaxKeys: this.#options.pageSize };
+    const StartAfter = skips ? this.#prefix + start : undefined;
     const refuse = (reason: string): StoreError =>
       new StoreError({ code: "store/failed", operation: "list", name: `s3://${this.#bucket}/${query.Prefix}`, reason });
-    let ContinuationToken: string | undefined;
     let previous = "";
-    do {
-      const StartAfter = skips && ContinuationToken === undefined ? this.#prefix + start : undefined;
-      const request: Request<Awaited<ReturnType<typeof listPage>>> = (s3, options) =>
-        listPage(s3, { ...query, ContinuationToken, StartAfter }, options);
-      const { page, next, hasMore } = await this.#send("list", prefix, request, signal);
+    for await (const { page, hasMore, isStuck } of this.#pages(prefix, { ...query, StartAfter }, signal)) {
       if (hasMore && folder !== prefix) {
         // SeaweedFS skips objects after the first page unless the prefix is a whole folder.
         for await (const object of this.list(folder, signal, after)) if (object.name.startsWith(prefix)) yield object;
         return;
       }
-      if (hasMore && (!next || next === ContinuationToken))
+      if (isStuck)
         throw refuse(
           "the server truncated the listing and gave no new continuation token; it must support ListObjectsV2",
         );
@@ -206,8 +201,32 @@ export class S3Store implements ConditionalStore {
         if (name > after) yield { name, bytes };
       }
       page.release();
-      ContinuationToken = hasMore ? next : undefined;
-    } while (ContinuationToken !== undefined);
+    }
+  }
+
+  /** Many callers need only the first page. From the second on, the next one is requested while a page is being used. */
+  async *#pages(prefix: string, first: ListObjectsV2Request, signal: AbortSignal | undefined) {
+    const ended = new AbortController();
+    const either = AbortSignal.any([ended.signal, ...(signal ? [signal] : [])]);
+    const fetchPage = async (query: ListObjectsV2Request) => {
+      const result = await this.#send("list", prefix, (s3, options) => listPage(s3, { ...query }, options), either);
+      const { page, next, hasMore } = result;
+      return { page, next, hasMore, isStuck: hasMore && (!next || next === query.ContinuationToken) };
+    };
+    try {
+      let current = await fetchPage(first);
+      for (let isFirst = true; current.hasMore && !current.isStuck; isFirst = false) {
+        const query = { ...first, StartAfter: undefined, ContinuationToken: current.next };
+        const ahead = isFirst ? undefined : fetchPage(query);
+        ahead?.catch(() => {}); // It is reported below, unless the caller stops before that page.
+        await setImmediate(); // This sends the request.
+        yield current;
+        current = await (ahead ?? fetchPage(query));
+      }
+      yield current;
+    } finally {
+      ended.abort();
+    }
   }
 
   async delete(name: string, signal?: AbortSignal): Promise<void> {
@@ -270,14 +289,7 @@ export class S3Store implements ConditionalStore {
 }
 
 /** A bucket with Object Lock requires a checksum of each upload, and every server knows this one. */
-async function md5Of(bytes: Uint8Array): Promise<string> {
-  const hash = createHash("md5");
-  for (let at = 0; at < bytes.length; at += hashedBytes) {
-    if (at > 0) await setImmediate();
-    hash.update(bytes.subarray(at, at + hashedBytes));
-  }
-  return hash.digest("base64");
-}
+const md5Of = async (bytes: Uint8Array): Promise<string> => (await digestOf("md5", bytes)).toString("base64");
 
 /** Cuts a stream into parts. They share one buffer: a part is valid until the next is requested. */
 async function* partsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<{ bytes: Uint8Array; isLast: boolean }> {

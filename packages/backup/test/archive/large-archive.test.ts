@@ -59,6 +59,23 @@ describe("a large archive", () => {
     expect(steps).toBeGreaterThanOrEqual(150);
   });
 
+  it("lets each further request leave before the next segment is applied", async () => {
+    const { store } = await withSegments(150);
+    const requestsByIteration: number[] = [];
+    let isSameIteration = false;
+    store.delay = ({ operation }) => {
+      if (operation !== "get") return undefined;
+      requestsByIteration.push(isSameIteration ? (requestsByIteration.pop() ?? 0) + 1 : 1);
+      isSameIteration = true;
+      process.nextTick(() => {
+        isSameIteration = false;
+      });
+      return undefined;
+    };
+    await restore(store);
+    expect(requestsByIteration.slice(-80)).toEqual(Array(80).fill(1));
+  });
+
   it("is read ahead by fewer segments if they are large", async () => {
     const history = new History(new MemoryStore());
     const { entry } = history;

@@ -24,6 +24,21 @@ describe.each([
     expect((await opened(await sealed(content, by), by)).equals(content)).toBe(true);
   });
 
+  it("keeps frames that span chunks, and leaves the chunks of its caller intact", async () => {
+    const content = randomBytes(2 * frameBytes + 5000);
+    const cut = (whole: Buffer, bytes: number): Buffer[] =>
+      Array.from({ length: Math.ceil(whole.length / bytes) }, (_, n) =>
+        Buffer.from(whole.subarray(n * bytes, (n + 1) * bytes)),
+      );
+    for (const bytes of [70_001, frameBytes + 300_000]) {
+      const given = cut(content, bytes);
+      const whole = Buffer.concat(await collect(seal("a", given, by)));
+      const stored = cut(whole, bytes);
+      expect((await opened(stored, by)).equals(content)).toBe(true);
+      expect([Buffer.concat(given).equals(content), Buffer.concat(stored).equals(whole)]).toEqual([true, true]);
+    }
+  });
+
   it("is refused with any byte changed, cut off or added", async () => {
     const whole = Buffer.concat(await sealed(Buffer.from("a secret value"), by));
     for (let at = 0; at < whole.length; at++) {

@@ -120,6 +120,22 @@ describe("S3Store", () => {
     expect(await inServerOrder(store)).toEqual(["a&ABé", "b", "d"]);
   });
 
+  it("requests the third page while the second is being used, and gives it up when the caller stops", async () => {
+    const third = Promise.withResolvers<{ closed: Promise<unknown> }>();
+    const tokens: number[] = [];
+    const store = await storeAt(({ url = "" }, response) => {
+      const n = Number(/continuation-token=(\d)/.exec(url)?.[1] ?? 0);
+      tokens.push(n);
+      if (n === 2) return third.resolve({ closed: once(response, "close") });
+      const next = `<NextContinuationToken>${n + 1}</NextContinuationToken>`;
+      response.end(`<ListBucketResult>${rows(`k${n}`)}${next}</ListBucketResult>`);
+    });
+    for await (const _ of store.list("")) break;
+    for await (const { name } of store.list("")) if (name === "k1" && (await third.promise)) break;
+    await (await third.promise).closed;
+    expect(tokens).toEqual([0, 0, 1, 2]);
+  });
+
   it("fails a listing whose pages are not in order", async () => {
     await expect(names(await paged(rows("b"), rows("a")))).rejects.toThrow("in the order of their names");
   });

@@ -2,12 +2,13 @@ import { createRequire } from "node:module";
 import { explainAddonFailure } from "@quorate/common/internal";
 import { ExitCode } from "./exit-codes.js";
 import { offlineProgram } from "./offline/program.js";
+import { tuneForArchive } from "./process/archive-runtime.js";
 import { runProcess } from "./process/run-process.js";
 
 /** Runs `quorateutl`. */
 export function run(): void {
   const problem = findPlatformProblem();
-  if (problem === undefined) return runProcess(offlineProgram, "quorateutl");
+  if (problem === undefined) return runProcess(offlineProgram, "quorateutl", { tuneForArchive });
   process.stderr.write(`Error: ${problem}\n`);
   process.exitCode = ExitCode.Error;
 }

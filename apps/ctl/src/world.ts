@@ -78,6 +78,8 @@ export interface World {
   now(): Date;
   /** The memory that is still available if this process shares a container with a member. */
   spareBytes?(): number;
+  /** Adapts the runtime to the next phase of a command that reads a backup archive. */
+  tuneForArchive?(phase: "listing" | "replaying"): void;
   /** @throws Error as node:fs does. */
   readFile(path: string): Uint8Array;
   /** Creates a file that only its owner can read, replacing any existing one. @throws Error as node:fs does. */

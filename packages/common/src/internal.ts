@@ -69,6 +69,7 @@ export { FileLocks, type Unlock } from "./system/file-locks.js";
 export { copyOwnerAndMode, inheritOwner, inheritOwnerInBackground } from "./system/ownership.js";
 export { findDirectoryProblem, findPathFlagProblem, findPathProblem } from "./system/path-encoding.js";
 export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";
+export { ifV8Has, v8Features } from "./system/v8-features.js";
 export { type TlsFile, TlsFileError, type TlsFileFault, trustedBySystem } from "./tls-files.js";
 export { certificatesIn, whyClientCertificateFails } from "./tls/certificate-problems.js";
 export { commonNameOf, matchesHostname, subjectAltNames } from "./tls/names.js";

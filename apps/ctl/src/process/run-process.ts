@@ -2,6 +2,7 @@ import { exitDespiteLookups } from "@quorate/common/internal";
 import { ExitCode } from "../exit-codes.js";
 import type { Command } from "../frame/command.js";
 import { runCommandLine, unexpectedText } from "../frame/run.js";
+import type { World } from "../world.js";
 import { commandLine, outlivesTerminal, realWorld } from "./real-world.js";
 import { spareBytesBesideMember } from "./spare-memory.js";
 
@@ -10,9 +11,13 @@ import { spareBytesBesideMember } from "./spare-memory.js";
  * @param program builds the command tree. It may omit commands that the arguments do not name.
  * @param usualName the program name to use if the launcher passes none.
  */
-export function runProcess(program: (name: string, argv: readonly string[]) => Command, usualName: string): void {
+export function runProcess(
+  program: (name: string, argv: readonly string[]) => Command,
+  usualName: string,
+  offlinePorts: Pick<World, "tuneForArchive"> = {},
+): void {
   const { programName, argv } = commandLine(usualName);
-  const world = { ...realWorld(programName), spareBytes: spareBytesBesideMember };
+  const world = { ...realWorld(programName), spareBytes: spareBytesBesideMember, ...offlinePorts };
   // An error outside the command, for example in a socket callback, gets the same one-line message as any other.
   const end = (error: unknown): void => {
     try {

@@ -1,11 +1,13 @@
 import { setImmediate } from "node:timers/promises";
 import { type Archive, type Mark, openObjectStore, parseKey, readCatalog, type Timeline } from "@quorate/backup";
+import { collectGarbage } from "@quorate/common";
 import { CommandFailure } from "../../command-failure.js";
 import { badArguments } from "../../commands/message-forms.js";
 import { ExitCode } from "../../exit-codes.js";
 import type { CommandContext } from "../../frame/command.js";
 import type { FlagTable } from "../../frame/flag-table.js";
 import { formNamed } from "../../output/forms.js";
+import type { World } from "../../world.js";
 import { withFileFailures } from "../file-failure.js";
 import { offlineValues, requireArguments } from "../offline-flags.js";
 
@@ -32,6 +34,17 @@ export type OpenArchive = Readonly<{
   confirm(): Promise<void>;
 }>;
 
+/** The listing reports its progress every 256 names. */
+const collectEverySteps = 64;
+
+/** V8 would wait for 8 MiB of garbage, and as much again accumulates while it marks the heap in steps. */
+function collectingNowAndThen(): () => void {
+  let steps = 0;
+  return () => {
+    if (++steps % collectEverySteps === 0) collectGarbage("all");
+  };
+}
+
 const given = (value: string): string | undefined => (value === "" ? undefined : value);
 
 /** Runs work on the archive that the argument names. SIGINT and SIGTERM abort it. @throws CommandFailure */
@@ -49,6 +62,7 @@ export async function withArchive<T>(
   if (sse !== undefined && sse !== "AES256" && sse !== "aws:kms")
     throw badArguments("--s3-sse must be AES256 or aws:kms");
   if (kmsKeyId !== undefined && sse !== "aws:kms") throw badArguments("--s3-sse-kms-key-id requires --s3-sse=aws:kms");
+  world.tuneForArchive?.("listing");
   const interrupt = new AbortController();
   const { signal } = interrupt;
   const release = world.onInterrupt(() => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted")));
@@ -70,7 +84,12 @@ export async function withArchive<T>(
       });
       const archive = { store, key, signal };
       try {
-        return await work({ archive, catalog: await readCatalog(archive), timelineId: given(flags.timeline), confirm });
+        return await work({
+          archive,
+          catalog: await readCatalog({ ...archive, onProgress: collectingNowAndThen() }),
+          timelineId: given(flags.timeline),
+          confirm,
+        });
       } catch (error) {
         throw signal.aborted ? signal.reason : error;
       } finally {
@@ -83,7 +102,10 @@ export async function withArchive<T>(
 }
 
 /** Loads the server's state machine lazily, because only the commands that replay the log need it. */
-export const loadReplica = async () => (await import("@quorate/state-machine/replay")).openReplica;
+export async function loadReplica(world: World) {
+  world.tuneForArchive?.("replaying");
+  return (await import("@quorate/state-machine/replay")).openReplica;
+}
 
 export const timeText = ({ timeMs }: Pick<Mark, "timeMs">): string => new Date(timeMs).toISOString();
 export const markJson = (mark: Mark) => ({ revision: mark.revision, time: timeText(mark), index: mark.index });

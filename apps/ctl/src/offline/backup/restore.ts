@@ -85,7 +85,7 @@ async function restorePlan(
       archive,
       { plan, directory },
       {
-        openReplica: await loadReplica(),
+        openReplica: await loadReplica(world),
         onProgress: progress.replayed,
         onSkipped: (error) => context.warn(`Using other objects, which give the same state, because ${error.message}.`),
       },

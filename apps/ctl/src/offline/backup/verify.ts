@@ -31,7 +31,7 @@ The result is written to the archive, where the cluster reads it for "backup sta
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const progress = new StepProgress(context.world);
-      const ports = { openReplica: await loadReplica(), onProgress: progress.replayed };
+      const ports = { openReplica: await loadReplica(context.world), onProgress: progress.replayed };
       const directory = mkdtempSync(join(context.flags["temp-dir"] || tmpdir(), "quorate-verify-"));
       const verifying = verifyArchive(archive, { catalog, timelineId, directory }, ports);
       const {

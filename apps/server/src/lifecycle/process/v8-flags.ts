@@ -1,21 +1,6 @@
-import process from "node:process";
 import { setFlagsFromString } from "node:v8";
+import { ifV8Has } from "@quorate/common/internal";
 import type { RuntimeSettings } from "./runtime-policy.js";
-
-/**
- * The optional flag groups of each V8 version. V8 complains about unknown flags, so an unlisted version gets none of
- * them.
- */
-const versions: Readonly<Record<string, readonly string[]>> = {
-  "12.4": ["young-buffers"],
-  "13.6": ["young-buffers", "young-growth", "external-memory", "compilers"],
-  "14.6": ["compilers"],
-};
-
-/** What this V8 supports; undefined if its flags have not been checked. */
-export const v8Features = versions[process.versions.v8.split(".", 2).join(".")];
-
-const needing = (feature: string, ...flags: string[]): string[] => (v8Features?.includes(feature) ? flags : []);
 
 function fixedFlags({ fixed }: RuntimeSettings): string[] {
   return [
@@ -23,10 +8,10 @@ function fixedFlags({ fixed }: RuntimeSettings): string[] {
     // Once requests have survived collections in a queue, V8 would allocate all later ones in the old generation.
     "--no-allocation-site-pretenuring",
     // Large values then cause a collection when much memory is in use, and not after every few of them.
-    ...needing("external-memory", "--external-memory-accounted-in-global-limit"),
+    ...ifV8Has("external-memory", "--external-memory-accounted-in-global-limit"),
     // V8 allows four times this size. Young generations keep the sizes that their threads were given.
-    ...needing("young-buffers", `--scavenger-max-new-space-capacity-mb=${fixed.youngBufferBytes / 4 / 2 ** 20}`),
-    ...needing(
+    ...ifV8Has("young-buffers", `--scavenger-max-new-space-capacity-mb=${fixed.youngBufferBytes / 4 / 2 ** 20}`),
+    ...ifV8Has(
       "compilers",
       "--minimum-invocations-after-ic-update=100",
       "--concurrent-maglev-max-threads=1",
@@ -40,11 +25,11 @@ function fixedFlags({ fixed }: RuntimeSettings): string[] {
 function variableFlags(settings: RuntimeSettings): string[] {
   return [
     `--heap-growing-percent=${settings.heapGrowthPercent}`,
-    ...needing("young-growth", `--semi-space-growth-factor=${settings.growsYoungGeneration ? 2 : 1}`),
+    ...ifV8Has("young-growth", `--semi-space-growth-factor=${settings.growsYoungGeneration ? 2 : 1}`),
     // Code that is compiled under --no-turbofan would never be optimized further.
-    ...needing("compilers", settings.runsTurbofan ? "--no-battery-saver-mode" : "--battery-saver-mode"),
+    ...ifV8Has("compilers", settings.runsTurbofan ? "--no-battery-saver-mode" : "--battery-saver-mode"),
     // V8's default is 2. A function that is turned down asks again after its next few hundred calls.
-    ...needing("compilers", `--minimum-invocations-before-optimization=${settings.defersCompilers ? 2 ** 31 - 1 : 2}`),
+    ...ifV8Has("compilers", `--minimum-invocations-before-optimization=${settings.defersCompilers ? 2 ** 31 - 1 : 2}`),
   ];
 }
 

@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
+import { v8Features } from "@quorate/common/internal";
 import { expect, it } from "vitest";
-import { flagWriter, v8Features } from "../../../src/lifecycle/process/v8-flags.js";
+import { flagWriter } from "../../../src/lifecycle/process/v8-flags.js";
 
 const settings = {
   fixed: { maglevCalls: 100, turbofanCalls: 1000, youngBufferBytes: 2 ** 24 },

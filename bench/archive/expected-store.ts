@@ -25,7 +25,7 @@ export class ExpectedStore {
   /** @param path the database before the first write. */
   constructor(path: string) {
     const reader = DatabaseReader.open(path);
-    this.#initial = { ...reader.facts, records: [...reader.records().map((one) => structuredClone(one))] };
+    this.#initial = { ...reader.facts, records: Array.from(reader.records(), (one) => structuredClone(one)) };
     this.revision = reader.facts.revision;
     reader.close();
   }

@@ -89,7 +89,11 @@ async function write(
   const count = Math.round((hours * 3600) / spacingSeconds);
   const bases = Math.max(2, Math.round(hours / 6));
   const totals = { bases, segments: count + 1, bytes: 0 };
-  let at: Mark = { index: expected.initialIndex, revision: expected.revision, timeMs: clock.wallMs() - hours * 3_600_000 };
+  let at: Mark = {
+    index: expected.initialIndex,
+    revision: expected.revision,
+    timeMs: clock.wallMs() - hours * 3_600_000,
+  };
 
   const appendSegment = async (length: number): Promise<Entry[]> => {
     const marks: Mark[] = [];

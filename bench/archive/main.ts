@@ -1,13 +1,13 @@
 // pnpm bench archive [--hours 72] [--busy-hours 72] [--spacing 2.3] [--keep DIRECTORY] [--minio] [--delay-ms 50]
-//   [--steps list,restore,verify,retention,requests] [--extents whole,recent,base] [--limit 128] [--seconds 120] [--json FILE]
+//   [--steps list,restore,verify,retention,requests] [--extents whole,recent,base,empty] [--limit 128] [--seconds 120] [--json FILE]
 //
 // The tools and a member's retention on the archive of a Kubernetes cluster with 50 writes a second, a base every six hours and
 // a segment every --spacing seconds. The latest point is the worst one, six hours after a base.
 //   --busy-hours   only this many last hours have the full load, and each earlier segment has one write. That keeps the number
-//                  of objects, and changes only `verify`. Generating a busy hour takes 20 s of CPU time and 120 MB.
+//                  of objects, and changes only `verify`. Generating a busy hour takes 10 s of CPU time and 120 MB.
 //   --keep         keeps the archive there, for the next run
 //   --minio        uploads the archive to a real MinIO, instead of serving it from a mock that delays each request
-//   --extents      the whole archive, the objects from its newest base on, or that base alone
+//   --extents      the whole archive, the objects from its newest base on, that base alone, or nothing, which the tools refuse
 //   --limit        the member's memory in MiB, which needs root; 0 is none
 //   --seconds      for how long `requests` counts those of a member with 50 writes a second
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -32,7 +32,7 @@ const { values } = parseArgs({
     minio: { type: "boolean" },
     "delay-ms": given("50"),
     steps: given("list,restore,verify,retention,requests"),
-    extents: given("whole,recent,base"),
+    extents: given("whole,recent,base,empty"),
     limit: given("128"),
     seconds: given("120"),
     json: { type: "string" },
@@ -58,6 +58,7 @@ try {
     whole: all,
     recent: all.filter((object) => indexOf(object) >= indexOf(base)),
     base: all.filter((object) => indexOf(object) === indexOf(base)),
+    empty: [],
   };
   console.log(`${archive.bases} bases and ${archive.segments} segments, ${(archive.bytes / 1e9).toFixed(2)} GB`);
 

@@ -1,5 +1,5 @@
 // Runs the tools and a member against an archive in a bucket.
-import { equal, ok } from "node:assert/strict";
+import { equal, match, ok } from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
@@ -39,6 +39,7 @@ function watch(pid: number | undefined): () => Figures {
   };
 }
 
+/** @param archive `revision` is its last one, or NaN if it is empty. */
 export async function runTool(
   command: "list" | "restore" | "verify",
   archive: Generated & { revision: number },
@@ -52,6 +53,10 @@ export async function runTool(
   const [output, said, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "exit")]);
   const figures = end();
   rmSync(work, { recursive: true });
+  if (Number.isNaN(archive.revision)) {
+    match(said, /no backup/);
+    return figures;
+  }
   equal(code, 0, said.slice(-2000));
   ok(
     new RegExp(`"revision": ?${archive.revision}\\b`).test(output),

@@ -10,8 +10,10 @@ export type EndpointFinding = Readonly<{ finding: Finding; member: bigint | unde
 
 const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [value as number, name]));
 
-export function causesOf({ analysis }: DiagnoseResponse): Cause[] {
-  return (analysis?.causes ?? []).filter((cause): cause is Cause => cause.finding !== undefined);
+/** A diagnosis that the client has made itself, because no member responds, has no analysis. */
+export function causesOf({ analysis, findings }: DiagnoseResponse): Cause[] {
+  if (analysis === undefined) return findings.map(alone);
+  return analysis.causes.filter((cause): cause is Cause => cause.finding !== undefined);
 }
 
 /**

@@ -7,7 +7,6 @@ import { LentRecords } from "../src/cache/lent-records.js";
 import { RecentRecords } from "../src/cache/recent-records.js";
 import { CountLog } from "../src/head/count-log.js";
 import { decodeRecord, type HistoryLimits, type RangeQuery } from "../src/index.js";
-import { internalsOf } from "../src/internal.js";
 import {
   blocksRemoval,
   findEvicted,
@@ -431,8 +430,8 @@ it("a store lends its files and temporary names, and empties its caches on reque
   const store = open();
   put(store, "a", "1");
   await store.flush();
-  const { files } = internalsOf(store);
-  expect([typeof files.open, internalsOf(store).temporaryPath(), store.cacheUse().blockIndexBytes]).toEqual([
+  const { files } = store;
+  expect([typeof files.open, store.temporaryPath(), store.cacheUse().blockIndexBytes]).toEqual([
     "function",
     expect.stringMatching(/\/db\.backup-1\.quorate-tmp$/),
     0,

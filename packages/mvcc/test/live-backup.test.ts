@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { checkDatabase, type LiveBackup, type Mvcc, type MvccOptions } from "../src/index.js";
-import { internalsOf } from "../src/internal.js";
+import type { MemberStore } from "../src/internal.js";
 import { buildPorts, ManualClock, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, compactFully, everything, put, remove } from "./support/write.js";
 
@@ -137,8 +137,8 @@ describe("a live backup", () => {
 });
 
 describe("a copy for a peer", () => {
-  const ask = (store: Mvcc, isVerifiedFirst = false) =>
-    internalsOf(store).forPeer(new AbortController().signal, { isVerifiedFirst });
+  const ask = (store: MemberStore, isVerifiedFirst = false) =>
+    store.forPeer(new AbortController().signal, { isVerifiedFirst });
 
   it("is the file itself, except after an unfinished transfer or a failed verification", async () => {
     const store = await filled({ storeThread: false });
@@ -152,7 +152,7 @@ describe("a copy for a peer", () => {
     }
     expect(areLive).toEqual([true, false, true, true]);
     alterValue(store);
-    const copying = vi.spyOn(internalsOf(store).owner, "acquire");
+    const copying = vi.spyOn(store.owner, "acquire");
     await expect(ask(store, true)).rejects.toMatchObject({ code: "mvcc/corrupt" });
     expect(copying.mock.calls.map(([{ kind }]) => kind)).toEqual(["live", "copy"]);
   });
@@ -161,7 +161,7 @@ describe("a copy for a peer", () => {
     const store = await filled({ storeThread: false });
     const live = (await ask(store)) as LiveBackup;
     await readInto([], live);
-    internalsOf(store).releaseFile();
+    store.releaseFile();
     await live.released;
     expect(await ask(store)).not.toHaveProperty("verified");
   });

@@ -5,7 +5,6 @@ import { Rewriter } from "../src/body/rewrite/rewriter.js";
 import { ThreadPace } from "../src/body/threads/thread-pace.js";
 import { Buckets } from "../src/head/buckets.js";
 import type { MvccPorts } from "../src/index.js";
-import { internalsOf } from "../src/internal.js";
 import { Selection, selectedBytes } from "../src/read/selection.js";
 import { buildRecorder, errorWith, follow } from "./jobs/support.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch, scratchDirectory, text } from "./support/open.js";
@@ -97,8 +96,8 @@ describe("a store", () => {
 
   it("asks for room for what is in its file and in memory before a copy for a peer", async () => {
     const { store } = open();
-    const check = vi.spyOn(internalsOf(store).owner, "checkSpaceForPeer");
-    await internalsOf(store).checkSpaceForPeer();
+    const check = vi.spyOn(store.owner, "checkSpaceForPeer");
+    await store.checkSpaceForPeer();
     expect(store.headBytes()).toBeGreaterThan(0);
     expect(check.mock.calls).toEqual([[store.size().inUseBytes + store.headBytes()]]);
     await store.close();

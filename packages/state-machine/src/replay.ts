@@ -5,7 +5,7 @@ import type { OpenReplica } from "@quorate/backup/internal";
 import { awaitSteps, type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
 import { sideTablesWhere } from "@quorate/datadir/internal";
 import { Lessor } from "@quorate/lease";
-import { openMvcc } from "@quorate/mvcc";
+import { openMemberStore } from "@quorate/mvcc/internal";
 import { InternalRaftRequest, ProtoError } from "@quorate/proto";
 import { applyRequest } from "./apply/apply-request.js";
 import { type KvOutcome, loadState } from "./state/replicated-state.js";
@@ -32,7 +32,7 @@ function withNormalizing<T>(data: Uint8Array, apply: (data: Uint8Array) => T): T
 /** Opens a copy of a member's database and applies log entries to it as the member did. */
 export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes = Number.POSITIVE_INFINITY }) => {
   const clock = new RealClock();
-  const mvcc = openMvcc(
+  const mvcc = openMemberStore(
     {
       path,
       lock: false,

@@ -12,7 +12,7 @@ import {
   type Term,
 } from "@quorate/common";
 import { Lessor } from "@quorate/lease";
-import { openMvcc } from "@quorate/mvcc";
+import { openMemberStore } from "@quorate/mvcc/internal";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@quorate/proto";
 import {
   applyRequest,
@@ -96,7 +96,7 @@ class Machine {
   }
 
   #open(): MemberState {
-    const mvcc = openMvcc(this.#options, { clock, fatal: (error) => expect.unreachable(error.message) });
+    const mvcc = openMemberStore(this.#options, { clock, fatal: (error) => expect.unreachable(error.message) });
     const auth = new AuthStore({ tokens: new SimpleTokens({}, { clock }) });
     return loadState({ cluster, member, mvcc, lessor: new Lessor({ minTtlSeconds: 2 }), auth });
   }

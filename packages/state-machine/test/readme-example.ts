@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { AuthStore, SimpleTokens } from "@quorate/auth";
 import { awaitSteps, type ClusterId, type LogIndex, type MemberId, RealClock, type Term } from "@quorate/common";
 import { Lessor } from "@quorate/lease";
-import { openMvcc } from "@quorate/mvcc";
+import { openMemberStore } from "@quorate/mvcc/internal";
 import { PutRequest } from "@quorate/proto";
 import { applyRequest, EntryField, encodeEntry, loadState, viewEntry } from "../src/index.js";
 
 const directory = mkdtempSync(join(tmpdir(), "state-"));
 const clock = new RealClock();
-const mvcc = openMvcc({ path: join(directory, "db"), storeThread: false }, { clock, fatal: console.error });
+const mvcc = openMemberStore({ path: join(directory, "db"), storeThread: false }, { clock, fatal: console.error });
 const auth = new AuthStore({ tokens: new SimpleTokens({}, { clock }) });
 const state = loadState({ cluster: 1n as ClusterId, member: 1n as MemberId, mvcc, lessor: new Lessor(), auth });
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { MemberId, Revision } from "@quorate/common";
 import { Mirror, type Mvcc } from "@quorate/mvcc";
-import { internalsOf } from "@quorate/mvcc/internal";
+import type { MemberStore } from "@quorate/mvcc/internal";
 import { ChangesRequest, DiskUsageRequest, SnapshotResponse, TraceRequest, TracesResponse } from "@quorate/proto";
 import { SimulatedRandom } from "@quorate/testkit";
 import { Code } from "@quorate/transport";
@@ -94,7 +94,7 @@ export class MaintenanceWork {
   run(at: MemberId, { kind }: OperatorAction): void {
     const world = this.#world;
     world.note(`operator at ${at}: ${kind}`);
-    const inStore = (work: (mvcc: Mvcc) => void): void => {
+    const inStore = (work: (mvcc: MemberStore) => void): void => {
       // These bypass the member's handling of corruption, and of a stop.
       if (world.setting.hasCorruption === true) return;
       world.cluster.enter(at, ({ member, isStopping }) => isStopping || work(member.state.mvcc));
@@ -137,9 +137,9 @@ export class MaintenanceWork {
     });
   }
 
-  async #copy(mvcc: Mvcc): Promise<void> {
+  async #copy(mvcc: MemberStore): Promise<void> {
     try {
-      const copy = await internalsOf(mvcc).backup(undefined, {
+      const copy = await mvcc.backup(undefined, {
         purpose: this.#world.random.pick(["peer", "backup", "client"] as const),
       });
       copy.close();
@@ -205,6 +205,6 @@ export class MaintenanceWork {
   }
 
   #claimsAt(id: MemberId) {
-    return internalsOf(this.#world.cluster.get(id).member.state.mvcc).owner.claims;
+    return this.#world.cluster.get(id).member.state.mvcc.owner.claims;
   }
 }

@@ -3,7 +3,7 @@
 import type { LeaseExpiry } from "@quorate/lease";
 import type { Disk, LogIndex } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
-import { type Copies, internalsOf } from "@quorate/mvcc/internal";
+import type { Copies } from "@quorate/mvcc/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
@@ -245,6 +245,6 @@ export function openKernel(
       options.bootstrap,
       ports,
     ),
-    copies: internalsOf(state.mvcc),
+    copies: state.mvcc,
   };
 }

@@ -115,7 +115,7 @@ const cursorChecks: Checks<RangeCursor> = {
 };
 
 /** Makes a store, and the transactions and readers that it returns, refuse wrong arguments and any use after `close`. */
-export function addChecks(store: Mvcc): Mvcc {
+export function addChecks<Opened extends Mvcc>(store: Opened): Opened {
   let isClosed = false;
   const checkOpen = (): void => {
     if (isClosed) throw new MvccError({ code: "mvcc/closed" });

@@ -15,7 +15,7 @@ import type { Mvcc, MvccOptions, MvccPorts } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { FileOwner } from "../owner/file-owner.js";
 import { ReadPool } from "../read/read-pool.js";
-import { ReplaceableStore } from "./replaceable-store.js";
+import { type MemberStore, ReplaceableStore } from "./replaceable-store.js";
 import { addChecks } from "./check-calls.js";
 import { checkStoreOptions } from "./check-values.js";
 import { openLocked } from "./store-lock.js";
@@ -39,13 +39,18 @@ export type MvccSafeguards = Readonly<{
  * "mvcc/locked" when the store is already open.
  */
 export function openMvcc(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): Mvcc {
+  return openMemberStore(options, given);
+}
+
+/** The same as `openMvcc`, for the server. */
+export function openMemberStore(options: MvccOptions & MvccSafeguards, given: Partial<MvccPorts> = {}): MemberStore {
   if (options?.checks !== false) checkStoreOptions(options);
-  const open = (path: string): Mvcc => openUnguarded({ ...options, path }, given);
+  const open = (path: string): MemberStore => openUnguarded({ ...options, path }, given);
   const store = options.lock === false ? open(options.path) : openLocked(options.path, open);
   return options.checks === false ? store : addChecks(store);
 }
 
-function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): Mvcc {
+function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): MemberStore {
   // Without threads the clock may be simulated and does not measure work, so nothing is paced.
   const ports = withDefaultPorts({ ...given, pacing: options.storeThread === false ? undefined : given.pacing });
   const { path } = options;

@@ -18,10 +18,8 @@ export type StoreOpener = Readonly<{
 /** The copies of the database that a member makes for its peers and its backups. */
 export type Copies = Pick<Store, "backup" | "forPeer" | "checkSpaceForPeer" | "releaseFile">;
 
-/** What the server uses of a store beyond its public interface. */
-export function internalsOf(store: Mvcc): Copies & Pick<Store, "owner" | "files" | "temporaryPath"> {
-  return store as Mvcc & Store;
-}
+/** A store with the members that the server needs beyond the public interface. */
+export type MemberStore = Mvcc & Copies & Pick<Store, "owner" | "files" | "temporaryPath">;
 
 /**
  * Keeps one stable store object for callers while `install` replaces the file, and with it the `Store` behind the
@@ -47,7 +45,7 @@ export class ReplaceableStore {
     }
   }
 
-  static open(path: string, opener: StoreOpener): Mvcc {
+  static open(path: string, opener: StoreOpener): MemberStore {
     return new ReplaceableStore(path, opener) as ReplaceableStore & Omit<Store, keyof ReplaceableStore>;
   }
 

@@ -6,7 +6,7 @@ import { MvccError } from "../mvcc-error.js";
 import { lockFileWithSqlite } from "./sqlite-lock.js";
 
 /** Opens a store as the only owner of its database. The lock on `PATH.lock` is held until the store is closed. */
-export function openLocked(given: string, open: (path: string) => Mvcc): Mvcc {
+export function openLocked<Opened extends Mvcc>(given: string, open: (path: string) => Opened): Opened {
   const path = fixedPath(given);
   const release = lock(path);
   try {

@@ -1,7 +1,8 @@
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
 import { Fences, fenceKeysMax } from "../../src/body/format/fences.js";
-import { type Mvcc, openMvcc } from "../../src/index.js";
+import type { Mvcc } from "../../src/index.js";
+import { openMemberStore } from "../../src/internal.js";
 import { keyLatin1Of } from "../../src/record/record.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch, scratchDirectory } from "../support/open.js";
 import { everything, put, remove, revision } from "../support/write.js";
@@ -94,7 +95,7 @@ describe("counting", () => {
       if (next(3) === 0) await mvcc.flush();
       if (round % 16 === 15) {
         await mvcc.close();
-        mvcc = openMvcc({ path, storeThread: false }, buildPorts());
+        mvcc = openMemberStore({ path, storeThread: false }, buildPorts());
       }
       if (round % 8 === 3) past.push({ revision: mvcc.revision, keys: [...alive] });
       expect(mvcc.keyCount()).toBe(alive.size);

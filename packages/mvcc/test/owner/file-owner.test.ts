@@ -3,7 +3,6 @@ import { silentLogger } from "@quorate/common";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { CopyPurpose } from "../../src/mvcc.js";
 import { type Claim, FileOwner } from "../../src/owner/file-owner.js";
-import { internalsOf } from "../../src/open/replaceable-store.js";
 import { filesBeside } from "../support/fragment.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch } from "../support/open.js";
 import { compact, put } from "../support/write.js";
@@ -191,10 +190,7 @@ it("a stop ends every job, whether it runs or waits, and leaves no file", async 
     const store = mustOpen(options, buildPorts({ clock, scheduleWrite: later, scheduleSlice: later }));
     for (let i = 0; i < 10; i++) put(store, "k", String(i));
     compact(store, store.revision);
-    const copy = (purpose: CopyPurpose) =>
-      internalsOf(store)
-        .backup(undefined, { purpose })
-        .then((made) => made.close());
+    const copy = (purpose: CopyPurpose) => store.backup(undefined, { purpose }).then((made) => made.close());
     const live = store.liveBackup().then((file) => file?.verified.then(() => file.close()));
     const jobs = [
       copy("client"),
@@ -221,7 +217,7 @@ it("a stop ends every job, whether it runs or waits, and leaves no file", async 
     await closing;
     for (const code of (await outcomes).flat()) errors.add(code);
     expect(filesBeside(store.mirrorPlace.path).filter((name) => /backup|wal/.test(name))).toEqual([]);
-    expect(internalsOf(store).owner.claims).toEqual([]);
+    expect(store.owner.claims).toEqual([]);
   }
   expect([...errors]).toEqual(["mvcc/closed"]);
 });

@@ -11,7 +11,7 @@ import {
   RealClock,
 } from "@quorate/common";
 import type { EntryId, Mvcc, MvccOptions, MvccPorts } from "../../src/index.js";
-import { openMvcc } from "../../src/index.js";
+import { type MemberStore, openMemberStore } from "../../src/internal.js";
 
 /** A clock that rings when told to. */
 export class ManualClock implements Clock {
@@ -80,8 +80,11 @@ export function removeScratch(): void {
 }
 
 /** A store in a fresh directory, in this thread unless told otherwise. The default caches take long to allocate. */
-export function mustOpen(options: Partial<MvccOptions> = {}, ports: MvccPorts = buildPorts()): Mvcc {
-  return openMvcc({ path: `${scratchDirectory()}/db`, storeThread: false, cacheBytes: 16_000_000, ...options }, ports);
+export function mustOpen(options: Partial<MvccOptions> = {}, ports: MvccPorts = buildPorts()): MemberStore {
+  return openMemberStore(
+    { path: `${scratchDirectory()}/db`, storeThread: false, cacheBytes: 16_000_000, ...options },
+    ports,
+  );
 }
 
 /** The entry after the last one applied. */

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Mvcc, type WatchBatch, WatchHub } from "../../src/index.js";
-import { internalsOf, splitBatch } from "../../src/internal.js";
+import { type MemberStore, splitBatch } from "../../src/internal.js";
 import { Searches } from "../../src/watch/searches.js";
 import { rangeOf, interestOf, isSameInterest } from "../../src/watch/watcher-index.js";
 import { mustOpen, removeScratch, text } from "../support/open.js";
@@ -13,7 +13,7 @@ import { errorWith } from "../jobs/support.js";
 afterEach(removeScratch);
 
 /** The key "a" has the value of its revision, from 2 to 6. */
-function openWithHistory(): Mvcc {
+function openWithHistory(): MemberStore {
   const store = mustOpen();
   onTestFinished(() => store.close());
   for (let at = 2; at <= 6; at++) put(store, "a", `${at}`);
@@ -28,7 +28,7 @@ describe("history that is retained for watchers", () => {
     const asked: string[] = [];
     const keeps = ({ handle }: { handle: string }, behind: number) =>
       asked.push(`${handle}-${behind}`) > 0 && handle !== "3";
-    const pins = () => internalsOf(store).owner.claims.filter(({ kind }) => kind === "reader").length;
+    const pins = () => store.owner.claims.filter(({ kind }) => kind === "reader").length;
     return { store, sink, hub, watchers, asked, keeps, pins };
   }
 

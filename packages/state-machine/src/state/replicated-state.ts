@@ -2,7 +2,8 @@ import type { AuthSpans, AuthStore, Identity } from "@quorate/auth";
 import type { ClusterId, LogIndex, MemberId, Revision, SpanContext, Term } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import type { LeaseSpans, Lessor } from "@quorate/lease";
-import type { Committed, LargeCommit, Mvcc, ReadMemory, WriteOptions } from "@quorate/mvcc";
+import type { Committed, LargeCommit, ReadMemory, WriteOptions } from "@quorate/mvcc";
+import type { MemberStore } from "@quorate/mvcc/internal";
 import type { Fault } from "../public-errors.js";
 import { HeaderWriter } from "../wire/message-builder.js";
 import type { ResponseBody } from "../wire/response-writer.js";
@@ -17,7 +18,7 @@ import { loadLeases } from "./stored-leases.js";
 export type MemberState = Readonly<{
   cluster: ClusterId;
   member: MemberId;
-  mvcc: Mvcc;
+  mvcc: MemberStore;
   lessor: Lessor;
   auth: AuthStore;
   alarms: AlarmTable;

@@ -6,7 +6,8 @@ import { awaitSteps, type ClusterId, type LogIndex, type MemberId, RealClock, ty
 import type { MemberRecord } from "@quorate/datadir";
 import { confStateOf } from "@quorate/datadir/internal";
 import { Lessor } from "@quorate/lease";
-import { type MvccOptions, openMvcc } from "@quorate/mvcc";
+import type { MvccOptions } from "@quorate/mvcc";
+import { openMemberStore } from "@quorate/mvcc/internal";
 import { InternalRaftRequest } from "@quorate/proto";
 import { type Entry, MemoryLog, RaftNode } from "@quorate/raft";
 import { expect, onTestFinished } from "vitest";
@@ -52,7 +53,7 @@ export class TestState {
   );
 
   constructor({ path = scratchPath(), ...options }: Partial<MvccOptions> = {}) {
-    const mvcc = openMvcc(
+    const mvcc = openMemberStore(
       { path, storeThread: false, ...options },
       { fatal: (error) => expect.unreachable(error.message) },
     );

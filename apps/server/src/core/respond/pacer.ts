@@ -1,7 +1,7 @@
 import type { Clock, Revision, Timer, Wait } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
-import { type Mvcc, MvccError } from "@quorate/mvcc";
-import { internalsOf, isDamage } from "@quorate/mvcc/internal";
+import { MvccError } from "@quorate/mvcc";
+import { isDamage, type MemberStore } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
 import type { Fault } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";
@@ -73,7 +73,7 @@ type PacerPorts = Readonly<{ clock: Clock }> & Pick<CorePorts, "fatal" | "damage
  */
 export class Pacer {
   readonly #memory: ResponseMemory;
-  readonly #store: Mvcc;
+  readonly #store: MemberStore;
   readonly #ports: PacerPorts;
   readonly #scheduler: Scheduler;
   /** Jobs whose next step is queued in the scheduler, and jobs whose next step waits for memory. */
@@ -95,7 +95,7 @@ export class Pacer {
     parts: {
       memory: ResponseMemory;
       scheduler: Scheduler;
-      mvcc: Mvcc;
+      mvcc: MemberStore;
     },
     ports: PacerPorts,
   ) {
@@ -277,7 +277,7 @@ export class Pacer {
     };
     this.#claims.set(
       job,
-      internalsOf(this.#store).owner.hold({
+      this.#store.owner.hold({
         kind: "reader",
         purpose: "client",
         client,

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
-import type { Mvcc, MvccError } from "@quorate/mvcc";
-import { type Claim, internalsOf, openScratch, SharedFile } from "@quorate/mvcc/internal";
+import type { MvccError } from "@quorate/mvcc";
+import { type Claim, type MemberStore, openScratch, SharedFile } from "@quorate/mvcc/internal";
 import { lengthOf } from "@quorate/state-machine";
 
 /** Dirty pages would count against a container's memory, and delay the syncs of the WAL. */
@@ -15,7 +15,7 @@ export type SpillRequest = Readonly<{ bytes: number; cancel(error: MvccError): v
 export class SpillFile {
   /** Resolves to false if the disk space is not granted, or the file cannot be opened. */
   readonly opened: Promise<boolean>;
-  readonly #store: ReturnType<typeof internalsOf>;
+  readonly #store: MemberStore;
   readonly #claim: Claim;
   readonly #closing = new AbortController();
   readonly #pieces: Readonly<{ position: number; length: number; checksum: number }>[] = [];
@@ -24,8 +24,8 @@ export class SpillFile {
   #syncedBytes = 0;
   #readPieces = 0;
 
-  constructor(mvcc: Mvcc, request: SpillRequest & Readonly<{ client: string }>) {
-    this.#store = internalsOf(mvcc);
+  constructor(mvcc: MemberStore, request: SpillRequest & Readonly<{ client: string }>) {
+    this.#store = mvcc;
     this.#claim = { ...request, kind: "spill", purpose: "client" };
     this.opened = this.#open();
   }

@@ -12,7 +12,7 @@ import {
   type WatchHub,
   type WatchSink,
 } from "@quorate/mvcc";
-import { internalsOf, type LargeBatch, splitBatch } from "@quorate/mvcc/internal";
+import { type LargeBatch, splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
@@ -182,7 +182,7 @@ export class WatchStreams {
     this.#grace = new CompactionGrace(
       {
         hub: parts.hub,
-        owner: internalsOf(parts.state.mvcc).owner,
+        owner: parts.state.mvcc.owner,
         stalledMs: ({ stream }) => this.#stalledMs(stream),
         describeClient: ({ stream }) => describeClient(stream.flow),
       },

@@ -1,5 +1,4 @@
-import type { Mvcc } from "@quorate/mvcc";
-import { internalsOf } from "@quorate/mvcc/internal";
+import type { MemberStore } from "@quorate/mvcc/internal";
 import { type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
@@ -9,8 +8,8 @@ const mentionedMs = 600_000;
 const currentUs = 1_000_000;
 
 /** @param nowMs on the monotonic clock. */
-export function slowClientOf(mvcc: Mvcc, nowMs: number): Partial<MemberCondition> {
-  const slow = internalsOf(mvcc).owner.slowClient;
+export function slowClientOf(mvcc: MemberStore, nowMs: number): Partial<MemberCondition> {
+  const slow = mvcc.owner.slowClient;
   if (slow === undefined || nowMs - slow.atMs > mentionedMs) return {};
   return {
     slowClient: slow.client,

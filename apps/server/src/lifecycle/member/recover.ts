@@ -4,7 +4,8 @@
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
 import { decodeMark, migrationOf } from "@quorate/datadir/internal";
-import { type Mvcc, type MvccPorts, openMvcc } from "@quorate/mvcc";
+import type { Mvcc, MvccPorts } from "@quorate/mvcc";
+import { type MemberStore, openMemberStore } from "@quorate/mvcc/internal";
 import { Metadata } from "@quorate/proto";
 import {
   type ConfState,
@@ -35,7 +36,7 @@ import { raftMemoryOf, storeMemoryOf } from "./memory-shares.js";
 /** A member's WAL, store and Raft node, as recovered from its disk. */
 export type RecoveredMember = Readonly<{
   wal: Wal;
-  mvcc: Mvcc;
+  mvcc: MemberStore;
   raft: RaftNode;
   log: MemoryLog;
   identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
@@ -68,7 +69,7 @@ export async function recoverMember(
     const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
     const migration = migrationOf(ports.files);
     const isMigrating = migration !== undefined && migration.isFinished !== true;
-    const mvcc = openMvcc(
+    const mvcc = openMemberStore(
       {
         path: settings.databasePath,
         lock: false, // The member holds the lock on its directory.

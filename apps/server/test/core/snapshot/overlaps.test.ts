@@ -1,8 +1,8 @@
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { type LogIndex, silentLogger, type Term } from "@quorate/common";
-import { type CopyProgram, openMvcc, type WriteTransaction } from "@quorate/mvcc";
-import { internalsOf } from "@quorate/mvcc/internal";
+import type { CopyProgram, WriteTransaction } from "@quorate/mvcc";
+import { openMemberStore } from "@quorate/mvcc/internal";
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
 
@@ -24,7 +24,7 @@ async function overlap(first: Name, second: Name, freeBytes: number): Promise<st
     measureFreeBytes: async () => freeBytes,
   };
   const options = { path, storeThread: false, lock: false, cacheBytes: 100_000, compactionRewriteBytes: 0 };
-  const mvcc = openMvcc({ ...options, compactionSleepMs: 0 }, ports);
+  const mvcc = openMemberStore({ ...options, compactionSleepMs: 0 }, ports);
   const apply = (change: (transaction: WriteTransaction) => void): void => {
     const transaction = mvcc.begin({ index: (mvcc.applied.index + 1) as LogIndex, term: 1 as Term });
     change(transaction);
@@ -32,8 +32,8 @@ async function overlap(first: Name, second: Name, freeBytes: number): Promise<st
   };
   const { signal } = new AbortController();
   const work: Record<Name, () => Promise<unknown>> = {
-    "peer copy": () => internalsOf(mvcc).backup(signal, { purpose: "peer" }),
-    "client copy": () => internalsOf(mvcc).backup(signal, { purpose: "client" }),
+    "peer copy": () => mvcc.backup(signal, { purpose: "peer" }),
+    "client copy": () => mvcc.backup(signal, { purpose: "client" }),
     "live file": async () => {
       const live = await mvcc.liveBackup();
       return live === undefined ? "declined" : live.verified.then(() => live.close());

@@ -1,4 +1,3 @@
-import { internalsOf } from "@quorate/mvcc/internal";
 import { HeldTxn, ResponseWriter } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
 import type { MemoryOptions } from "../../../src/core/contract/core-options.js";
@@ -123,13 +122,13 @@ describe("a response that is larger than its memory", () => {
         await harness.advance(10);
       }
       for (const call of slow) expect(answerOf("KV/Range", call)).toEqual(answerOf("KV/Range", prompt));
-      expect([heldBytes(), internalsOf(harness.member.state.mvcc).owner.claims]).toEqual([0, []]);
+      expect([heldBytes(), harness.member.state.mvcc.owner.claims]).toEqual([0, []]);
     },
   );
 
   it("is not ended by an overdue compaction while it waits for other sorts", async () => {
     const { harness, world } = await begin();
-    const { owner } = internalsOf(harness.member.state.mvcc);
+    const { owner } = harness.member.state.mvcc;
     world.turnMs = 1;
     const sorted = { ...everything, sortOrder: 2, sortTarget: 3, limit: 60n };
     const calls = Array.from({ length: 8 }, () => harness.begin("KV/Range", sorted));
@@ -154,7 +153,7 @@ describe("a response that is larger than its memory", () => {
     world.freeBytes = 100_000_000;
     await harness.advance(1000);
     expect(deleting.status?.message).toMatch(/^etcdserver: the request was applied, but .*no space/);
-    expect(internalsOf(harness.member.state.mvcc).owner.claims).toEqual([]);
+    expect(harness.member.state.mvcc.owner.claims).toEqual([]);
   });
 
   it("says that its write was applied when it has to give way to a compaction", async () => {

@@ -5,7 +5,6 @@ import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
 
 const mustStart = clusters();
-const requests = 9;
 /** The Go client waits this long before it repeats a refused request at its only endpoint. */
 const retryMs = 25;
 /** Longer than a member remembers that the requests of a connection have returned. */
@@ -21,6 +20,8 @@ const clients = [
 
 /** @returns the median latency of each client's reads at a faulty follower, and the causes that this member gave. */
 async function measure({ link, isDiskFull }: Fault, masksFaults: boolean) {
+  // On a lossy link a read is either fast or waits for a retransmission, so the median needs more samples.
+  const requests = link?.lossChance === undefined ? 9 : 31;
   const full = new Set<bigint>();
   const ports = ({ member }: { member: bigint }) => ({ hasRoom: () => !full.has(member) });
   const parts = await faulty(await mustStart({ ports, options: { masksFaults } }));

@@ -8,11 +8,15 @@ type World = Readonly<{
   /** What peers answer, by URL: the body, and the id of their cluster. */
   peers?: Readonly<Record<string, string>>;
   cluster?: string;
+  isEtcd?: boolean;
   /** So many requests time out first. */
   timeouts?: number;
 }>;
 
-async function founding(argv: readonly string[], { hosts = {}, peers = {}, cluster = "c1", timeouts = 0 }: World = {}) {
+async function founding(
+  argv: readonly string[],
+  { hosts = {}, peers = {}, cluster = "c1", timeouts = 0, isEtcd }: World = {},
+) {
   let asked = 0;
   const runtime = { version: "v24", platform: "linux", architecture: "x64" };
   const result = readConfig({ argv, environment: {}, readFile: () => new Uint8Array(), runtime });
@@ -27,7 +31,8 @@ async function founding(argv: readonly string[], { hosts = {}, peers = {}, clust
       if (++asked <= timeouts) throw new Error("aborted", { cause: new DOMException("too late", "TimeoutError") });
       const body = peers[url];
       if (body === undefined) throw new Error("connection refused");
-      return { body, header: (name) => (name === "x-etcd-cluster-id" ? cluster : undefined) };
+      const headers = new Headers({ "x-etcd-cluster-id": cluster, ...(isEtcd ? {} : { "x-quorate-server": "3.7.1" }) });
+      return { body, header: (name) => headers.get(name) ?? undefined };
     },
   });
 }
@@ -205,8 +210,8 @@ describe("foundCluster, joining", () => {
   });
 
   it.each([
-    ["etcd 3.4", answering({ etcdserver: "3.4.23", etcdcluster: "3.4.0" }), ["3.4.23"]],
-    ["etcd 3.7", answering(JSON.parse(version), { [`${url}/raft/probing`]: "{}" }), ["3.7.1"]],
+    ["etcd 3.4", { ...answering({ etcdserver: "3.4.23", etcdcluster: "3.4.0" }), isEtcd: true }, ["3.4.23"]],
+    ["etcd 3.7", { ...answering(JSON.parse(version)), isEtcd: true }, ["3.7.1"]],
     ["a migrating member", answering({ etcdserver: "3.5.0", etcdcluster: "3.5.0", migrating: true }), []],
   ])("joins %s only with the setting, and bootstraps nothing with it", async (_, world, etcdReleases) => {
     expect(await founding([...argv, migrate], world)).toMatchObject({ migration: { etcdReleases } });
@@ -225,7 +230,9 @@ describe("foundCluster, joining", () => {
     ["3.4 or later", answering({ etcdserver: "3.3.27", etcdcluster: "3.3.0" })],
     ["downgrade", answering({ etcdserver: "3.6.1", etcdcluster: "3.5.0" }, { [`${url}/downgrade/enabled`]: "true" })],
   ])("refuses an etcd cluster with the reason %s", async (reason, world) => {
-    expect(await found([...argv, migrate], {}, world)).toContainEqual(expect.stringContaining(reason));
+    expect(await found([...argv, migrate], {}, { ...world, isEtcd: true })).toContainEqual(
+      expect.stringContaining(reason),
+    );
   });
 
   it("joins no cluster of another version", async () => {

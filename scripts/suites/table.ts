@@ -216,7 +216,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "go-load", 70, script("compat", "load"), compat, { needs: ["go"] }],
   ["slow", "hosts-files", 45, node("hosts-files.mjs"), system, { needs: ["ip", "user-namespaces", "ipv6"] }],
   ["default", "binary", 75, node("binary.ts --built"), system, { ...deployed(), skips: { x64: /needs x64/ } }],
-  ["default", "documented-programs", 60, "node scripts/packs/checks/main.ts programs", ["@server", "@replica", "@client", "@testkit", "{scripts/packs,examples,tests/released/testdata}/**"]],
+  ["default", "documented-programs", 75, "node scripts/packs/checks/main.ts programs", ["@server", "@replica", "@client", "@testkit", "{scripts/packs,examples,tests/released/testdata}/**"]],
   ["default", "etcdctl", 65, script("compat", "etcdctl"), compat, { needs: ["etcd"] }],
   ["default", "stored-states", 50, `${vitest("tests-compat", "stored-states")} && ${vitest("replica", "stored-data")}`, [...compat, "@replica"]],
   ["default", "interop", 40, script("interop", "interop"), ["@tests-interop", "tests/interop/**"], { needs: ["go"] }],

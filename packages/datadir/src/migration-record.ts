@@ -24,9 +24,6 @@ export type MigrationRecord = Readonly<{
   stoppedBecause?: string | undefined;
 }>;
 
-/** Where the record of a database is. */
-export const migrationPath = (databasePath: string): string => filesBeside(databasePath).path("migration");
-
 /**
  * @returns undefined for a member that never took part in a migration.
  * @throws DatadirError "datadir/corrupt"; the system's error.

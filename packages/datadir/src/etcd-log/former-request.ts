@@ -79,18 +79,6 @@ export function readV2Operation(data: Uint8Array): V2Operation {
   };
 }
 
-/** What a v2 request does to the keys. Directories and conditional deletes are left out; `V2Keyspace` follows those. */
-export function readV2Write(
-  data: Uint8Array,
-): Readonly<{ kind: "set" | "delete" | "delete-tree"; path: string }> | undefined {
-  const { method, path, isDirectory, isRecursive, prevValue, prevIndex } = readV2Operation(data);
-  if (method === "PUT" && !isDirectory) return { kind: "set", path };
-  // The name of a key that is appended to a directory is not in the request.
-  if (method === "POST" && !isDirectory) return { kind: "set", path: `${path}/*` };
-  if (method !== "DELETE" || prevValue !== "" || prevIndex > 0) return undefined;
-  return { kind: isRecursive ? "delete-tree" : "delete", path };
-}
-
 function requestFields(data: Uint8Array): readonly Field[] | undefined {
   const fields = readFields(data);
   if (fields === undefined || fields.length === 0 || fields.some(({ field }) => field === headerField))

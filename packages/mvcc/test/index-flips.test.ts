@@ -64,6 +64,10 @@ const questions: Readonly<Record<string, readonly Question[]>> = {
   latest: [
     ...keys.map((key) => read({ range: oneKey(key) })),
     ...keys.map((key) => attempt((transaction) => transaction.getMeta(bytes(key))?.version)),
+    // After a key that was absent, the store looks at the neighbours first.
+    ...keys.map((key) =>
+      attempt((transaction) => [transaction.getMeta(bytes("absent")), transaction.getMeta(bytes(key))?.version]),
+    ),
     ...spans.flatMap((range): Question[] => [
       read({ range }),
       read({ range, limit: 3 }),

@@ -63,7 +63,7 @@ const putAll = (mvcc: Mvcc, count: number, keyOf: (i: number) => string): void =
 const perFlush = 30;
 
 describe("statements", () => {
-  it("are one read for an update, three for a creation, none for ascending creations, and few writes for hundreds", async () => {
+  it("are one read for an update or a further creation, none for ascending creations, and few writes for hundreds", async () => {
     const path = `${scratchDirectory()}/db`;
     const earlier = mustOpen({ path });
     putAll(earlier, 400, (i) => `k${i}`);
@@ -76,7 +76,7 @@ describe("statements", () => {
     putAll(mvcc, 400, (i) => `k${i}`);
     expect(statements.take()).toEqual({ writes: 0, reads: 400 });
     putAll(mvcc, 400, (i) => `k${i}!`);
-    expect(statements.take()).toEqual({ writes: 0, reads: 3 * 400 });
+    expect(statements.take()).toEqual({ writes: 0, reads: 1 + 400 });
     await mvcc.flush();
     expect(statements.take().writes).toBeLessThanOrEqual(perFlush);
     await mvcc.close();

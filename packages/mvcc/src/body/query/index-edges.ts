@@ -6,10 +6,12 @@ import { type Query, queryOf } from "../format/query.js";
 import { type LatestNumbers, latestChecksum, leaseFromText, rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, givenValue } from "../format/schema.js";
 import { corruption } from "../verify/corruption.js";
-import type { LatestRow } from "../verify/verify.js";
 
-/** The keys on both sides of a position in the key index. Each is undefined at that end of the index. */
-export type Neighbours = Readonly<{ before: Uint8Array | undefined; after: Uint8Array | undefined }>;
+/** An entry of the key index that matches its checksum. */
+type KeyEntry = LatestNumbers & Readonly<{ key: Uint8Array }>;
+
+/** The entries on both sides of a position in the key index. Each is undefined at that end of the index. */
+export type Neighbours = Readonly<{ before: KeyEntry | undefined; after: KeyEntry | undefined }>;
 
 /** A position in the order of table `versions`. */
 export type SignpostPosition = Readonly<{ key: Uint8Array; revision: number; seq: number }>;
@@ -19,6 +21,8 @@ type EdgeQueries = Readonly<{ before: Query; from: Query }>;
 
 /** A record begins with a tag and the length of its key, which take at most this many bytes. */
 const keyHeaderBytesMax = 6;
+/** Stands for the NULL checksum of an entry that has not been converted to data format 2 yet. */
+const noChecksum = "-1";
 
 /**
  * SQL for the entries of the sparse version index, with the start of their records and whether a compaction has reached
@@ -40,7 +44,8 @@ export const selectSignposts = `SELECT key, main, seq,
 export class IndexEdges {
   readonly #path: string;
   readonly #file: Readonly<{ acceptsUnchecked: boolean }>;
-  readonly #keys: EdgeQueries;
+  readonly #keyAt: Query;
+  readonly #keysAround: Query;
   readonly #leases: EdgeQueries;
   readonly #signposts: EdgeQueries;
 
@@ -48,20 +53,24 @@ export class IndexEdges {
   constructor(db: Connection, file: Readonly<{ acceptsUnchecked: boolean }>) {
     this.#path = db.name;
     this.#file = file;
-    const prepare = (select: string, order: readonly string[]): EdgeQueries => {
+    const edgesSql = (select: string, order: readonly string[]) => {
       const [columns, position] = [order.join(), order.map(() => givenValue).join()];
       const descending = order.map((column) => `${column} DESC`).join();
-      const query = (rest: string): Query => queryOf(db.prepare(`${select} (${columns}) ${rest}`).raw());
       return {
-        before: query(`< (${position}) ORDER BY ${descending} LIMIT 1`),
-        from: query(`>= (${position}) ORDER BY ${columns} LIMIT 1 OFFSET ? + 0`),
+        before: `${select} (${columns}) < (${position}) ORDER BY ${descending} LIMIT 1`,
+        from: `${select} (${columns}) >= (${position}) ORDER BY ${columns} LIMIT 1 OFFSET ? + 0`,
       };
     };
-    const checksum = rowSqlOf(formatOf(db)).latestChecksum;
-    this.#keys = prepare(
-      `SELECT key, seq, mod, created, version, CAST(lease AS TEXT), ${checksum} FROM latest l WHERE`,
-      ["key"],
-    );
+    const prepare = (select: string, order: readonly string[]): EdgeQueries => {
+      const { before, from } = edgesSql(select, order);
+      return { before: queryOf(db.prepare(before).raw()), from: queryOf(db.prepare(from).raw()) };
+    };
+    // Every creation reads two entries. Each is one string, because the driver's cost is mostly per column and buffer.
+    const checksum = `ifnull(${rowSqlOf(formatOf(db)).latestChecksum}, ${noChecksum})`;
+    const entry = `format('%d %d %d %d %d %s %s', seq, mod, created, version, ${checksum}, lease, quote(key))`;
+    const keys = edgesSql(`SELECT ${entry} FROM latest l WHERE`, ["key"]);
+    this.#keyAt = queryOf(db.prepare(`SELECT (${keys.from})`).pluck());
+    this.#keysAround = queryOf(db.prepare(`SELECT (${keys.before}), (${keys.from})`).raw());
     // The other two indexes have no checksums, so an entry is compared with the row that it names.
     this.#leases = prepare(
       `SELECT EXISTS (SELECT 1 FROM latest l WHERE l.key = e.key AND +l.lease = e.lease)
@@ -73,12 +82,13 @@ export class IndexEdges {
 
   /** Verifies the entries before and after a scan of the key index that has passed `rows` entries from `start` on. */
   verifyKeys(start: Uint8Array, rows: number): Neighbours {
-    return { before: this.#verifiedKey(this.#keys.before.get(start)), after: this.verifyKeyAt(start, rows) };
+    const [before, after] = this.#keysAround.get(start, start, rows) as [string | null, string | null];
+    return { before: this.#verifiedEntry(before), after: this.#verifiedEntry(after) };
   }
 
   /** Verifies the entry of the key index that follows `offset` entries from `start` on. @returns its key. */
   verifyKeyAt(start: Uint8Array, offset: number): Uint8Array | undefined {
-    return this.#verifiedKey(this.#keys.from.get(start, offset));
+    return this.#verifiedEntry(this.#keyAt.get(start, offset) as string | null)?.key;
   }
 
   /** As `verifyKeys`, for the index of leases. */
@@ -113,12 +123,21 @@ export class IndexEdges {
     throw corruption(this.#path, "an index entry does not match its checksum", bytes.subarray(start, end));
   }
 
-  #verifiedKey(row: unknown): Uint8Array | undefined {
-    if (row === undefined) return undefined;
-    const [key, seq, modRevision, createRevision, version, lease, checksum] = row as LatestRow;
-    if (!areBytes(key)) throw corruption(this.#path, "an index entry has no key");
-    const numbers = { seq, modRevision, createRevision, version, lease: leaseFromText(lease) };
-    this.verifyEntry(key, 0, key.length, numbers, checksum);
-    return key;
+  #verifiedEntry(text: string | null): KeyEntry | undefined {
+    if (text === null) return undefined;
+    const [seq, modRevision, createRevision, version, checksum, lease = "", literal = ""] = text.split(" ");
+    // SQLite quotes a blob as X'hex'. A flipped bit can have given the key another type.
+    if (!literal.startsWith("X'")) throw corruption(this.#path, "an index entry has no key");
+    const key = Buffer.from(literal.slice(2, -1), "hex");
+    const entry = {
+      key,
+      seq: Number(seq),
+      modRevision: Number(modRevision),
+      createRevision: Number(createRevision),
+      version: Number(version),
+      lease: leaseFromText(lease),
+    };
+    this.verifyEntry(key, 0, key.length, entry, checksum === noChecksum ? null : Number(checksum));
+    return entry;
   }
 }

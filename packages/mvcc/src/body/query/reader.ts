@@ -12,6 +12,7 @@ import { NumberList } from "./number-list.js";
 import { type Piece, PieceReader, type PieceRequest } from "./piece-reader.js";
 import { prepareReads, type ReadStatements, type SpanStatement } from "./read-statements.js";
 import type { DecodeOptions, RecordDecoder } from "../format/record-decoder.js";
+import type { LatestNumbers } from "../format/row-checksums.js";
 import { type Connection, formatOf, rowKind } from "../format/schema.js";
 
 /** One row of the history, without its record. */
@@ -71,6 +72,8 @@ export class BodyReader {
   #edges: IndexEdges;
   /** The verified neighbours of the last key that was absent. Ascending creations fall between the same two. */
   #gap: Neighbours | undefined;
+  /** The last key that `meta` looked up was absent, so the next one is probably a creation too. */
+  #wasAbsent = false;
   #pieces: PieceReader | undefined;
   readonly #decoder: RecordDecoder;
 
@@ -130,12 +133,21 @@ export class BodyReader {
   meta(key: Uint8Array): FoundKey | undefined {
     this.lookups++;
     if (this.#isInGap(key)) return undefined;
+    if (this.#wasAbsent) {
+      // The neighbours show whether the key exists, which saves a creation the search for the key itself.
+      this.#gap = this.#edges.verifyKeys(key, 0);
+      if (this.#isInGap(key)) return undefined;
+      this.#wasAbsent = false;
+      const { after } = this.#gap;
+      if (after !== undefined && equalBytes(after.key, key)) return foundKeyOf(after);
+    }
     const row = this.#sql.meta.get(key) as [number, Revision, Revision, number, number, number | null] | undefined;
+    this.#wasAbsent = row === undefined;
     if (row === undefined) return this.#verifyMiss(key);
     const lease = row[4] === 1 ? (this.#sql.lease.get(key) as LeaseId) : undefined;
     const numbers = { seq: row[0], modRevision: row[1], createRevision: row[2], version: row[3], lease };
     this.#edges.verifyEntry(key, 0, key.length, numbers, row[5]);
-    return { seq: row[0], revision: row[1], createRevision: row[2], version: row[3], lease };
+    return foundKeyOf(numbers);
   }
 
   /** The record of a row that is known to be there. */
@@ -294,7 +306,8 @@ export class BodyReader {
     if (this.#gap === undefined) return false;
     const { before, after } = this.#gap;
     return (
-      (before === undefined || compareBytes(before, key) < 0) && (after === undefined || compareBytes(key, after) < 0)
+      (before === undefined || compareBytes(before.key, key) < 0) &&
+      (after === undefined || compareBytes(key, after.key) < 0)
     );
   }
 
@@ -455,4 +468,8 @@ function runSpan(statement: SpanStatement, span: TextSpan, ...rest: number[]): u
 function volumeOf(row: unknown): KeyVolume {
   const [keys, bytes] = row as [number, number];
   return { keys, bytes };
+}
+
+function foundKeyOf({ seq, modRevision, createRevision, version, lease }: LatestNumbers): FoundKey {
+  return { seq, revision: modRevision, createRevision, version, lease } as FoundKey;
 }

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { anonymousBytes } from "../../apps/server/dist/ports/process-memory.js";
-import { LentRecords } from "../../packages/mvcc/dist/cache/lent-records.js";
+import { InFlightRecords } from "../../packages/mvcc/dist/cache/in-flight-records.js";
 import { type Mvcc, openMvcc } from "@quorate/mvcc";
 import { DataGenerator } from "@quorate/tests-data";
 import { markdownTable, median } from "../table.mjs";
@@ -110,7 +110,7 @@ if (path === undefined) {
     isLending = true,
     ...caches
   } = { ...defaults, ...on, ...(side === "off" ? off : {}) } as { blockFile?: object; isLending?: boolean };
-  if (!isLending) LentRecords.prototype.find = () => undefined;
+  if (!isLending) InFlightRecords.prototype.find = () => undefined;
   const store = openMvcc({ path, caches, blockFile, headBytesMax: 32 * mebibyte, flushBytes: 8 * mebibyte });
   const before = process.cpuUsage();
   const peak = await repeat(store, count, run);

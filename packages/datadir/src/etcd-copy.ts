@@ -1,6 +1,6 @@
 import { BoltWriter } from "@quorate/bbolt";
 import type { CopyProgram } from "@quorate/mvcc";
-import { CopyOutput, type CopyRequest, isDamage } from "@quorate/mvcc/internal";
+import { CopyOutput, type CopyRequest, isCorruptionError } from "@quorate/mvcc/internal";
 import { viewForEtcd } from "./etcd-view.js";
 import { OwnDatabase } from "./own-database.js";
 import { writeBuckets, writeEtcdFile } from "./write-etcd-file.js";
@@ -29,7 +29,7 @@ function openSource({ from, ring }: CopyRequest): OwnDatabase {
   try {
     return new OwnDatabase(from, { isFrozen: ring !== undefined });
   } catch (error) {
-    throw isDamage((error as Error).cause) ? (error as Error).cause : error;
+    throw isCorruptionError((error as Error).cause) ? (error as Error).cause : error;
   }
 }
 

@@ -1,6 +1,6 @@
 import { accessSync, constants, copyFileSync, existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { findDamage, hasForeignLog } from "@quorate/mvcc/internal";
+import { findCorruption, hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { checkDigest, endsWithDigest, isOwnDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
@@ -72,7 +72,7 @@ export function lockSource(path: string): () => void {
 
 function damageOf(path: string, at: string): readonly string[] {
   try {
-    return findDamage(at);
+    return findCorruption(at);
   } catch (error) {
     const { fault } = asDatadirError(error, path) as Partial<DatadirError>;
     if (fault?.code === "datadir/corrupt" || fault?.code === "datadir/not-a-database") return [fault.reason];

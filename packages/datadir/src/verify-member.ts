@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findDamage, hasForeignLog } from "@quorate/mvcc/internal";
+import { findCorruption, hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { openDatabaseFile } from "./database-file.js";
 import { readMeta } from "./etcd-database.js";
@@ -60,7 +60,7 @@ function databaseFindings(path: string, findings: Finding[], inWords: (error: un
   const { kind } = database;
   const applied = readMeta(database).appliedIndex ?? 0;
   database.close();
-  const damage = kind === "quorate" ? findDamage(path) : boltDamage(path, inWords);
+  const damage = kind === "quorate" ? findCorruption(path) : boltDamage(path, inWords);
   for (const text of damage) findings.push({ isSound: false, text: `The database is damaged: ${text}.` });
   if (damage.length === 0) {
     findings.push({ isSound: true, text: `The database is sound and has all entries up to ${applied}.` });

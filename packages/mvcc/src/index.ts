@@ -59,8 +59,8 @@ export type {
   WriteTransaction,
   Written,
 } from "./mvcc.js";
-export { isInconsistent, isProbableBug } from "./body/verify/corruption.js";
-export { Mirror } from "./mirror/mirror.js";
+export { isInconsistent, isProbableBug } from "./backend/verify/corruption.js";
+export { Mirror } from "./read-replica/mirror.js";
 export { MvccError, type MvccFault } from "./mvcc-error.js";
 export { type MvccSafeguards, openMvcc } from "./open/open-mvcc.js";
 export { openKeyValueStore } from "./key-value/key-value-store.js";

@@ -44,6 +44,6 @@ const passing: ReadonlySet<MvccFault["code"]> = new Set(["mvcc/replaced", "mvcc/
  * True if a write failed for a temporary reason. The store continues, and the unwritten changes are still in the
  * caller's log.
  */
-export function isPassing(error: unknown): error is MvccError {
+export function isTransient(error: unknown): error is MvccError {
   return error instanceof MvccError && passing.has(error.fault.code);
 }

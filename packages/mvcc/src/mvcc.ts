@@ -181,7 +181,7 @@ export type RangePiece = Readonly<{
 /** Receives the chunks of a result that reader threads have fetched. */
 export interface PieceSink {
   /** Called in place of `emit`, in the order of the result. */
-  take(piece: RangePiece): void;
+  take(chunk: RangePiece): void;
   /**
    * The current step ends because a thread is reading. If the caller does not wait, the next step reads from the disk
    * itself.
@@ -190,7 +190,7 @@ export interface PieceSink {
 }
 
 /** Options that control how a `Snapshot` delivers the values of a large result. */
-export type ValueDemand = Readonly<{
+export type ValueDelivery = Readonly<{
   /** Called before each step. While it returns false, `pieces` may receive lengths without records. */
   needsValues?: (() => boolean) | undefined;
   /** Called once, at the first large records of a range, with an estimate of the bytes that are still to come. */
@@ -200,7 +200,7 @@ export type ValueDemand = Readonly<{
 }>;
 
 /** A range read. Filters left out are off. */
-export type RangeQuery = ValueDemand &
+export type RangeQuery = ValueDelivery &
   Readonly<{
     range: KeyRange;
     /** Undefined: the newest. */
@@ -235,7 +235,7 @@ export type RangeResult = Readonly<{
 export type RangeTotals = Pick<RangeResult, "count" | "more">;
 
 /** Takes the next records of a scan. @returns false when it wants no more. */
-export type TakeRecords = (records: readonly Uint8Array[]) => boolean;
+export type RecordConsumer = (records: readonly Uint8Array[]) => boolean;
 
 /** The memory that a snapshot may use. No bound changes a result. */
 export interface ReadMemory {
@@ -264,7 +264,7 @@ export interface Snapshot {
   /** For loops over `get` and `getMeta`: true when they should yield. The next step begins with this call. */
   isStepOver(): boolean;
   /** Hands records to `take` in key order. With `keysOnly` they have no values. */
-  scan(range: KeyRange, options: Readonly<{ keysOnly: boolean }>, take: TakeRecords): Steps<void>;
+  scan(range: KeyRange, options: Readonly<{ keysOnly: boolean }>, take: RecordConsumer): Steps<void>;
   /**
    * Hands the result of a query to `emit`, in order. The result is whole when the steps have ended.
    * @throws MvccError "mvcc/compacted", "mvcc/future-revision", "mvcc/sort-too-large".
@@ -277,9 +277,9 @@ export interface Snapshot {
   put(put: KeyPut): void;
   deleteRange(range: KeyRange): void;
   /** Reads the next revision from now on, which is equivalent to replaying all writes of its committed transaction. */
-  skipWrites(): void;
+  readNextRevision(): void;
   /** Undoes `put`, `deleteRange` and `skipWrites`. */
-  forgetWrites(): void;
+  discardWrites(): void;
   close(): void;
 }
 
@@ -366,7 +366,7 @@ export interface RevisionReader {
    * The changes whose `seq` lies from `first` to `last`, in order. Valid until the store changes.
    * @throws MvccError "mvcc/replaced", "mvcc/closed".
    */
-  changes(first: number, last: number): Iterable<Change & Readonly<{ seq: number }>>;
+  changes(first: number, last: number): Iterable<Change & Readonly<{ rowId: number }>>;
   /** Opens another reader of the same changes, which must be closed separately. */
   copy(): RevisionReader;
   close(): void;
@@ -620,7 +620,7 @@ export interface Mvcc {
   /** The key's record as of `revision`; undefined when it did not exist or that has been compacted. */
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined;
   /** The argument for opening a read replica (`Mirror`) in another thread. */
-  readonly mirrorPlace: MirrorPlace;
+  readonly replicaLocation: MirrorPlace;
   /**
    * Encodes the update that brings a read replica from `seen` to the current state. The caller joins the parts into one
    * message. No transaction may be open.
@@ -641,7 +641,7 @@ export interface Mvcc {
    */
   chargedBytes(): number;
   keyCount(): number;
-  headBytes(): number;
+  writeBufferBytes(): number;
   /** True when the write buffer has reached its limit. Apply should then wait for `onHeadDrained`. */
   isHeadFull(): boolean;
   /** True while a write to the database waits for free space. */
@@ -732,8 +732,8 @@ export type MirrorState = Readonly<{
   /** The generation of the database file, which increases whenever the file is replaced. */
   file: number;
   /** The row ID of the last change that the replica has found in the file. */
-  flushedSeq: number;
-  lastSeq: number;
+  flushedRowId: number;
+  lastRowId: number;
 }>;
 
 /**

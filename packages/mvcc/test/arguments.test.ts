@@ -128,11 +128,11 @@ it.each<Case>([
   ],
   ["inside a transaction, write through its argument", ofSimple("transaction", () => void simple.put("a", "b"))],
 ])("refuses an argument with '%s' (%#)", async (message, run) => {
-  const refusal = {
+  const rejection = {
     code: expect.stringMatching(/^argument\//),
     message: expect.stringMatching(new RegExp(`^${message}`)),
   };
-  await expect(async () => run()).rejects.toMatchObject(refusal);
+  await expect(async () => run()).rejects.toMatchObject(rejection);
 });
 
 it.each<[string, [main: number, sub: number, record: number[]][]]>([

@@ -4,9 +4,9 @@ import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";
-import { Fences } from "../src/body/format/fences.js";
-import type { BodyReader } from "../src/body/query/reader.js";
-import type { TextSpan } from "../src/record/key-range.js";
+import { Partitions } from "../src/backend/format/partitions.js";
+import type { BackendReader } from "../src/backend/query/reader.js";
+import type { Latin1Span } from "../src/record/key-range.js";
 import { encodeRecord, keyLatin1Of } from "../src/record/record.js";
 import { bytes } from "./support/open.js";
 
@@ -16,9 +16,11 @@ const recordOf = (key: string, value: string): Uint8Array => encodeRecord(slab, 
 
 /** Ten fences of 100 keys with values of 100 bytes: about 12 kB a fence. */
 function build(bytesMax: number) {
-  const fences = new Fences(Array.from({ length: 10 }, (_, i) => ({ key: i === 0 ? "" : `k${i}`, count: 100 })));
+  const partitions = new Partitions(
+    Array.from({ length: 10 }, (_, i) => ({ key: i === 0 ? "" : `k${i}`, count: 100 })),
+  );
   const loads: string[] = [];
-  const latest = (span: TextSpan): Block => {
+  const latest = (span: Latin1Span): Block => {
     loads.push(span.start);
     const records = Buffer.concat(
       Array.from({ length: 100 }, (_, i) =>
@@ -29,12 +31,12 @@ function build(bytesMax: number) {
   };
   /** Places of the large records that were read. */
   const asked: number[] = [];
-  const record = (seq: number): Uint8Array => {
-    asked.push(seq);
-    return new Uint8Array(200_000).fill(seq);
+  const record = (rowId: number): Uint8Array => {
+    asked.push(rowId);
+    return new Uint8Array(200_000).fill(rowId);
   };
-  const reader = { latest, record } as unknown as BodyReader;
-  const cache = new BlockCache({ fences, reader, file: undefined }, { bytesMax, lastSeq: 1000 });
+  const reader = { latest, record } as unknown as BackendReader;
+  const cache = new BlockCache({ partitions, reader, file: undefined }, { bytesMax, lastRowId: 1000 });
   return { cache, loads, asked };
 }
 
@@ -81,28 +83,30 @@ describe("Block", () => {
 describe("BlockCache", () => {
   it("loads a block when reads in part have cost as much, and keeps it", () => {
     const { cache, loads } = build(1e6);
-    for (let i = 0; i < 99; i++) expect(cache.forPart(3, 1)).toBeUndefined();
-    expect(cache.forPart(3, 1)?.length).toBe(100);
-    expect(cache.forPart(3, 1)?.find("k3/42")).toBeDefined();
-    expect(cache.forPart(4, 60)).toBeUndefined();
-    expect(cache.forPart(4, 60)?.length).toBe(100);
+    for (let i = 0; i < 99; i++) expect(cache.forPartialRead(3, 1)).toBeUndefined();
+    expect(cache.forPartialRead(3, 1)?.length).toBe(100);
+    expect(cache.forPartialRead(3, 1)?.find("k3/42")).toBeDefined();
+    expect(cache.forPartialRead(4, 60)).toBeUndefined();
+    expect(cache.forPartialRead(4, 60)?.length).toBe(100);
     expect(loads).toEqual(["k3", "k4"]);
   });
 
   it("loads a fence that is read as a whole at once", () => {
     const { cache, loads } = build(1e6);
-    expect(cache.forWhole(0)?.length).toBe(100);
-    expect(cache.forPart(0, 1)?.length).toBe(100);
+    expect(cache.forWholeRead(0)?.length).toBe(100);
+    expect(cache.forPartialRead(0, 1)?.length).toBe(100);
     expect(loads).toEqual([""]);
   });
 
   it("forgets what a flush has written into", () => {
     const { cache, loads } = build(1e6);
-    for (const place of [1, 2, 3]) cache.forWhole(place);
+    for (const place of [1, 2, 3]) cache.forWholeRead(place);
     cache.apply(edits([2]), 1001);
-    expect([cache.forPart(1, 1), cache.forPart(2, 1), cache.forPart(3, 1)].map((block) => block !== undefined)).toEqual(
-      [true, false, true],
-    );
+    expect(
+      [cache.forPartialRead(1, 1), cache.forPartialRead(2, 1), cache.forPartialRead(3, 1)].map(
+        (block) => block !== undefined,
+      ),
+    ).toEqual([true, false, true]);
     const splice = {
       at: 1,
       remove: 1,
@@ -112,7 +116,7 @@ describe("BlockCache", () => {
       ],
     };
     cache.apply({ ...edits([1]), splices: [splice] }, 1002);
-    expect([0, 1, 2, 3, 4, 5].map((place) => cache.forPart(place, 1) !== undefined)).toEqual([
+    expect([0, 1, 2, 3, 4, 5].map((place) => cache.forPartialRead(place, 1) !== undefined)).toEqual([
       false,
       false,
       false,
@@ -125,8 +129,8 @@ describe("BlockCache", () => {
 
   it("stays within its bytes and lets go what is read least", () => {
     const { cache, loads } = build(60_000);
-    for (let i = 0; i < 500; i++) cache.forPart(7, 1);
-    for (let round = 0; round < 3; round++) for (let place = 0; place < 7; place++) cache.forWhole(place);
+    for (let i = 0; i < 500; i++) cache.forPartialRead(7, 1);
+    for (let round = 0; round < 3; round++) for (let place = 0; place < 7; place++) cache.forWholeRead(place);
     expect(cache.bytes).toBeLessThanOrEqual(60_000);
     expect(cache.bytes).toBeGreaterThan(30_000);
     expect(loads.filter((start) => start === "k7")).toHaveLength(1);
@@ -135,56 +139,56 @@ describe("BlockCache", () => {
 
   it("keeps nothing when it may not", () => {
     const { cache, loads } = build(0);
-    expect(cache.forWhole(1)).toBeUndefined();
+    expect(cache.forWholeRead(1)).toBeUndefined();
     expect(loads).toEqual([]);
   });
 
   it("keeps records that are too large for blocks, within the same bytes", () => {
     const { cache, loads, asked } = build(1e6);
-    cache.forWhole(1);
-    for (const seq of [1, 2, 3, 1, 2, 3, 1]) expect(cache.large(seq)?.[0]).toBe(seq);
+    cache.forWholeRead(1);
+    for (const seq of [1, 2, 3, 1, 2, 3, 1]) expect(cache.largeRecord(seq)?.[0]).toBe(seq);
     expect(asked).toEqual([1, 2, 3]);
-    cache.large(4);
-    cache.large(1);
+    cache.largeRecord(4);
+    cache.largeRecord(1);
     expect(asked).toEqual([1, 2, 3, 4]);
-    cache.large(2);
+    cache.largeRecord(2);
     expect(asked).toEqual([1, 2, 3, 4, 2]);
-    cache.forWhole(1);
+    cache.forWholeRead(1);
     expect(loads).toEqual(["k1"]);
   });
 });
 
 describe("the choices of a BlockCache", () => {
   const blockOf = (...keys: string[]) => new Block(Buffer.concat(keys.map((key) => recordOf(key, "v"))));
-  const weight = blockOf("a").weight;
+  const weight = blockOf("a").memoryBytes;
 
   /** Ten fences that claim 64 keys, above a reader and a file that pretend. */
   function open({ bytesMax = 4 * weight, hasFile = true } = {}) {
-    const fences = new Fences(Array.from({ length: 10 }, (_, i) => ({ key: `${i}`, count: i === 9 ? 0 : 64 })));
+    const partitions = new Partitions(Array.from({ length: 10 }, (_, i) => ({ key: `${i}`, count: i === 9 ? 0 : 64 })));
     const reader = {
       latest: vi.fn(() => blockOf("a")),
       changedSince: vi.fn(),
       record: (seq: number) => new Uint8Array(seq),
     };
     const file = {
-      hasRoom: vi.fn(() => true),
-      keep: vi.fn((block) => ({ block })),
+      hasFreeSpace: vi.fn(() => true),
+      store: vi.fn((block) => ({ block })),
       load: vi.fn(({ block }) => block),
       drop: vi.fn(),
       find: vi.fn(),
       close: vi.fn(),
     };
-    const want = vi.fn();
-    const cache = new BlockCache({ fences, reader, file: hasFile ? file : undefined, want } as never, {
+    const requestPrefetch = vi.fn();
+    const cache = new BlockCache({ partitions, reader, file: hasFile ? file : undefined, requestPrefetch } as never, {
       bytesMax,
-      lastSeq: 1,
+      lastRowId: 1,
     });
-    return { cache, reader, file, want };
+    return { cache, reader, file, want: requestPrefetch };
   }
 
   it("wants a block gathered from a 32nd of its cost on, and halves that cost after 65,536 rows", () => {
     const { cache, want } = open();
-    const wantsAfter = (at: number, rows: number) => [cache.forPart(at, rows), want.mock.calls.length][1];
+    const wantsAfter = (at: number, rows: number) => [cache.forPartialRead(at, rows), want.mock.calls.length][1];
     expect([
       wantsAfter(1, 1),
       wantsAfter(1, 1),
@@ -200,22 +204,22 @@ describe("the choices of a BlockCache", () => {
     cache.keep(1, blockOf("a"));
     cache.keep(1, blockOf("b"));
     cache.keep(2, undefined);
-    expect([1, 2, 3, 9].map((at) => cache.spanToGather(at))).toEqual([
+    expect([1, 2, 3, 9].map((at) => cache.spanToPrefetch(at))).toEqual([
       undefined,
       undefined,
       { start: "3", end: "4" },
       { start: "9" },
     ]);
-    expect([file.keep.mock.calls.length, cache.isUnfit(1), cache.isUnfit(2), cache.forWhole(2)]).toEqual([
-      1,
-      false,
-      true,
-      undefined,
-    ]);
+    expect([
+      file.store.mock.calls.length,
+      cache.isUncacheable(1),
+      cache.isUncacheable(2),
+      cache.forWholeRead(2),
+    ]).toEqual([1, false, true, undefined]);
     cache.apply(edits([2]), 2);
-    expect(cache.spanToGather(2)).toBeDefined();
-    file.hasRoom.mockReturnValue(false);
-    expect([cache.spanToGather(3), open({ hasFile: false }).cache.spanToGather(3)]).toEqual([undefined, undefined]);
+    expect(cache.spanToPrefetch(2)).toBeDefined();
+    file.hasFreeSpace.mockReturnValue(false);
+    expect([cache.spanToPrefetch(3), open({ hasFile: false }).cache.spanToPrefetch(3)]).toEqual([undefined, undefined]);
   });
 
   it("reads a block in the file until that has cost twice its keys, and drops its slot with its fence", () => {
@@ -233,10 +237,10 @@ describe("the choices of a BlockCache", () => {
     [1, 2],
   ])("renews a block from its changes, unless keys were deleted: %d", (deleted, loads) => {
     const { cache, reader } = open({ bytesMax: 100 * weight });
-    cache.forWhole(1);
+    cache.forWholeRead(1);
     cache.apply(edits([1]), 2);
     reader.changedSince.mockReturnValue({ changed: blockOf("b"), unchanged: 1 - deleted });
-    expect([cache.forWhole(1)?.length, reader.latest.mock.calls.length]).toEqual([2 - deleted, loads]);
+    expect([cache.forWholeRead(1)?.length, reader.latest.mock.calls.length]).toEqual([2 - deleted, loads]);
     expect(reader.changedSince.mock.calls).toEqual([[{ start: "1", end: "2" }, 1]]);
   });
 
@@ -246,24 +250,24 @@ describe("the choices of a BlockCache", () => {
       reader.latest.mockImplementationOnce(() => {
         throw Object.assign(new Error(code), { code });
       });
-    expect([cache.forWhole(9), cache.forWhole(0)?.length, small.forWhole(0), small.isUnfit(0)]).toEqual([
-      undefined,
-      1,
-      undefined,
-      true,
-    ]);
+    expect([
+      cache.forWholeRead(9),
+      cache.forWholeRead(0)?.length,
+      small.forWholeRead(0),
+      small.isUncacheable(0),
+    ]).toEqual([undefined, 1, undefined, true]);
     failWith("SQLITE_CORRUPT");
-    expect([cache.forWhole(1), cache.isUnfit(1)]).toEqual([undefined, true]);
+    expect([cache.forWholeRead(1), cache.isUncacheable(1)]).toEqual([undefined, true]);
     failWith("EIO");
-    expect(() => cache.forWhole(2)).toThrow("EIO");
+    expect(() => cache.forWholeRead(2)).toThrow("EIO");
   });
 
   it("keeps the large records that were read last in three quarters of its bytes", () => {
     const { cache } = open({ bytesMax: 8 });
-    for (const seq of [1, 2, 3, 1]) cache.large(seq);
+    for (const seq of [1, 2, 3, 1]) cache.largeRecord(seq);
     expect(cache.largeBytes).toBe(6);
-    cache.large(4);
-    expect([cache.largeBytes, ...[1, 2, 3, 4].map((seq) => cache.keptLarge(seq)?.length)]).toEqual([
+    cache.largeRecord(4);
+    expect([cache.largeBytes, ...[1, 2, 3, 4].map((seq) => cache.cachedLargeRecord(seq)?.length)]).toEqual([
       5,
       1,
       undefined,
@@ -271,6 +275,6 @@ describe("the choices of a BlockCache", () => {
       4,
     ]);
     cache.clear();
-    expect([cache.largeBytes, cache.keptLarge(4)]).toEqual([0, undefined]);
+    expect([cache.largeBytes, cache.cachedLargeRecord(4)]).toEqual([0, undefined]);
   });
 });

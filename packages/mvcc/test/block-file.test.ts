@@ -6,9 +6,9 @@ import { afterEach, describe, expect, it } from "vitest";
 import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";
 import { BlockFile, type Slot } from "../src/cache/block-file.js";
-import { Fences } from "../src/body/format/fences.js";
-import type { BodyReader } from "../src/body/query/reader.js";
-import type { TextSpan } from "../src/record/key-range.js";
+import { Partitions } from "../src/backend/format/partitions.js";
+import type { BackendReader } from "../src/backend/query/reader.js";
+import type { Latin1Span } from "../src/record/key-range.js";
 import { encodeRecord, keyLatin1Of, recordValue } from "../src/record/record.js";
 import {
   buildPorts,
@@ -39,7 +39,7 @@ const keysOf = (block: Block | undefined): string[] | undefined => block?.record
 /** Keeps a block once the disk was looked at. */
 async function mustKeep(file: BlockFile, block: Block): Promise<Slot> {
   for (let round = 0; round < 100; round++) {
-    const slot = file.keep(block);
+    const slot = file.store(block);
     if (slot !== undefined) return slot;
     await sleep(10);
   }
@@ -55,7 +55,7 @@ async function written(slot: Slot): Promise<void> {
 describe("Block.with", () => {
   it("replaces records and puts new ones between the others", () => {
     const older = blockOf(["b", "d", "f"], "old");
-    const { block, replaced } = older.with(blockOf(["a", "d", "e", "g"], "new"));
+    const { block, replaced } = older.merge(blockOf(["a", "d", "e", "g"], "new"));
     expect(replaced).toBe(1);
     const found = block.records(0, 99).map((record) => `${keyLatin1Of(record)}=${text(recordValue(record))}`);
     expect(found).toEqual(["a=new", "b=old", "d=new", "e=new", "f=old", "g=new"]);
@@ -72,12 +72,12 @@ describe("BlockFile", () => {
     for (const slot of slots.slice(0, 10)) await written(slot);
     expect(readdirSync(path.slice(0, -"/blocks".length))).toEqual([]);
     slots.forEach((slot, i) => {
-      expect(keysOf(file.load(slot, { isLent: false }))).toEqual([`a${i}`, `b${i}`]);
-      expect(keysOf(file.load(slot, { isLent: true }))).toEqual([`a${i}`, `b${i}`]);
+      expect(keysOf(file.load(slot, { isBorrowed: false }))).toEqual([`a${i}`, `b${i}`]);
+      expect(keysOf(file.load(slot, { isBorrowed: true }))).toEqual([`a${i}`, `b${i}`]);
     });
     file.close();
-    expect(file.load(slots[0] as Slot, { isLent: false })).toBeUndefined();
-    expect(file.keep(blockOf(["a"], "x"))).toBeUndefined();
+    expect(file.load(slots[0] as Slot, { isBorrowed: false })).toBeUndefined();
+    expect(file.store(blockOf(["a"], "x"))).toBeUndefined();
   });
 
   it("hands out records that outlive the memory that is lent", async () => {
@@ -85,9 +85,9 @@ describe("BlockFile", () => {
     const slots: Slot[] = [];
     for (const key of ["a", "b", "c"]) slots.push(await mustKeep(file, blockOf([key, `${key}2`], key.repeat(600_000))));
     await written(slots[0] as Slot);
-    const [first] = (file.load(slots[0] as Slot, { isLent: true }) as Block).records(0, 1);
-    const second = (file.load(slots[0] as Slot, { isLent: true }) as Block).find("a2");
-    file.load(slots[1] as Slot, { isLent: true });
+    const [first] = (file.load(slots[0] as Slot, { isBorrowed: true }) as Block).records(0, 1);
+    const second = (file.load(slots[0] as Slot, { isBorrowed: true }) as Block).find("a2");
+    file.load(slots[1] as Slot, { isBorrowed: true });
     expect([first, second].map((record) => text(recordValue(record as Uint8Array).subarray(0, 3)))).toEqual([
       "aaa",
       "aaa",
@@ -122,32 +122,35 @@ describe("BlockFile", () => {
     );
     const large = "x".repeat(1_200_000);
     const slots = [await mustKeep(file, blockOf(["a"], large)), await mustKeep(file, blockOf(["b"], large))];
-    expect(file.keep(blockOf(["c"], large))).toBeUndefined();
+    expect(file.store(blockOf(["c"], large))).toBeUndefined();
     for (const slot of slots) await written(slot);
     file.drop(slots[0] as Slot);
     const again = await mustKeep(file, blockOf(["d"], large));
     await written(again);
-    expect(keysOf(file.load(again, { isLent: false }))).toEqual(["d"]);
-    expect(keysOf(file.load(slots[1] as Slot, { isLent: false }))).toEqual(["b"]);
+    expect(keysOf(file.load(again, { isBorrowed: false }))).toEqual(["d"]);
+    expect(keysOf(file.load(slots[1] as Slot, { isBorrowed: false }))).toEqual(["b"]);
     file.close();
   });
 });
 
 describe("BlockCache with a file", () => {
   it("gathers each fence once, although memory holds a part of them", async () => {
-    const fences = new Fences(Array.from({ length: 10 }, (_, i) => ({ key: i === 0 ? "" : `k${i}`, count: 100 })));
+    const partitions = new Partitions(
+      Array.from({ length: 10 }, (_, i) => ({ key: i === 0 ? "" : `k${i}`, count: 100 })),
+    );
     const gathered: string[] = [];
-    const latest = (span: TextSpan): Block => {
+    const latest = (span: Latin1Span): Block => {
       gathered.push(span.start);
       const keys = Array.from({ length: 100 }, (_, i) => `${span.start || "k0"}/${String(i).padStart(2, "0")}`);
       return blockOf(keys, "v".repeat(1500));
     };
     const file = new BlockFile({ path: `${scratchDirectory()}/blocks`, bytesMax: 1e9 }, { clock: new ManualClock() });
     await mustKeep(file, blockOf(["a"], "a"));
-    const reader = { latest } as unknown as BodyReader;
-    const cache = new BlockCache({ fences, reader, file }, { bytesMax: 650_000, lastSeq: 1000 });
+    const reader = { latest } as unknown as BackendReader;
+    const cache = new BlockCache({ partitions, reader, file }, { bytesMax: 650_000, lastRowId: 1000 });
     for (let round = 0; round < 4; round++) {
-      for (let place = 0; place < 10; place++) expect(cache.forPart(place, 100)?.find(`k${place}/42`)).toBeDefined();
+      for (let place = 0; place < 10; place++)
+        expect(cache.forPartialRead(place, 100)?.find(`k${place}/42`)).toBeDefined();
       await sleep(20);
     }
     expect(cache.bytes).toBeLessThanOrEqual(650_000);

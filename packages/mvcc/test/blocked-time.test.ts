@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { afterEach, expect, it, vi } from "vitest";
-import { measureBlocked } from "../src/body/threads/blocked-time.js";
+import { measureBlocked } from "../src/backend/threads/blocked-time.js";
 
 vi.mock("node:fs", () => ({ readFileSync: vi.fn() }));
 afterEach(() => vi.restoreAllMocks());

@@ -1,23 +1,23 @@
 import { type LeaseId, runSteps } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { blockingCalls } from "../src/body/file/file-calls.js";
+import { blockingCalls } from "../src/backend/file/file-calls.js";
 import { BlockFile } from "../src/cache/block-file.js";
-import { LentRecords } from "../src/cache/lent-records.js";
+import { InFlightRecords } from "../src/cache/in-flight-records.js";
 import { RecentRecords } from "../src/cache/recent-records.js";
-import { CountLog } from "../src/head/count-log.js";
+import { KeyCountLog } from "../src/write-buffer/key-count-log.js";
 import { decodeRecord, type HistoryLimits, type RangeQuery } from "../src/index.js";
 import {
   blocksRemoval,
   findEvicted,
   decide,
   growthBytesMax,
-  hasGrace,
+  isWithinGracePeriod,
   pressureOn,
-  type Use,
+  type UseDescriptor,
 } from "../src/owner/rules.js";
 import { findShortage, reserveFor, spaceForCopy } from "../src/owner/space.js";
-import { ReadPace, unboundedMemory } from "../src/read/read-pace.js";
+import { ReadBudget, defaultReadMemory } from "../src/read/read-budget.js";
 import { Block, recordStarts } from "../src/record/block.js";
 import { encodeRecord, parseRecord } from "../src/record/record.js";
 import { settle } from "./jobs/support.js";
@@ -57,7 +57,7 @@ describe("the rules of the file's owner", () => {
   });
 
   const written = { kind: "copy", purpose: "client", bytes: 5 * mib, isWritten: true } as const;
-  it.each<[Use, Use[], number, string]>([
+  it.each<[UseDescriptor, UseDescriptor[], number, string]>([
     [
       { kind: "copy", purpose: "peer", bytes: 8 * mib },
       [written],
@@ -79,7 +79,7 @@ describe("the rules of the file's owner", () => {
     expect(`${action}: ${reason}`).toContain(expected);
   });
 
-  it.each<[Use[], number, number, number]>([
+  it.each<[UseDescriptor[], number, number, number]>([
     [[written], 16 * mib, 0, -1],
     [[written, { kind: "copy", purpose: "peer" }], 16 * mib - 1, 0, 0],
     [[{ kind: "spill" }, written], 0, 0, 0],
@@ -87,7 +87,7 @@ describe("the rules of the file's owner", () => {
     [[{ kind: "live", bytes: 5 }], 16 * mib + 6, 8, -1],
     [[{ kind: "live", bytes: 5 }], 16 * mib + 5, 8, 0],
   ])("evict among %j with %i bytes free and a file of %i number %i", (holders, free, fileBytes, place) => {
-    expect(holders.indexOf(findEvicted(holders, free, fileBytes) as Use)).toBe(place);
+    expect(holders.indexOf(findEvicted(holders, free, fileBytes) as UseDescriptor)).toBe(place);
   });
 
   it("press on a copy by time and by growth", () => {
@@ -139,7 +139,7 @@ describe("the rules of the file's owner", () => {
         stalledMs: stalled,
         ...changes,
       };
-      return hasGrace(all, all);
+      return isWithinGracePeriod(all, all);
     };
     expect([has(totalMs - 1, stalledMs - 1), has(totalMs, 0), has(0, stalledMs)]).toEqual([true, false, false]);
   });
@@ -160,20 +160,20 @@ describe("the file of blocks", () => {
     onTestFinished(() => file.close());
     const look = async (): Promise<boolean> => {
       clock.advance(5000);
-      file.hasRoom();
+      file.hasFreeSpace();
       await settle();
-      return file.hasRoom();
+      return file.hasFreeSpace();
     };
     return { file, files, disk, look };
   }
 
   it("takes no more while 8 MiB wait to be written, and nothing once it is closed", async () => {
     const { file, look, files } = build();
-    expect([file.hasRoom(), await look(), files.freeBytes.mock.calls.length]).toEqual([false, true, 1]);
-    expect([7, 1, 0].map((size) => file.keep(block(size * mib)) !== undefined)).toEqual([true, true, false]);
+    expect([file.hasFreeSpace(), await look(), files.freeBytes.mock.calls.length]).toEqual([false, true, 1]);
+    expect([7, 1, 0].map((size) => file.store(block(size * mib)) !== undefined)).toEqual([true, true, false]);
     expect(await look()).toBe(true);
     file.close();
-    expect([await look(), file.keep(block(0)), file.indexBytes, files.freeBytes.mock.calls.length]).toEqual([
+    expect([await look(), file.store(block(0)), file.indexBytes, files.freeBytes.mock.calls.length]).toEqual([
       false,
       undefined,
       0,
@@ -187,16 +187,16 @@ describe("the file of blocks", () => {
       const { file, look, disk } = build();
       await look();
       disk.isFailing = cause === "a failed write";
-      const slots = [file.keep(block(mib)), file.keep(block(1))];
+      const slots = [file.store(block(mib)), file.store(block(1))];
       disk.freeBytes = 1024 * mib - Number(!disk.isFailing);
       expect([await look(), file.indexBytes]).toEqual([false, 0]);
       for (const slot of slots)
-        expect(slot && [file.load(slot, { isLent: true }), file.find(slot, bytes("a"), "a")]).toEqual([
+        expect(slot && [file.load(slot, { isBorrowed: true }), file.find(slot, bytes("a"), "a")]).toEqual([
           undefined,
           null,
         ]);
       disk.freeBytes = 1024 * mib + 16_384;
-      expect([await look(), file.keep(block(1))?.position, file.hasRoom(), file.keep(block(1))]).toEqual([
+      expect([await look(), file.store(block(1))?.position, file.hasFreeSpace(), file.store(block(1))]).toEqual([
         true,
         0,
         false,
@@ -208,14 +208,14 @@ describe("the file of blocks", () => {
   it("writes neighbours together, reuses a place only after its write, and indexes within its bound", async () => {
     const { file, look, files } = build({ indexBytesMax: 317 });
     await look();
-    const [first, second, third] = [1, 1, 1].map((length) => file.keep(block(length)));
+    const [first, second, third] = [1, 1, 1].map((length) => file.store(block(length)));
     if (first === undefined || second === undefined || third === undefined) return expect.unreachable();
     file.drop(first);
     expect([
       file.indexBytes,
       third.index,
       file.find(second, bytes("a"), "a")?.length,
-      file.keep(block(mib))?.position,
+      file.store(block(mib))?.position,
     ]).toEqual([632, undefined, 12, 3]);
     await settle();
     expect([
@@ -225,16 +225,16 @@ describe("the file of blocks", () => {
       file.find(second, bytes("b"), "b"),
     ]).toEqual([1, 316, null, undefined]);
     file.drop(third);
-    expect([1, 1, 1].map((length) => file.keep(block(length))?.position)).toEqual([2, 0, 68]);
+    expect([1, 1, 1].map((length) => file.store(block(length))?.position)).toEqual([2, 0, 68]);
   });
 });
 
 it("lent records are swept when their number has doubled, and one that was given away is not found", () => {
-  const [lent, kept] = [new LentRecords(), Uint8Array.of(1)];
+  const [lent, kept] = [new InFlightRecords(), Uint8Array.of(1)];
   const sweeps = vi.spyOn(lent, "find");
   const sweptAt = Array.from({ length: 300 }, (_, seq) => {
     sweeps.mockClear();
-    lent.note(seq, seq < 100 ? kept : new Uint8Array(0));
+    lent.add(seq, seq < 100 ? kept : new Uint8Array(0));
     return sweeps.mock.calls.length;
   });
   expect([
@@ -259,7 +259,7 @@ it.each([
   [65_536, 1],
   [4, mib],
 ])("the log of counts keeps %i keys of %i bytes, and then its newer half", (count, length) => {
-  const [log, key] = [new CountLog(revision(1)), "k".repeat(length)];
+  const [log, key] = [new KeyCountLog(revision(1)), "k".repeat(length)];
   for (let at = 2; at <= count + 2; at++) log.push(key, revision(at), 1);
   log.pop();
   log.trim();
@@ -277,7 +277,7 @@ it.each([
 it("a step of a read is over at its bytes, with a price for rows and lookups", () => {
   const allocated = vi.fn();
   const isOver = (stepBytes: number): boolean[] => {
-    const pace = new ReadPace({ ...unboundedMemory, stepBytes: () => stepBytes, allocated });
+    const pace = new ReadBudget({ ...defaultReadMemory, stepBytes: () => stepBytes, allocated });
     pace.spend(2, 5);
     pace.spendQueries(3, 4);
     return [pace.isStepOver(), pace.isStepOver()];
@@ -310,7 +310,7 @@ describe.each([false, true])("a store whose data is flushed: %s", (isFlushed) =>
   ])("reads %j in one step if it is small, and in several if steps are short", async (fields, keys) => {
     const store = await fill("abc");
     const read = (stepBytes: number) => {
-      const memory = { ...unboundedMemory, stepBytes: () => stepBytes, releaseSort: vi.fn(), sortedBytesMax: 0 };
+      const memory = { ...defaultReadMemory, stepBytes: () => stepBytes, releaseSort: vi.fn(), sortedBytesMax: 0 };
       const [snapshot, found] = [store.openSnapshot({ memory }), [] as Uint8Array[]];
       snapshot.getMeta(bytes("a"));
       const steps = [...snapshot.range({ range: everything, ...fields }, (records) => found.push(...records))];
@@ -348,7 +348,7 @@ describe.each([false, true])("a store whose data is flushed: %s", (isFlushed) =>
     ]);
     expect(() => snapshot.get(bytes("z"))).toThrow("mvcc/key-not-found");
     snapshot.deleteRange(oneKey("z"));
-    expect([keys(), snapshot.forgetWrites() ?? keys(), snapshot.skipWrites() ?? keys()]).toEqual([
+    expect([keys(), snapshot.discardWrites() ?? keys(), snapshot.readNextRevision() ?? keys()]).toEqual([
       "b,c",
       "a,b,c",
       "a,b,c,later",

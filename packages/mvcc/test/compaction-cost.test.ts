@@ -3,10 +3,10 @@ import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import type { BodySize } from "../src/body/jobs.js";
-import { HashSummary } from "../src/body/query/hash-summary.js";
-import { HistoryScan } from "../src/body/query/history-scan.js";
-import { SizeSurvey } from "../src/body/rewrite/size-survey.js";
+import type { BackendSize } from "../src/backend/jobs.js";
+import { HashSummary } from "../src/backend/query/hash-summary.js";
+import { HistoryScan } from "../src/backend/query/history-scan.js";
+import { SizeMeasurement } from "../src/backend/rewrite/size-measurement.js";
 import type { Mvcc, MvccOptions } from "../src/index.js";
 import { Model } from "./model/model.js";
 import { breakWrites } from "./support/break-writes.js";
@@ -148,12 +148,12 @@ const open = (options: Partial<MvccOptions> = {}, ports = buildPorts()): Mvcc =>
 
 describe("the hash of a compaction", () => {
   it("equals the model's, also after overlapping compactions, a full disk, a restart or a crash", async () => {
-    const [writes, takeOld] = [breakWrites(), HashSummary.prototype.takeOld];
-    let unmarkedPieces = 0;
-    vi.spyOn(HashSummary.prototype, "takeOld").mockImplementation(function (this: HashSummary) {
-      const piece = takeOld.call(this);
-      if (piece?.isOutdated === false) unmarkedPieces++;
-      return piece;
+    const [writes, takeOld] = [breakWrites(), HashSummary.prototype.takePrevious];
+    let unmarkedChunks = 0;
+    vi.spyOn(HashSummary.prototype, "takePrevious").mockImplementation(function (this: HashSummary) {
+      const chunk = takeOld.call(this);
+      if (chunk?.isOutdated === false) unmarkedChunks++;
+      return chunk;
     });
     const property = fc.asyncProperty(fc.nat(), async (seed) => {
       const twins = new Twins(new DataGenerator(seed), writes);
@@ -166,7 +166,7 @@ describe("the hash of a compaction", () => {
     });
     const numRuns = Number(process.env.RUNS ?? (process.env.QUORATE_TESTS === "quick" ? 8 : 40));
     await fc.assert(property, { numRuns, unbiased: true, endOnFailure: true });
-    expect(unmarkedPieces).toBeGreaterThan(numRuns * 10);
+    expect(unmarkedChunks).toBeGreaterThan(numRuns * 10);
   }, 600_000);
 
   it("reads no more rows in a store that is ten times as large", async () => {
@@ -208,8 +208,8 @@ describe("the hash of a compaction", () => {
   });
 
   it.each([0, 500, 999])("meets a corrupt record within one rotation, while the store grows: record %i", async (n) => {
-    const [path, damaged] = [`${scratchDirectory()}/db`, vi.fn()];
-    const store = open({ path, compactionVerifyBytes: 100_000 }, buildPorts({ damaged }));
+    const [path, corrupt] = [`${scratchDirectory()}/db`, vi.fn()];
+    const store = open({ path, compactionVerifyBytes: 100_000 }, buildPorts({ damaged: corrupt }));
     putAll(
       store,
       entriesOf(1000, () => ({})),
@@ -221,9 +221,9 @@ describe("the hash of a compaction", () => {
     ).run(n + 1);
     db.close();
     await expect(store.hashKv(undefined)).rejects.toMatchObject({ fault: { code: "mvcc/corrupt" } });
-    damaged.mockClear();
+    corrupt.mockClear();
     let compactions = 0;
-    for (; compactions < 10 && damaged.mock.calls.length === 0; compactions++) {
+    for (; compactions < 10 && corrupt.mock.calls.length === 0; compactions++) {
       putAll(
         store,
         entriesOf(300 + compactions, () => ({})),
@@ -251,22 +251,22 @@ describe("the hash of a compaction", () => {
 
 describe("a summary", () => {
   it("returns its pieces in order, and joins them to stay within its memory", () => {
-    const [summary, pieces] = [new HashSummary({ bytesMax: 100_000, verifyBytes: 0 }), 50_000];
-    summary.begin(1, pieces * 4000);
-    for (let n = 1; n <= pieces; n++)
-      summary.add({ endSeq: n * 2 ** 30 + 1, crc: n, bytes: 4000, isOutdated: n === 20, isOneRow: true });
+    const [summary, chunks] = [new HashSummary({ bytesMax: 100_000, verifyBytes: 0 }), 50_000];
+    summary.begin(1, chunks * 4000);
+    for (let n = 1; n <= chunks; n++)
+      summary.add({ endRowId: n * 2 ** 30 + 1, crc: n, bytes: 4000, isOutdated: n === 20, isOneRow: true });
     summary.end();
     expect(summary.isTooLarge).toBe(false);
-    summary.begin(2, pieces * 4000);
-    for (let n = 16; n <= pieces; n += 16)
-      expect(summary.takeOld()).toMatchObject({
-        endSeq: n * 2 ** 30 + 1,
+    summary.begin(2, chunks * 4000);
+    for (let n = 16; n <= chunks; n += 16)
+      expect(summary.takePrevious()).toMatchObject({
+        endRowId: n * 2 ** 30 + 1,
         bytes: 64_000,
         isOutdated: n === 32,
         isOneRow: false,
       });
-    expect(summary.takeOld()).toBeUndefined();
-    for (let n = 0; n < 25; n++) summary.noteRemoved(n * 1_000_000, 3);
+    expect(summary.takePrevious()).toBeUndefined();
+    for (let n = 0; n < 25; n++) summary.onRowsRemoved(n * 1_000_000, 3);
     expect(summary.isTooLarge).toBe(true);
   });
 });
@@ -292,11 +292,11 @@ describe("the size in use", () => {
     };
     putAll(store, entries);
     await compactFully(store, store.revision);
-    const surveys = vi.spyOn(SizeSurvey.prototype, "advance");
+    const surveys = vi.spyOn(SizeMeasurement.prototype, "advance");
     const isSurveyed = async (work: () => Promise<void>): Promise<boolean> => {
       surveys.mockClear();
       await work();
-      return (surveys.mock.contexts as SizeSurvey[]).some(({ afterSeq }) => afterSeq === undefined);
+      return (surveys.mock.contexts as SizeMeasurement[]).some(({ afterRowId }) => afterRowId === undefined);
     };
     const steady = () => update(() => drawValue(data));
     for (let round = 0; round < 5; round++) expect(await isSurveyed(steady)).toBe(false);
@@ -329,8 +329,8 @@ describe("the size in use", () => {
     const file = readFileSync(path);
     const survey = () => {
       const reader = new Database(path, { readonly: true });
-      const size = { pages: file.length / 4096, freePages: 0, pageBytes: 4096, lastSeq: 100 } as BodySize;
-      const scan = new SizeSurvey(reader, size);
+      const size = { pages: file.length / 4096, freePages: 0, pageBytes: 4096, lastRowId: 100 } as BackendSize;
+      const scan = new SizeMeasurement(reader, size);
       while (scan.advance(size) === undefined);
       reader.close();
       return scan.rows;
@@ -345,9 +345,9 @@ describe("the size in use", () => {
     const [store, data] = [open(), new DataGenerator(1)];
     const entries = entriesOf(7000, () => ({ value: drawValue(data) }));
     putAll(store, [...entries, ...entries.slice(0, 200)]);
-    const [surveys, { advance }] = [new Set<SizeSurvey>(), SizeSurvey.prototype];
+    const [surveys, { advance }] = [new Set<SizeMeasurement>(), SizeMeasurement.prototype];
     let rowsAtEnd = 0;
-    vi.spyOn(SizeSurvey.prototype, "advance").mockImplementation(function (this: SizeSurvey, size) {
+    vi.spyOn(SizeMeasurement.prototype, "advance").mockImplementation(function (this: SizeMeasurement, size) {
       if (surveys.size === 0) {
         putAll(store, entries.slice(0, 1000));
         void store.flush();
@@ -360,7 +360,7 @@ describe("the size in use", () => {
       surveys.clear();
       await compactFully(store, store.revision);
       expect(rowsAtEnd).toBe(8000);
-      expect([...surveys].map(({ afterSeq }) => afterSeq === undefined)).toEqual([round === 0]);
+      expect([...surveys].map(({ afterRowId }) => afterRowId === undefined)).toEqual([round === 0]);
     }
     await store.close();
   }, 120_000);

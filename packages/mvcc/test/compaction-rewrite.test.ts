@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { Mvcc, MvccOptions, MvccPorts } from "../src/index.js";
-import type { BodySize } from "../src/body/jobs.js";
+import type { BackendSize } from "../src/backend/jobs.js";
 import { isRewriteCheaper } from "../src/jobs/compaction.js";
 import { MvccTelemetry } from "../src/jobs/telemetry.js";
 import { contentOf, entriesOf, filesBeside, putAll, removeAll } from "./support/fragment.js";
@@ -98,8 +98,8 @@ describe("a compaction", () => {
 
   it("counts scattered writes as operations once they would take seconds on a rationed volume", () => {
     const decide = (rows: number) => {
-      const size = { pageBytes: 4096, pages: 7.5 * rows, freePages: 0 } as BodySize;
-      return isRewriteCheaper({ bytes: 14_000 * rows, leafBytes: 4096 * rows, runs: 0.6 * rows }, size);
+      const size = { pageBytes: 4096, pages: 7.5 * rows, freePages: 0 } as BackendSize;
+      return isRewriteCheaper({ bytes: 14_000 * rows, leafBytes: 4096 * rows, batches: 0.6 * rows }, size);
     };
     expect([decide(5000), decide(50_000)]).toEqual([false, true]);
   });

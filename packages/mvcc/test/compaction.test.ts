@@ -31,7 +31,7 @@ function rows(path: string, table: string): number {
   return count;
 }
 
-const refusal = (run: () => unknown): string | undefined => {
+const rejection = (run: () => unknown): string | undefined => {
   try {
     run();
   } catch (error) {
@@ -47,14 +47,14 @@ describe("compaction", () => {
     put(mvcc, "a", "2");
     put(mvcc, "b", "1");
     compact(mvcc, 3);
-    expect(refusal(() => valueAt(mvcc, "a", 2))).toBe("mvcc/compacted");
+    expect(rejection(() => valueAt(mvcc, "a", 2))).toBe("mvcc/compacted");
     await mvcc.whenCompacted();
     expect(valueAt(mvcc, "a", 3)).toBe("2");
     expect(valueAt(mvcc, "b", 3)).toBeUndefined();
     expect(mvcc.compactedRevision).toBe(3);
-    expect(refusal(() => compact(mvcc, 3))).toBe("mvcc/compacted");
-    expect(refusal(() => compact(mvcc, 5))).toBe("mvcc/future-revision");
-    expect(refusal(() => mvcc.history(revision(2), { revisionsMax: 1, bytesMax: 1 }))).toBe("mvcc/compacted");
+    expect(rejection(() => compact(mvcc, 3))).toBe("mvcc/compacted");
+    expect(rejection(() => compact(mvcc, 5))).toBe("mvcc/future-revision");
+    expect(rejection(() => mvcc.history(revision(2), { revisionsMax: 1, bytesMax: 1 }))).toBe("mvcc/compacted");
     await mvcc.close();
   });
 
@@ -112,7 +112,7 @@ describe("compaction", () => {
   it("takes revision 0 once", async () => {
     const mvcc = mustOpen();
     compact(mvcc, 0);
-    expect(refusal(() => compact(mvcc, 0))).toBe("mvcc/compacted");
+    expect(rejection(() => compact(mvcc, 0))).toBe("mvcc/compacted");
     await mvcc.whenCompacted();
     await mvcc.close();
   });

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
 import { checkDatabase, type Mvcc, MvccError, openMvcc } from "../src/index.js";
-import { isDamage } from "../src/body/failures.js";
+import { isCorruptionError } from "../src/backend/failures.js";
 import { buildPorts, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { everything, oneKey, put, remove, revision } from "./support/write.js";
 
@@ -36,7 +36,7 @@ function flip(path: string, text: string): void {
 const redefine = (from: string, to: string): string =>
   `PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, '${from}', '${to}'); PRAGMA writable_schema = RESET`;
 
-async function everyAnswer(store: Mvcc): Promise<string> {
+async function everyResponse(store: Mvcc): Promise<string> {
   const lines = (records: readonly Uint8Array[]) => records.map((record) => Buffer.from(record).toString("latin1"));
   const { changes } = store.history(revision(1), { revisionsMax: 1e6, bytesMax: 1e9 });
   return JSON.stringify([
@@ -86,10 +86,10 @@ describe("a flipped bit", () => {
     flip(path, "value-359-");
     const store = open(path);
     const fault = { code: "mvcc/corrupt", path, keys: ["key-39"] };
-    const refusal = expect.objectContaining({ fault: expect.objectContaining(fault) });
-    expect(() => store.range({ range: oneKey("key-39") })).toThrow(refusal);
-    expect(() => store.range({ range: everything })).toThrow(refusal);
-    expect(() => store.history(revision(350), { revisionsMax: 99, bytesMax: 1e9 })).toThrow(refusal);
+    const rejection = expect.objectContaining({ fault: expect.objectContaining(fault) });
+    expect(() => store.range({ range: oneKey("key-39") })).toThrow(rejection);
+    expect(() => store.range({ range: everything })).toThrow(rejection);
+    expect(() => store.history(revision(350), { revisionsMax: 99, bytesMax: 1e9 })).toThrow(rejection);
     expect(store.range({ range: oneKey("key-38") }).count).toBe(1);
     await store.close();
 
@@ -145,9 +145,9 @@ describe("a flipped bit", () => {
     const store = openMvcc({ path: await build() }, buildPorts({ clock: realClock }));
     const backup = await store.backup();
     const read = async (fromByte: number) => {
-      const pieces = [];
-      for await (const piece of backup.chunks(5000, fromByte)) pieces.push(piece);
-      return Buffer.concat(pieces);
+      const chunks = [];
+      for await (const chunk of backup.chunks(5000, fromByte)) chunks.push(chunk);
+      return Buffer.concat(chunks);
     };
     expect((await read(777)).equals(readFileSync(backup.path as string).subarray(777))).toBe(true);
     flip(backup.path as string, "value-359-");
@@ -159,15 +159,15 @@ describe("a flipped bit", () => {
   it("anywhere is found by a check of the file, or changes no answer", async () => {
     const path = await build();
     const original = readFileSync(path);
-    const answersOf = async (): Promise<string> => {
+    const responsesOf = async (): Promise<string> => {
       const store = open(path);
       try {
-        return await everyAnswer(store);
+        return await everyResponse(store);
       } finally {
         await store.close();
       }
     };
-    const expected = await answersOf();
+    const expected = await responsesOf();
     let state = Number(process.env.SEED ?? 1);
     const counts = { found: 0, harmless: 0 };
     const runs = Number(process.env.RUNS ?? (process.env.QUORATE_TESTS === "quick" ? 40 : 250));
@@ -181,11 +181,11 @@ describe("a flipped bit", () => {
         checkDatabase(path);
       } catch (error) {
         // The first hundred bytes say whose file this is, and of which format.
-        expect(bit < 800 ? error instanceof MvccError : isDamage(error), `bit ${bit}: ${error}`).toBe(true);
+        expect(bit < 800 ? error instanceof MvccError : isCorruptionError(error), `bit ${bit}: ${error}`).toBe(true);
         counts.found++;
         continue;
       }
-      expect((await answersOf()) === expected, `bit ${bit}`).toBe(true);
+      expect((await responsesOf()) === expected, `bit ${bit}`).toBe(true);
       counts.harmless++;
     }
     expect(Math.min(counts.found, counts.harmless)).toBeGreaterThan(runs * 0.08);

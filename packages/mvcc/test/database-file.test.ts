@@ -1,7 +1,7 @@
 import { copyFileSync, renameSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { failureKindOf, withSystemCause } from "../src/body/failures.js";
+import { failureKindOf, withSystemCause } from "../src/backend/failures.js";
 import { openMvcc } from "../src/index.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch, scratchDirectory } from "./support/open.js";
 import { put } from "./support/write.js";
@@ -52,7 +52,7 @@ describe("the database file by itself", () => {
     for (let count = 1; count <= 60; count++) {
       put(store, `key${count}`, "1");
       clock.advance(500);
-      if (store.headBytes() === 0) flushes++;
+      if (store.writeBufferBytes() === 0) flushes++;
       expect(count - store.durable.index).toBeLessThanOrEqual(6);
     }
     expect(flushes).toBe(20);

@@ -6,8 +6,8 @@ import { awaitSteps, type LeaseId } from "@quorate/common";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { DatabaseFile } from "../src/body/file/database-file.js";
-import { schemaOf } from "../src/body/format/schema.js";
+import { DatabaseFile } from "../src/backend/file/database-file.js";
+import { schemaOf } from "../src/backend/format/schema.js";
 import { type DataFormat, Mirror, type Mvcc, type MvccOptions, type MvccPorts } from "../src/index.js";
 import { contentOf, entriesOf, filesBeside, fragment, putAll, removeAll } from "./support/fragment.js";
 import { buildPorts, bytes, mustOpen, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
@@ -338,11 +338,11 @@ describe("a defragmentation in the store thread", () => {
 
   it("makes an idle mirror release the old file, and follow the new one", async () => {
     const { path, store } = await fragmented({ storeThread: true });
-    const mirror = new Mirror(store.mirrorPlace, { cacheBytes: 1_000_000 }, { clock: realClock });
+    const mirror = new Mirror(store.replicaLocation, { cacheBytes: 1_000_000 }, { clock: realClock });
     const count = (): number => {
-      while (!mirror.take(Buffer.concat(store.news(mirror.state))));
+      while (!mirror.applyUpdate(Buffer.concat(store.news(mirror.state))));
       const found = mirror.range({ range: everything }).records.length;
-      mirror.rest();
+      mirror.releaseSnapshot();
       return found;
     };
     const before = count();

@@ -129,11 +129,11 @@ describe("a backup", () => {
     const mvcc = mustOpen({}, buildPorts());
     put(mvcc, "a", "1".repeat(100_000));
     const copy = await mvcc.backup();
-    const pieces = copy.chunks(4096)[Symbol.asyncIterator]();
-    await pieces.next();
+    const chunks = copy.chunks(4096)[Symbol.asyncIterator]();
+    await chunks.next();
     copy.close();
     copy.close();
-    await expect(pieces.next()).rejects.toThrow("closed");
+    await expect(chunks.next()).rejects.toThrow("closed");
     expect(mvcc.range({ range: oneKey("a") }).records[0]?.length).toBeGreaterThan(bytes("x").length);
     await mvcc.close();
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import type { Write } from "../src/index.js";
-import type { TextSpan } from "../src/record/key-range.js";
+import type { Latin1Span } from "../src/record/key-range.js";
 import { deletesMany, findDeletions } from "../src/write/find-deletions.js";
 import { bytes } from "./support/open.js";
 
@@ -16,13 +16,13 @@ const one = { kind: "delete", range: { kind: "key", key: bytes("a") } } as Write
 /** The keys are "1000", "1001" and so on, and every lease has all of them. Each costs 204 bytes. */
 function find(writes: Write[], { count = 1, bytesMax = 1e9 } = {}) {
   const all = Array.from({ length: count }, (_, i) => `${1000 + i}`);
-  const keys = ({ start }: Pick<TextSpan, "start">) => all.filter((key) => key >= start).map(bytes);
+  const keys = ({ start }: Pick<Latin1Span, "start">) => all.filter((key) => key >= start).map(bytes);
   const view = {
-    preparation() {},
+    indexingSteps() {},
     keys,
     leasedKeys: (_: unknown, start: string) => keys({ start }),
-    count: (rest: TextSpan) => keys(rest).length,
-    find: vi.fn(() => ({ seq: 5, createRevision: 3 })),
+    count: (rest: Latin1Span) => keys(rest).length,
+    find: vi.fn(() => ({ rowId: 5, createRevision: 3 })),
   };
   const check = vi.fn();
   const steps = findDeletions(view as never, writes, bytesMax, check);
@@ -59,7 +59,7 @@ describe("the search for the keys that a write deletes", () => {
     for (const write of [span("1"), leased(1n)]) {
       const { deletions, ...steps } = find([write], { count });
       expect([deletions?.get(0)?.length, steps]).toEqual([count, { pauses, checks: pauses + 1, looked: count }]);
-      expect(deletions?.get(0)?.[0]).toEqual({ key: bytes("1000"), seq: 5, createRevision: 3 });
+      expect(deletions?.get(0)?.[0]).toEqual({ key: bytes("1000"), rowId: 5, createRevision: 3 });
     }
   });
 

@@ -2,7 +2,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { silentLogger } from "@quorate/common";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { hasForeignLog } from "../src/body/file/foreign-log.js";
+import { hasForeignLog } from "../src/backend/file/foreign-log.js";
 import type { DataFormat, Mvcc } from "../src/index.js";
 import { buildPorts, mustOpen, removeScratch, scratchDirectory } from "./support/open.js";
 import { compactFully, put } from "./support/write.js";
@@ -11,7 +11,7 @@ afterEach(removeScratch);
 
 type Image = Readonly<{ db: Buffer; log: Buffer }>;
 
-const imageOf = ({ mirrorPlace: { path } }: Mvcc): Image => ({
+const imageOf = ({ replicaLocation: { path } }: Mvcc): Image => ({
   db: readFileSync(path),
   log: existsSync(`${path}-wal`) ? readFileSync(`${path}-wal`) : Buffer.alloc(0),
 });
@@ -102,7 +102,7 @@ it.each([
   const store = await running(1);
   await compactFully(store, store.revision);
   await store.close();
-  const db = new Database(store.mirrorPlace.path);
+  const db = new Database(store.replicaLocation.path);
   const apply = db.prepare("UPDATE meta SET value = value + ? WHERE name = ?").bind(step, name);
   apply.run();
   const early = imageOf(store);
@@ -116,7 +116,7 @@ it.each([
 it("recognizes a foreign log at a revision that SQLite stores in eight bytes", async () => {
   const store = await running(1);
   await store.close();
-  const db = new Database(store.mirrorPlace.path);
+  const db = new Database(store.replicaLocation.path);
   db.exec(`UPDATE meta SET value = ${2 ** 52} WHERE name = 'revision'`);
   const early = imageOf(store);
   db.exec("UPDATE meta SET value = value + 1 WHERE name = 'applied_index'");
@@ -126,7 +126,7 @@ it("recognizes a foreign log at a revision that SQLite stores in eight bytes", a
 
 it("removes and logs its own temporary files at a start, and keeps an operator's", async () => {
   const store = await running(2);
-  const { path } = store.mirrorPlace;
+  const { path } = store.replicaLocation;
   const own = (await store.backup()).path as string;
   await store.close();
   const kept = ["2031-03-09", "20310309", "1", "defrag.old"].map((name) => `${path}.backup-${name}`);

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { HashSummary } from "../src/body/query/hash-summary.js";
+import { HashSummary } from "../src/backend/query/hash-summary.js";
 import type { Mvcc } from "../src/index.js";
 import { buildPorts, mustOpen, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, compactFully, oneKey, put, remove, revision } from "./support/write.js";
@@ -168,8 +168,8 @@ describe("hashKv", () => {
     await lagging.whenCompacted();
     expect(begin).toHaveBeenCalledTimes(10);
     for (let at = 1; at <= 102; at++) {
-      const answer = (mvcc: Mvcc) => hash(mvcc, at).catch((error) => error.fault.code);
-      expect(await answer(lagging)).toEqual(await answer(prompt));
+      const respond = (mvcc: Mvcc) => hash(mvcc, at).catch((error) => error.fault.code);
+      expect(await respond(lagging)).toEqual(await respond(prompt));
     }
     await Promise.all([prompt.close(), lagging.close()]);
   });

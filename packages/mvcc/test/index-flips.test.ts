@@ -3,9 +3,9 @@ import type { LeaseId } from "@quorate/common";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { BodyReader } from "../src/body/query/reader.js";
+import { BackendReader } from "../src/backend/query/reader.js";
 import type { KeyRange, Mvcc, WriteTransaction } from "../src/index.js";
-import { isDamage } from "../src/body/failures.js";
+import { isCorruptionError } from "../src/backend/failures.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch, scratchDirectory, text } from "./support/open.js";
 import { everything, oneKey, put, remove, revision } from "./support/write.js";
 
@@ -35,7 +35,7 @@ async function build(): Promise<string> {
   return path;
 }
 
-type Question = (store: Mvcc) => unknown;
+type Request = (store: Mvcc) => unknown;
 
 const read = (query: Parameters<Mvcc["range"]>[0]) => (store: Mvcc) => {
   const { count, records } = store.range(query);
@@ -60,7 +60,7 @@ const catchUp = (range: KeyRange) => (store: Mvcc) => {
 const deletion = (range: KeyRange) =>
   attempt((transaction) => transaction.deleteRange(range, { wantPrevious: false }).deleted);
 
-const questions: Readonly<Record<string, readonly Question[]>> = {
+const requests: Readonly<Record<string, readonly Request[]>> = {
   latest: [
     ...keys.map((key) => read({ range: oneKey(key) })),
     ...keys.map((key) => attempt((transaction) => transaction.getMeta(bytes(key))?.version)),
@@ -68,7 +68,7 @@ const questions: Readonly<Record<string, readonly Question[]>> = {
     ...keys.map((key) =>
       attempt((transaction) => [transaction.getMeta(bytes("absent")), transaction.getMeta(bytes(key))?.version]),
     ),
-    ...spans.flatMap((range): Question[] => [
+    ...spans.flatMap((range): Request[] => [
       read({ range }),
       read({ range, limit: 3 }),
       read({ range, keysOnly: true }),
@@ -79,7 +79,7 @@ const questions: Readonly<Record<string, readonly Question[]>> = {
   leased: leases.map((lease) => (store) => Array.from(store.leasedKeys(lease), text)),
   versions: [
     ...keys.map((key) => read({ range: oneKey(key), revision: earlier })),
-    ...spans.slice(1, 3).flatMap((range): Question[] => [read({ range, revision: earlier }), catchUp(range)]),
+    ...spans.slice(1, 3).flatMap((range): Request[] => [read({ range, revision: earlier }), catchUp(range)]),
   ],
 };
 
@@ -104,22 +104,22 @@ function isStructure(page: Buffer, isInterior: boolean, at: number): boolean {
 }
 
 /** @returns for each question its answer, or undefined if it is refused because the file is corrupt. */
-function answersOf(store: Mvcc, index: string): (string | undefined)[] {
-  return (questions[index] as Question[]).map((ask) => {
+function responsesOf(store: Mvcc, index: string): (string | undefined)[] {
+  return (requests[index] as Request[]).map((ask) => {
     try {
       return JSON.stringify([ask(store)]);
     } catch (error) {
-      if (!isDamage(error)) throw error;
+      if (!isCorruptionError(error)) throw error;
       return undefined;
     }
   });
 }
 
 /** The store's own reader. Dropping its pages makes it see the file as it is now. */
-function readerOf(store: Mvcc): BodyReader {
-  const released = vi.spyOn(BodyReader.prototype, "releasePages");
+function readerOf(store: Mvcc): BackendReader {
+  const released = vi.spyOn(BackendReader.prototype, "releasePages");
   store.releasePages();
-  const reader = released.mock.contexts[0] as BodyReader;
+  const reader = released.mock.contexts[0] as BackendReader;
   released.mockRestore();
   return reader;
 }
@@ -133,10 +133,10 @@ async function flipEveryBit(index: string) {
   const [original, pages] = [readFileSync(path), pagesOf(path, index)];
   expect(pages.map((page) => page.pagetype)).toContain("internal");
   const store = mustOpen({ path, cacheBytes: 0 });
-  const [reader, expected, file] = [readerOf(store), answersOf(store, index), openSync(path, "r+")];
+  const [reader, expected, file] = [readerOf(store), responsesOf(store, index), openSync(path, "r+")];
   expect(expected).not.toContain(undefined);
-  const isWrong = (answers: (string | undefined)[]) =>
-    answers.some((answer, i) => (answer ?? expected[i]) !== expected[i]);
+  const isWrong = (responses: (string | undefined)[]) =>
+    responses.some((response, i) => (response ?? expected[i]) !== expected[i]);
   const counts = { flips: 0, refused: 0, wrongInEntries: 0, wrongInStructure: 0, wrongAfterRestart: 0 };
   for (const { pgoffset, pagetype } of pages) {
     const page = original.subarray(pgoffset, pgoffset + pageBytes);
@@ -149,12 +149,12 @@ async function flipEveryBit(index: string) {
       );
       writeSync(file, flipped, pgoffset, pageBytes, pgoffset);
       reader.releasePages();
-      const answers = answersOf(store, index);
+      const responses = responsesOf(store, index);
       counts.flips++;
-      if (answers.includes(undefined)) counts.refused++;
-      if (!isWrong(answers)) continue;
+      if (responses.includes(undefined)) counts.refused++;
+      if (!isWrong(responses)) continue;
       counts[isStructure(page, pagetype === "internal", at) ? "wrongInStructure" : "wrongInEntries"]++;
-      if (isWrong(await answersAfterRestart(flipped, index))) counts.wrongAfterRestart++;
+      if (isWrong(await responsesAfterRestart(flipped, index))) counts.wrongAfterRestart++;
     }
     writeSync(file, page, 0, pageBytes, pgoffset);
   }
@@ -166,13 +166,13 @@ async function flipEveryBit(index: string) {
   return counts;
 }
 
-async function answersAfterRestart(content: Buffer, index: string): Promise<(string | undefined)[]> {
+async function responsesAfterRestart(content: Buffer, index: string): Promise<(string | undefined)[]> {
   const path = `${scratchDirectory()}/db`;
   writeFileSync(path, content);
   const store = mustOpen({ path, cacheBytes: 0 });
-  const answers = answersOf(store, index);
+  const responses = responsesOf(store, index);
   await store.close();
-  return answers;
+  return responses;
 }
 
 describe("a flipped bit", () => {

@@ -21,9 +21,9 @@ async function buildReceived(directory: string): Promise<{ path: string; source:
   transaction.commit();
   const path = `${directory}/received.snap.db`;
   const backup = await source.backup();
-  const pieces: Uint8Array[] = [];
-  for await (const piece of backup.chunks(4096)) pieces.push(piece);
-  writeFileSync(path, Buffer.concat(pieces));
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of backup.chunks(4096)) chunks.push(chunk);
+  writeFileSync(path, Buffer.concat(chunks));
   backup.close();
   return { path, source };
 }
@@ -116,7 +116,7 @@ describe.each([{ storeThread: false }, { storeThread: true }])("install with %o"
     expect(() => cursor.next({ maxRecords: 10, maxBytes: 1e6 })).toThrow("mvcc/replaced");
     cursor.close();
     let size = 0;
-    for await (const piece of backup.chunks(1 << 20, 4096)) size += piece.length;
+    for await (const chunk of backup.chunks(1 << 20, 4096)) size += chunk.length;
     expect(size).toBe(backup.sizeBytes - 4096);
     expect(backup.applied.index).toBe(20_000);
     const second = await mvcc.backup();
@@ -155,9 +155,9 @@ describe.each([{ storeThread: false }, { storeThread: true }])("install with %o"
     await compactFully(source, 300);
     expect((await mvcc.hashKv(undefined)).hash).toBe((await source.hashKv(undefined)).hash);
     const once = await source.backup();
-    const pieces: Uint8Array[] = [];
-    for await (const piece of once.chunks(65_536)) pieces.push(piece);
-    writeFileSync(path, Buffer.concat(pieces));
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of once.chunks(65_536)) chunks.push(chunk);
+    writeFileSync(path, Buffer.concat(chunks));
     once.close();
     await mvcc.install(path);
     expect(mvcc.applied).toEqual(source.applied);

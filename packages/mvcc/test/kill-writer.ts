@@ -53,7 +53,7 @@ for (let index = store.applied.index + 1; ; index++) {
   apply(index);
   if (index % 20 === 0) await new Promise((resolve) => setImmediate(resolve));
   // On a busy machine the writer would be far ahead before the store thread has started.
-  if (store.headBytes() > 200_000) await store.flush();
+  if (store.writeBufferBytes() > 200_000) await store.flush();
   if (store.flushed.index !== reported) {
     reported = store.flushed.index;
     process.stdout.write(`${reported}\n`);

@@ -25,7 +25,7 @@ const sizeOf = (found: unknown): number => {
 };
 
 /** Watches what SQLite hands over in one call, on all connections of this thread. */
-function watchAnswers(): { largest(): number } {
+function watchResponses(): { largest(): number } {
   const db = new Database(":memory:");
   const prototype = Object.getPrototypeOf(db.prepare("SELECT 1")) as Statement;
   db.close();
@@ -106,13 +106,13 @@ describe("a store with large values", () => {
     const mvcc = mustOpen();
     for (let i = 0; i < 30; i++) put(mvcc, keyOf(i), textOf(i, 0));
     await mvcc.flush();
-    const answers = watchAnswers();
+    const responses = watchResponses();
     expect(mvcc.range({ range: everything, bytesMax: 5 * valueBytes }).records).toHaveLength(5);
     const transaction = mvcc.begin(nextEntry(mvcc));
     const deleted = transaction.deleteRange(everything, { wantPrevious: true, previousBytesMax: 5 * valueBytes });
     transaction.commit();
     expect([deleted.deleted, deleted.previous.length]).toEqual([30, 5]);
-    expect(answers.largest()).toBeLessThan(2 * valueBytes);
+    expect(responses.largest()).toBeLessThan(2 * valueBytes);
     await mvcc.close();
   });
 
@@ -120,7 +120,7 @@ describe("a store with large values", () => {
     const mvcc = mustOpen({ compactionSleepMs: 0 });
     const model = new Model();
     await fill(mvcc, model);
-    const answers = watchAnswers();
+    const responses = watchResponses();
     const past = revision(keys + 1);
 
     expect((await mvcc.hashKv(undefined)).hash, "HashKV").toBe(model.hashKv(model.revision).hash);
@@ -154,7 +154,7 @@ describe("a store with large values", () => {
     expect(remove(mvcc, everything), "a deletion").toBe(keys - 10);
     await mvcc.flush();
 
-    expect(answers.largest()).toBeLessThan(2 * valueBytes);
+    expect(responses.largest()).toBeLessThan(2 * valueBytes);
     await mvcc.close();
   });
 });

@@ -3,7 +3,7 @@ import { awaitSteps, type LeaseId, type WaitingSteps } from "@quorate/common";
 import fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Mirror, type Mvcc, type MvccOptions, openMvcc, type Write } from "../src/index.js";
-import { findDamage } from "../src/offline/edit-database.js";
+import { findCorruption } from "../src/offline/edit-database.js";
 import { breakWrites } from "./support/break-writes.js";
 import {
   buildPorts,
@@ -104,7 +104,7 @@ describe("a write that is too large for memory", () => {
       }
       expect(await stateOf(small.mvcc)).toEqual(await stateOf(whole.mvcc));
       await Promise.all([small.mvcc.close(), whole.mvcc.close()]);
-      expect(findDamage(small.path)).toEqual([]);
+      expect(findCorruption(small.path)).toEqual([]);
     });
     await fc.assert(property, { numRuns: 15 });
     expect(large).toBeGreaterThan((2 * runs) / 3);
@@ -113,15 +113,15 @@ describe("a write that is too large for memory", () => {
   it.each([true, false])("is seen by nobody before all of it is (store thread: %s)", async (storeThread) => {
     const { mvcc, path } = await filled({ storeThread });
     const [content, entry] = [contentOf(mvcc), nextEntry(mvcc)];
-    const mirror = new Mirror(mvcc.mirrorPlace, { cacheBytes: 1_000_000 }, buildPorts());
+    const mirror = new Mirror(mvcc.replicaLocation, { cacheBytes: 1_000_000 }, buildPorts());
     const mirrored = () => {
-      while (!mirror.take(Buffer.concat(mvcc.news(mirror.state))));
+      while (!mirror.applyUpdate(Buffer.concat(mvcc.news(mirror.state))));
       const found = contentOf(mirror);
-      mirror.rest();
+      mirror.releaseSnapshot();
       return found;
     };
     const steps = await halfway(mvcc.write(entry, deleteAll));
-    expect([contentOf(mvcc), mirrored(), mvcc.revision, mvcc.headBytes()]).toEqual([content, content, 2001, 0]);
+    expect([contentOf(mvcc), mirrored(), mvcc.revision, mvcc.writeBufferBytes()]).toEqual([content, content, 2001, 0]);
     const backup = await mvcc.backup();
     expect([backup.revision, backup.bucket("side").size]).toEqual([2001, 0]);
     backup.close();
@@ -152,7 +152,7 @@ describe("a write that is too large for memory", () => {
     }
     await mvcc.close();
     if (how === "closed") await expect(awaitSteps(steps)).rejects.toThrow("mvcc/closed");
-    expect(findDamage(path)).toEqual([]);
+    expect(findCorruption(path)).toEqual([]);
     const again = openMvcc({ path, storeThread: false }, buildPorts());
     expect([contentOf(again).slice(1), again.bucket("side").size]).toEqual([content.slice(1), 0]);
     await again.close();

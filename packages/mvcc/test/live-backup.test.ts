@@ -32,7 +32,7 @@ async function readInto(chunks: Uint8Array[], backup: LiveBackup, fromByte = 0):
   for await (const chunk of backup.chunks(100_000, fromByte)) chunks.push(chunk);
 }
 
-function alterValue({ mirrorPlace: { path } }: Mvcc): void {
+function alterValue({ replicaLocation: { path } }: Mvcc): void {
   const file = openSync(path, "r+");
   writeSync(file, "?", readFileSync(path).indexOf("<first 300>"));
   closeSync(file);
@@ -49,7 +49,7 @@ describe.each([true, false])("a live backup (with threads: %s)", (storeThread) =
     expect(await store.liveBackup()).toBeUndefined();
     const chunks = [(await backup.chunks(12_345)[Symbol.asyncIterator]().next()).value];
     await readInto(chunks, backup, 12_345);
-    expect(readdirSync(dirname(store.mirrorPlace.path)).filter((name) => name.includes("backup"))).toEqual([]);
+    expect(readdirSync(dirname(store.replicaLocation.path)).filter((name) => name.includes("backup"))).toEqual([]);
     backup.close();
     await delayed;
 
@@ -73,19 +73,19 @@ describe.each([true, false])("a live backup (with threads: %s)", (storeThread) =
   });
 
   it("reports a corrupt map of pages, which a copy would not read", async () => {
-    const damaged = vi.fn();
-    const store = await filled({ storeThread }, buildPorts({ clock: realClock, damaged }));
+    const corrupt = vi.fn();
+    const store = await filled({ storeThread }, buildPorts({ clock: realClock, damaged: corrupt }));
     await store.checkpoint();
-    const { path } = store.mirrorPlace;
+    const { path } = store.replicaLocation;
     writeFileSync(path, readFileSync(path).fill(2, 4096 + 500, 4096 + 501));
     await (await mustHold(store)).released;
-    expect(damaged.mock.calls).toMatchObject([[{ fault: { code: "mvcc/corrupt", path } }]]);
+    expect(corrupt.mock.calls).toMatchObject([[{ fault: { code: "mvcc/corrupt", path } }]]);
   });
 
   it("withholds its end when the history has lost a row that no index names", async () => {
     const store = await filled({ storeThread });
     await fill(store, 10, "second");
-    const db = new Database(store.mirrorPlace.path);
+    const db = new Database(store.replicaLocation.path);
     db.exec("DELETE FROM history WHERE seq = 5");
     db.close();
     await expect(readInto([], await mustHold(store))).rejects.toThrow("1209 changes, and 1210 are counted");
@@ -93,7 +93,7 @@ describe.each([true, false])("a live backup (with threads: %s)", (storeThread) =
 
   it("withholds its end when the receiver would refuse its header", async () => {
     const store = await filled({ storeThread });
-    const db = new Database(store.mirrorPlace.path);
+    const db = new Database(store.replicaLocation.path);
     db.pragma("application_id = 1");
     db.close();
     await expect(readInto([], await mustHold(store))).rejects.toThrow("mvcc/foreign-file");
@@ -138,7 +138,7 @@ describe("a live backup", () => {
 
 describe("a copy for a peer", () => {
   const ask = (store: MemberStore, isVerifiedFirst = false) =>
-    store.forPeer(new AbortController().signal, { isVerifiedFirst });
+    store.backupForPeer(new AbortController().signal, { isVerifiedFirst });
 
   it("is the file itself, except after an unfinished transfer or a failed verification", async () => {
     const store = await filled({ storeThread: false });

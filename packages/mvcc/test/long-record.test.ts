@@ -1,9 +1,9 @@
 import type { LeaseId, Revision } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
 import { afterEach, describe, expect, it } from "vitest";
-import { mayStay } from "../src/record/long-record.js";
+import { canReferenceValue } from "../src/record/long-record.js";
 import { encodeLongRecord, encodeRecord, valueBytesOf } from "../src/record/record.js";
-import { encodeRun, PackedChanges, RunMemory } from "../src/record/run.js";
+import { encodeFlushBatch, FlushBatchCursor, FlushBatchPool } from "../src/record/flush-batch.js";
 import { bytes, mustOpen, nextEntry, removeScratch } from "./support/open.js";
 import { oneKey, put } from "./support/write.js";
 
@@ -22,14 +22,21 @@ describe("encodeLongRecord", () => {
       const value = new Uint8Array(100_000).fill(5);
       const slab = new ByteSlab();
       const expected = encodeRecord(slab, bytes("key"), value, numbersWith(lease));
-      const { front, long } = encodeLongRecord(slab, bytes("key"), value, numbersWith(lease));
-      const change = { revision: 70_000, sub: 0, previousSeq: 0, version: 9, long };
-      const packed = encodeRun([{ ...change, memory: front, start: 0, end: front.length }], new RunMemory());
-      const changes = new PackedChanges([packed]);
+      const { prefix, longRecord } = encodeLongRecord(slab, bytes("key"), value, numbersWith(lease));
+      const change = { revision: 70_000, sub: 0, previousRowId: 0, version: 9, longRecord };
+      const packed = encodeFlushBatch(
+        [{ ...change, memory: prefix, start: 0, end: prefix.length }],
+        new FlushBatchPool(),
+      );
+      const changes = new FlushBatchCursor([packed]);
       changes.moveTo(0);
       expect(Buffer.compare(changes.record, expected)).toBe(0);
-      expect(Buffer.compare(long.whole, expected)).toBe(0);
-      expect([long.length, valueBytesOf(front), valueBytesOf(expected)]).toEqual([expected.length, 100_000, 100_000]);
+      expect(Buffer.compare(longRecord.contiguous, expected)).toBe(0);
+      expect([longRecord.length, valueBytesOf(prefix), valueBytesOf(expected)]).toEqual([
+        expected.length,
+        100_000,
+        100_000,
+      ]);
     });
   }
 });
@@ -37,9 +44,9 @@ describe("encodeLongRecord", () => {
 describe("mayStay", () => {
   it("takes long values only, and none that would keep much else in memory", () => {
     const memory = new Uint8Array(1_000_000);
-    expect(mayStay(memory.subarray(0, 900_000))).toBe(true);
-    expect(mayStay(memory.subarray(0, 300_000))).toBe(false);
-    expect(mayStay(new Uint8Array(1000))).toBe(false);
+    expect(canReferenceValue(memory.subarray(0, 900_000))).toBe(true);
+    expect(canReferenceValue(memory.subarray(0, 300_000))).toBe(false);
+    expect(canReferenceValue(new Uint8Array(1000))).toBe(false);
   });
 });
 

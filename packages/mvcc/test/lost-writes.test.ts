@@ -2,10 +2,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
 import { afterEach, describe, expect, it } from "vitest";
-import { readMeta } from "../src/body/format/body-state.js";
-import { metaChecksum } from "../src/body/format/row-checksums.js";
+import { readMeta } from "../src/backend/format/backend-state.js";
+import { metaChecksum } from "../src/backend/format/row-checksums.js";
 import { checkDatabase, DatabaseReader, isInconsistent, type Mvcc, openMvcc } from "../src/index.js";
-import { isDamage } from "../src/body/failures.js";
+import { isCorruptionError } from "../src/backend/failures.js";
 import { buildPorts, mustOpen, nextEntry, realClock, removeScratch, scratchDirectory } from "./support/open.js";
 import { compact, oneKey, put, remove } from "./support/write.js";
 
@@ -63,7 +63,7 @@ describe("a page that keeps its earlier content", () => {
         const earlier = before.subarray(at, at + pageBytes);
         if (at === 0 || earlier.length === 0 || earlier.equals(after.subarray(at, at + pageBytes))) continue;
         writeFileSync(path, Buffer.concat([after.subarray(0, at), earlier, after.subarray(at + pageBytes)]));
-        expect(isDamage(failureOf(() => checkDatabase(path))), `seed ${seed}, ${owner} at ${at}`).toBe(true);
+        expect(isCorruptionError(failureOf(() => checkDatabase(path))), `seed ${seed}, ${owner} at ${at}`).toBe(true);
         found.add(owner);
       }
     }

@@ -2,29 +2,29 @@ import { writeFileSync } from "node:fs";
 import type { Revision } from "@quorate/common";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Mirror, type Mvcc, type RangeQuery } from "../src/index.js";
-import { FileGuard } from "../src/body/file/file-guard.js";
-import { readNews } from "../src/mirror/news.js";
+import { FileGuard } from "../src/backend/file/file-guard.js";
+import { decodeUpdate } from "../src/read-replica/replica-update.js";
 import { buildPorts, mustOpen, removeScratch, scratchDirectory, text } from "./support/open.js";
 import { compactFully, everything, oneKey, put, remove } from "./support/write.js";
-import { MirroredFile } from "../src/mirror/mirrored-file.js";
+import { ReplicaFile } from "../src/read-replica/replica-file.js";
 
 afterEach(removeScratch);
 
-const mirrorOf = (mvcc: Mvcc): Mirror => new Mirror(mvcc.mirrorPlace, { cacheBytes: 1_000_000 }, buildPorts());
-const newsFor = (mvcc: Mvcc, mirror: Mirror): Uint8Array => Buffer.concat(mvcc.news(mirror.state));
+const mirrorOf = (mvcc: Mvcc): Mirror => new Mirror(mvcc.replicaLocation, { cacheBytes: 1_000_000 }, buildPorts());
+const updateFor = (mvcc: Mvcc, mirror: Mirror): Uint8Array => Buffer.concat(mvcc.news(mirror.state));
 
 const asOf = (revision: Revision): RangeQuery => ({ range: oneKey("a"), revision });
 
 /** Has a mirror take news until it can be read. @returns how often it did. */
 function follow(mvcc: Mvcc, mirror: Mirror): number {
-  for (let taken = 1; taken < 100; taken++) if (mirror.take(newsFor(mvcc, mirror))) return taken;
+  for (let taken = 1; taken < 100; taken++) if (mirror.applyUpdate(updateFor(mvcc, mirror))) return taken;
   throw new Error("the mirror never gets there");
 }
 
 /** All keys as a mirror has them, which lets go of the file afterwards. */
 function keysIn(mirror: Mirror): string[] {
   const { records } = mirror.range({ range: everything, keysOnly: true });
-  mirror.rest();
+  mirror.releaseSnapshot();
   return records.map((record) => text(record.subarray(2, 2 + (record[1] as number))) as string);
 }
 
@@ -47,10 +47,10 @@ describe("a mirror", () => {
     const mirror = mirrorOf(mvcc);
     follow(mvcc, mirror);
     put(mvcc, "a", "1");
-    expect(readNews(newsFor(mvcc, mirror)).run.length).toBeGreaterThan(0);
+    expect(decodeUpdate(updateFor(mvcc, mirror)).batch.length).toBeGreaterThan(0);
     follow(mvcc, mirror);
-    const news = newsFor(mvcc, mirror);
-    expect([readNews(news).run.length, news.length]).toEqual([0, 56]);
+    const update = updateFor(mvcc, mirror);
+    expect([decodeUpdate(update).batch.length, update.length]).toEqual([0, 56]);
     mirror.close();
   });
 
@@ -78,7 +78,7 @@ describe("a mirror", () => {
       }
       expect(follow(mvcc, mirror)).toBe(messages);
       expect(mirror.range({ range: everything, countOnly: true }).count).toBe(mvcc.keyCount());
-      mirror.rest();
+      mirror.releaseSnapshot();
     }
     mirror.close();
   });
@@ -93,14 +93,14 @@ describe("a mirror", () => {
       for (let i = 0; i < 700; i++) put(mvcc, `k${(i * 37) % 700}/${round}`, "1");
       put(mvcc, "last", "1");
       await mvcc.flush();
-      expect(mirror.take(Buffer.concat(mvcc.news(state)))).toBe(true);
+      expect(mirror.applyUpdate(Buffer.concat(mvcc.news(state)))).toBe(true);
       expect(keysIn(mirror).length).toBe(700 * (round + 1) + 1);
       expect(mirror.range({ range: everything, countOnly: true }).count).toBe(700 * (round + 1) + 1);
-      mirror.rest();
+      mirror.releaseSnapshot();
     }
     put(mvcc, "more", "1");
     // Nothing in this answer is of use to somebody who has opened the file since.
-    expect(mirror.take(Buffer.concat(mvcc.news(unopened)))).toBe(false);
+    expect(mirror.applyUpdate(Buffer.concat(mvcc.news(unopened)))).toBe(false);
     follow(mvcc, mirror);
     expect(keysIn(mirror)).toContain("more");
     mirror.close();
@@ -115,9 +115,9 @@ describe("a mirror", () => {
     const { state } = earlier;
     earlier.close();
     const mirror = mirrorOf(mvcc);
-    mirror.take(newsFor(mvcc, mirror));
+    mirror.applyUpdate(updateFor(mvcc, mirror));
     put(mvcc, "after", "1");
-    expect(mirror.take(Buffer.concat(mvcc.news(state)))).toBe(false);
+    expect(mirror.applyUpdate(Buffer.concat(mvcc.news(state)))).toBe(false);
     await mvcc.flush();
     put(mvcc, "last", "1");
     expect(follow(mvcc, mirror)).toBe(1);
@@ -141,11 +141,11 @@ describe("a mirror", () => {
     const mvcc = mustOpen();
     const mirror = mirrorOf(mvcc);
     follow(mvcc, mirror);
-    mirror.rest();
-    const old = newsFor(mvcc, mirror);
+    mirror.releaseSnapshot();
+    const old = updateFor(mvcc, mirror);
     put(mvcc, "a", "1");
     await mvcc.flush();
-    expect(mirror.take(old)).toBe(false);
+    expect(mirror.applyUpdate(old)).toBe(false);
     follow(mvcc, mirror);
     expect(keysIn(mirror)).toEqual(["a"]);
     mirror.close();
@@ -158,11 +158,11 @@ describe("a mirror", () => {
     await mvcc.flush();
     const mirror = mirrorOf(mvcc);
     follow(mvcc, mirror);
-    const news = newsFor(mvcc, mirror);
+    const update = updateFor(mvcc, mirror);
     expect(mirror.range(asOf(old)).count).toBe(1);
-    mirror.rest();
+    mirror.releaseSnapshot();
     await compactFully(mvcc, old + 10);
-    expect(mirror.take(news)).toBe(true);
+    expect(mirror.applyUpdate(update)).toBe(true);
     expect(() => mirror.range(asOf(old))).toThrow("mvcc/compacted");
     expect(mirror.range({ range: oneKey("a") }).count).toBe(1);
     mirror.close();
@@ -173,7 +173,7 @@ describe("a mirror", () => {
     put(source, "new", "1");
     const path = `${scratchDirectory()}/received`;
     const backup = await source.backup();
-    for await (const piece of backup.chunks(1_000_000)) writeFileSync(path, piece, { flag: "a" });
+    for await (const chunk of backup.chunks(1_000_000)) writeFileSync(path, chunk, { flag: "a" });
     backup.close();
     const mvcc = mustOpen();
     put(mvcc, "old", "1");
@@ -189,9 +189,9 @@ describe("a mirror", () => {
   it("does not open a file that is being replaced", () => {
     const mvcc = mustOpen();
     const mirror = mirrorOf(mvcc);
-    const guard = new FileGuard(mvcc.mirrorPlace.guard);
+    const guard = new FileGuard(mvcc.replicaLocation.guard);
     guard.hold();
-    expect(mirror.take(newsFor(mvcc, mirror))).toBe(false);
+    expect(mirror.applyUpdate(updateFor(mvcc, mirror))).toBe(false);
     expect(mirror.state.file).toBe(-1);
     guard.release();
     follow(mvcc, mirror);
@@ -201,15 +201,15 @@ describe("a mirror", () => {
 });
 
 it("a mirror closes its file before it opens it anew, and cannot be read without one", async () => {
-  const [mvcc, close] = [mustOpen(), vi.spyOn(MirroredFile.prototype, "close")];
+  const [mvcc, close] = [mustOpen(), vi.spyOn(ReplicaFile.prototype, "close")];
   const mirror = mirrorOf(mvcc);
   expect(() => keysIn(mirror)).toThrow("a mirror is read after it has taken news");
-  const opening = newsFor(mvcc, mirror);
-  for (const _ of [1, 2]) mirror.take(opening);
+  const opening = updateFor(mvcc, mirror);
+  for (const _ of [1, 2]) mirror.applyUpdate(opening);
   expect(close).toHaveBeenCalledOnce();
   for (const _ of [1, 2]) mirror.close();
-  mirror.rest();
-  expect([close.mock.calls.length, mirror.state]).toEqual([2, { file: -1, flushedSeq: 0, lastSeq: 0 }]);
+  mirror.releaseSnapshot();
+  expect([close.mock.calls.length, mirror.state]).toEqual([2, { file: -1, flushedRowId: 0, lastRowId: 0 }]);
   await mvcc.close();
 });
 
@@ -221,7 +221,7 @@ it("a mirror estimates whether a range is larger than some bytes", async () => {
   follow(mvcc, mirror);
   const recordBytes = mvcc.uncompressedBytes() / 3;
   const isLarger = (fields: Partial<RangeQuery>, records: number) =>
-    mirror.isLarger({ range: everything, ...fields }, records * recordBytes);
+    mirror.isLargerThan({ range: everything, ...fields }, records * recordBytes);
   expect([
     isLarger({}, 2.9),
     isLarger({ limit: 2 }, 2),

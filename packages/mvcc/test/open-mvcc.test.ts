@@ -193,9 +193,9 @@ describe.each([{ storeThread: false }, { storeThread: true }])("backup with %o",
     for (let i = 0; i < 300; i++) put(mvcc, `k${i % 50}`, "v".repeat(300));
     const backup = await mvcc.backup();
     put(mvcc, "later", "1");
-    const pieces: Uint8Array[] = [];
-    for await (const piece of backup.chunks(1000)) pieces.push(piece);
-    const image = Buffer.concat(pieces);
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of backup.chunks(1000)) chunks.push(chunk);
+    const image = Buffer.concat(chunks);
     expect(image.length).toBe(backup.sizeBytes);
     backup.close();
     await expect

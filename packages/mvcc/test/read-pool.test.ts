@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { FileGuard } from "../src/body/file/file-guard.js";
-import { type PieceRequest, PieceReader } from "../src/body/query/piece-reader.js";
-import { type FromReader, startReadThread } from "../src/body/threads/read-thread.js";
-import type { BodyReader } from "../src/body/query/reader.js";
-import { openWhole } from "../src/body/format/schema.js";
+import { FileGuard } from "../src/backend/file/file-guard.js";
+import { type ChunkRequest, ChunkReader } from "../src/backend/query/chunk-reader.js";
+import { type FromReader, startReadThread } from "../src/backend/threads/read-thread.js";
+import type { BackendReader } from "../src/backend/query/reader.js";
+import { withCheckedDatabase } from "../src/backend/format/schema.js";
 import { ReadPool } from "../src/read/read-pool.js";
 import { bytes, ManualClock, mustOpen, removeScratch, scratchDirectory } from "./support/open.js";
 import { put } from "./support/write.js";
@@ -11,7 +11,7 @@ import { put } from "./support/write.js";
 afterEach(removeScratch);
 
 class FakeThread {
-  readonly queue: { request: PieceRequest; done(answer: FromReader): void }[] = [];
+  readonly queue: { request: ChunkRequest; done(response: FromReader): void }[] = [];
   isClosed = false;
   hasExited = false;
 
@@ -19,7 +19,7 @@ class FakeThread {
     return this.queue.length;
   }
 
-  read(request: PieceRequest, done: (answer: FromReader) => void): void {
+  read(request: ChunkRequest, done: (response: FromReader) => void): void {
     this.queue.push({ request, done });
   }
 
@@ -35,16 +35,21 @@ function open(other: Partial<typeof limits> = {}, hasSpareThread = () => true) {
   const threads: FakeThread[] = [];
   const startThread = () => threads[threads.push(new FakeThread()) - 1] as FakeThread;
   const disk = { ms: 0, blocks: 0, total: 0 };
-  const piece = () => {
+  const chunk = () => {
     clock.advance(disk.ms);
     disk.total += disk.blocks;
   };
-  const parts = { reader: { piece } as unknown as BodyReader, startThread, clock, blocksRead: () => disk.total };
+  const parts = {
+    reader: { readChunk: chunk } as unknown as BackendReader,
+    startThread,
+    clock,
+    diskBlocksRead: () => disk.total,
+  };
   const pool = new ReadPool({ ...parts, hasSpareThread }, { ...limits, ...other });
   const readSome = (blockedMs: number) => {
     for (let i = 0; i < 10; i++) pool.read({ kind: "lengths", rows: [1] }, 1);
     for (const { done } of threads.flatMap(({ queue }) => queue.splice(0)))
-      done({ piece: { lengths: [1] }, blockedMs });
+      done({ chunk: { lengths: [1] }, blockedMs });
   };
   return { pool, clock, threads, readSome, disk };
 }
@@ -80,7 +85,7 @@ describe("the pool of reader threads", () => {
     const usedAt = (storeBytes: number) => {
       pool.storeBytes = storeBytes;
       readSome(0);
-      return [threads.length, pool.pieceBytes(2 ** 18)];
+      return [threads.length, pool.chunkBytes(2 ** 18)];
     };
     expect(usedAt(4999)).toEqual([0, 2 ** 18]);
     expect(usedAt(5000)).toEqual([2, 2 ** 20]);
@@ -130,7 +135,7 @@ describe("the pool of reader threads", () => {
     const prefetch = (blockedMs: number): void => {
       pool.prefetch([bytes("a")]);
       for (const { done } of threads.flatMap(({ queue }) => queue.splice(0)))
-        done({ piece: { lengths: [] }, blockedMs });
+        done({ chunk: { lengths: [] }, blockedMs });
     };
     readSome(1);
     prefetch(10);
@@ -143,14 +148,14 @@ describe("the pool of reader threads", () => {
 
   it("replaces a thread that has died, after a pause", async () => {
     const clock = new ManualClock();
-    const reader = {} as BodyReader;
+    const reader = {} as BackendReader;
     const missing = { path: `${scratchDirectory()}/db`, guard: new FileGuard().memory };
     const next = new FakeThread();
     const startThread = vi
       .fn()
       .mockReturnValueOnce(startReadThread(missing, reader, () => {}))
       .mockReturnValue(next);
-    const parts = { reader, startThread, clock, blocksRead: () => 0, hasSpareThread: () => true };
+    const parts = { reader, startThread, clock, diskBlocksRead: () => 0, hasSpareThread: () => true };
     const pool = new ReadPool(parts, { ...limits, threads: 1 });
     const read = () => pool.read({ kind: "lengths", rows: [1] }, 1);
     await new Promise<void>((resolve) => read().wait?.(resolve));
@@ -163,7 +168,7 @@ describe("the pool of reader threads", () => {
 
   it("replaces a prefetching thread that has died", () => {
     const { pool, clock, threads } = open();
-    pool.notePreload({ restBytes: 1e9, ended: new Promise(() => {}) });
+    pool.setPreload({ restBytes: 1e9, ended: new Promise(() => {}) });
     for (let i = 0; i < 3; i++) {
       pool.prefetch([bytes("a")]);
       for (const thread of threads) thread.hasExited = true;
@@ -174,7 +179,7 @@ describe("the pool of reader threads", () => {
 
   it("prefetches a bounded number of keys during a preload", async () => {
     const { pool, threads } = open();
-    pool.notePreload({ restBytes: 1e9, ended: new Promise(() => {}) });
+    pool.setPreload({ restBytes: 1e9, ended: new Promise(() => {}) });
     for (let i = 0; i < 20; i++) pool.prefetch(Array(20).fill(bytes("a")));
     const request = { kind: "latest", keys: Array(16).fill("a") } as const;
     expect(threads.flatMap(({ queue }) => queue.map((read) => read.request))).toEqual(Array(16).fill(request));
@@ -182,10 +187,10 @@ describe("the pool of reader threads", () => {
     const store = mustOpen();
     put(store, "a", "1");
     await store.close();
-    const piece = openWhole(store.mirrorPlace.path, (db) =>
-      new PieceReader(db).read(request, { acceptsUnchecked: false }),
+    const chunk = withCheckedDatabase(store.replicaLocation.path, (db) =>
+      new ChunkReader(db).read(request, { acceptsUnchecked: false }),
     );
-    expect(piece).toEqual({ lengths: [] });
+    expect(chunk).toEqual({ lengths: [] });
   });
 });
 
@@ -194,45 +199,48 @@ it("reports a row of a piece that is missing from the file", async () => {
   const store = mustOpen({ path });
   put(store, "a", "1");
   await store.close();
-  const request: PieceRequest = { kind: "records", rows: [1, 2], bytesMax: 1000 };
-  expect(() => openWhole(path, (db) => new PieceReader(db).read(request, { acceptsUnchecked: false }))).toThrow(
-    "a record that is missing",
-  );
+  const request: ChunkRequest = { kind: "records", rows: [1, 2], bytesMax: 1000 };
+  expect(() =>
+    withCheckedDatabase(path, (db) => new ChunkReader(db).read(request, { acceptsUnchecked: false })),
+  ).toThrow("a record that is missing");
 });
 
 describe("a piece that a thread reads", () => {
-  const request: PieceRequest = { kind: "lengths", rows: [1] };
-  const answerWith = (size: number, blockedMs = 0): FromReader => ({
-    piece: { lengths: [1], bytes: new Uint8Array(size) },
+  const request: ChunkRequest = { kind: "lengths", rows: [1] };
+  const respondWith = (size: number, blockedMs = 0): FromReader => ({
+    chunk: { lengths: [1], bytes: new Uint8Array(size) },
     blockedMs,
   });
-  const answer = (thread: FakeThread | undefined, value: FromReader) => thread?.queue.shift()?.done(value);
+  const respond = (thread: FakeThread | undefined, value: FromReader) => thread?.queue.shift()?.done(value);
 
   it("counts as announced, then with its real size, and no longer once it is taken or has failed", () => {
     const { pool, threads } = open({ threads: 1 });
     const mayReadAfter = (_: unknown) => pool.mayReadAhead;
     const first = pool.read(request, 499);
-    expect([mayReadAfter(first), mayReadAfter(answer(threads[0], answerWith(500)))]).toEqual([true, false]);
+    expect([mayReadAfter(first), mayReadAfter(respond(threads[0], respondWith(500)))]).toEqual([true, false]);
     expect([first.wait, first.take().bytes?.length, pool.mayReadAhead]).toEqual([undefined, 500, true]);
     first.drop();
-    expect([mayReadAfter(pool.read(request, 500)), mayReadAfter(answer(threads[0], undefined))]).toEqual([false, true]);
+    expect([mayReadAfter(pool.read(request, 500)), mayReadAfter(respond(threads[0], undefined))]).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it("wakes its reader, also one that asks late, but not one that has dropped it", async () => {
     const { pool, threads } = open({ threads: 1 });
     const woken: number[] = [];
-    const pieces = [0, 1, 2, 3].map(() => pool.read(request, 200));
-    const waits = pieces.map(
+    const chunks = [0, 1, 2, 3].map(() => pool.read(request, 200));
+    const waits = chunks.map(
       ({ wait }, i) =>
         () =>
           wait?.(() => woken.push(i)),
     );
     for (const i of [0, 1]) waits[i]?.();
-    pieces[1]?.drop();
+    chunks[1]?.drop();
     expect(pool.mayReadAhead).toBe(false);
-    for (const _ of pieces) answer(threads[0], answerWith(200));
+    for (const _ of chunks) respond(threads[0], respondWith(200));
     for (const i of [2, 3]) waits[i]?.();
-    pieces[3]?.drop();
+    chunks[3]?.drop();
     await Promise.resolve();
     expect([woken, pool.mayReadAhead]).toEqual([[0, 2], true]);
   });
@@ -242,7 +250,7 @@ describe("a piece that a thread reads", () => {
     const stale = pool.read(request, 1000);
     clock.advance(600);
     expect(pool.read(request, 1).wait).toBeUndefined();
-    answer(threads[0], answerWith(1000));
+    respond(threads[0], respondWith(1000));
     const mayReadAfter = (ms: number) => [clock.advance(ms), pool.mayReadAhead][1];
     expect([mayReadAfter(499), mayReadAfter(1), stale.take()]).toEqual([false, true, undefined]);
   });
@@ -256,7 +264,7 @@ describe("a piece that a thread reads", () => {
     const { pool, threads, clock } = open({ threads: 3 });
     for (const blockedMs of blocked) {
       pool.read(request, 1);
-      answer(threads[0], answerWith(1, blockedMs));
+      respond(threads[0], respondWith(1, blockedMs));
     }
     clock.advance(ms);
     for (let i = 0; i < 3 * count; i++) pool.read(request, 1);
@@ -264,7 +272,7 @@ describe("a piece that a thread reads", () => {
   });
 
   it("is four steps long, within a sixteenth of the memory, unless steps are short", () => {
-    const sizes = (bytes: number) => [131_071, 131_072].map((step) => open({ bytes }).pool.pieceBytes(step));
+    const sizes = (bytes: number) => [131_071, 131_072].map((step) => open({ bytes }).pool.chunkBytes(step));
     expect([2 ** 30, 2 ** 22, 2 ** 20].flatMap(sizes)).toEqual([131_071, 2 ** 19, 131_071, 2 ** 18, 131_071, 2 ** 17]);
   });
 
@@ -278,7 +286,7 @@ describe("a piece that a thread reads", () => {
     Object.assign(threads[0] as FakeThread, { whenReadEnded: async () => "ended" });
     expect(await pool.whenReadsEnded()).toEqual(["ended"]);
     await pool.close();
-    pool.notePreload({ restBytes: 1e9, ended: new Promise(() => {}) });
+    pool.setPreload({ restBytes: 1e9, ended: new Promise(() => {}) });
     pool.prefetch([bytes("a")]);
     expect([pool.read(request, 1).wait, threads.length, threads[0]?.isClosed]).toEqual([undefined, 1, true]);
   });
@@ -289,7 +297,7 @@ describe("a preload", () => {
     const { pool } = open();
     const { promise: ended, resolve } = Promise.withResolvers<void>();
     const resume = vi.fn();
-    pool.notePreload({ restBytes: 2 ** 20, ended });
+    pool.setPreload({ restBytes: 2 ** 20, ended });
     pool.waitForPreload(4)?.(resume);
     expect([pool.waitForPreload(3), resume.mock.calls.length]).toEqual([undefined, 0]);
     resolve();
@@ -304,7 +312,7 @@ describe("a preload", () => {
     [2 ** 24 + 1, 2, "", 0],
   ])("with %d bytes to go and %d threads allowed prefetches %j in %d threads", (restBytes, allowed, keys, count) => {
     const { pool, threads } = open({ threads: allowed });
-    pool.notePreload({ restBytes, ended: new Promise(() => {}) });
+    pool.setPreload({ restBytes, ended: new Promise(() => {}) });
     pool.prefetch([...keys].map(bytes));
     expect(threads).toHaveLength(count);
   });

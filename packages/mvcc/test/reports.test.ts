@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { BodyExecutor } from "../src/body/executor.js";
-import { takeSlice } from "../src/body/rewrite/rewrite-slices.js";
-import { Rewriter } from "../src/body/rewrite/rewriter.js";
-import { ThreadPace } from "../src/body/threads/thread-pace.js";
-import { Buckets } from "../src/head/buckets.js";
+import { BackendExecutor } from "../src/backend/executor.js";
+import { takeSlice } from "../src/backend/rewrite/rewrite-slices.js";
+import { Rewriter } from "../src/backend/rewrite/rewriter.js";
+import { ThreadThrottle } from "../src/backend/threads/thread-throttle.js";
+import { Buckets } from "../src/write-buffer/buckets.js";
 import type { MvccPorts } from "../src/index.js";
-import { Selection, selectedBytes } from "../src/read/selection.js";
+import { TopKSelection, selectedBytes } from "../src/read/top-k-selection.js";
 import { buildRecorder, errorWith, follow } from "./jobs/support.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch, scratchDirectory, text } from "./support/open.js";
 import { compact, everything, put } from "./support/write.js";
@@ -58,15 +58,15 @@ describe("a store whose writes fail", () => {
   });
 
   it.each([false, true])("reports damage that a hash finds, to a port if there is one: %s", async (hasPort) => {
-    const damaged = vi.fn();
-    const { store, lines, path } = open(hasPort ? { damaged } : {});
+    const corrupt = vi.fn();
+    const { store, lines, path } = open(hasPort ? { damaged: corrupt } : {});
     await store.flush();
-    vi.spyOn(BodyExecutor.prototype, "run").mockImplementationOnce(() => {
+    vi.spyOn(BackendExecutor.prototype, "run").mockImplementationOnce(() => {
       throw errorWith("SQLITE_CORRUPT");
     });
     const error = await follow(store.hash())();
     const line = ["error: the database is corrupt", { path, job: "hash", error: "SQLITE_CORRUPT" }];
-    expect([lines, damaged.mock.calls]).toEqual(hasPort ? [[], [[error]]] : [[line], []]);
+    expect([lines, corrupt.mock.calls]).toEqual(hasPort ? [[], [[error]]] : [[line], []]);
     await store.close();
   });
 });
@@ -98,8 +98,8 @@ describe("a store", () => {
     const { store } = open();
     const check = vi.spyOn(store.owner, "checkSpaceForPeer");
     await store.checkSpaceForPeer();
-    expect(store.headBytes()).toBeGreaterThan(0);
-    expect(check.mock.calls).toEqual([[store.size().inUseBytes + store.headBytes()]]);
+    expect(store.writeBufferBytes()).toBeGreaterThan(0);
+    expect(check.mock.calls).toEqual([[store.size().inUseBytes + store.writeBufferBytes()]]);
     await store.close();
   });
 
@@ -120,7 +120,7 @@ describe("a store", () => {
 it("a selection keeps the first records that fit, one at least, and none behind one that it has dropped", () => {
   const sort = { order: "ascend", target: "key" } as const;
   const select = (budget: number, ...offers: [string, number][]) => {
-    const selection = new Selection(sort, { after: undefined, count: 9, bytes: budget });
+    const selection = new TopKSelection(sort, { after: undefined, count: 9, bytes: budget });
     for (const [record, position] of offers) selection.offer(bytes(record), position);
     return [0, 1, 2].map(() => selection.takeLast()?.record ?? "-").join("");
   };
@@ -167,15 +167,15 @@ it("a paced thread rests for its work, a millisecond at least, and not for the t
   vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   const wait = vi.spyOn(Atomics, "wait").mockReturnValue("timed-out");
   const memory = new SharedArrayBuffer(8);
-  const [pace, unpaced] = [new ThreadPace(memory), new ThreadPace(undefined)];
+  const [pace, unpaced] = [new ThreadThrottle(memory), new ThreadThrottle(undefined)];
   for (const workMs of [1, 1, 1, 5]) {
     new Int32Array(memory).fill(50); // percent
     pace.idle(() => {
       nowMs += 100;
     });
     nowMs += workMs;
-    pace.rest();
-    unpaced.rest();
+    pace.pause();
+    unpaced.pause();
   }
   expect(wait.mock.calls.map((call) => call[3])).toEqual([1, 3]);
 });

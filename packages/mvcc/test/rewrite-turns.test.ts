@@ -14,7 +14,7 @@ describe("a compaction that copies keep waiting", () => {
     const endless = { write() {}, thread: new URL("data:text/javascript,setInterval(() => {}, 1000)") };
     const first = new AbortController();
     const copying = mvcc.copy(endless, first.signal).catch(() => {});
-    await vi.waitUntil(() => filesBeside(mvcc.mirrorPlace.path).some((name) => name.includes("backup")), 60_000);
+    await vi.waitUntil(() => filesBeside(mvcc.replicaLocation.path).some((name) => name.includes("backup")), 60_000);
     compact(mvcc, mvcc.revision);
     await mvcc.flush();
     // The first copy has frozen the history, so only the hash is taken.

@@ -1,7 +1,7 @@
 import { fstatSync, statSync } from "node:fs";
 import { afterEach, expect, it, vi } from "vitest";
-import { stepLimits } from "../src/body/file/write-back.js";
-import { WrittenFile } from "../src/body/file/written-file.js";
+import { stepLimits } from "../src/backend/file/write-back.js";
+import { WritableFile } from "../src/backend/file/writable-file.js";
 import { contentOf, entriesOf, putAll } from "./support/fragment.js";
 import { mustOpen, removeScratch } from "./support/open.js";
 
@@ -22,7 +22,7 @@ it("has the disk write one step of a new file while the next is copied, and sync
   const content = await contentOf(store);
   const file = { writtenEnd: 0, syncedEnd: 0, overlappedBytes: 0 };
   const most = { queuedBytes: 0, unsyncedBytes: 0 };
-  vi.spyOn(WrittenFile.prototype, "writeBack").mockImplementation((ranges, mode) => {
+  vi.spyOn(WritableFile.prototype, "writeBack").mockImplementation((ranges, mode) => {
     for (const [from, to] of ranges) {
       expect(from).toBe(file.writtenEnd);
       most.queuedBytes = Math.max(most.queuedBytes, to - from);
@@ -30,14 +30,14 @@ it("has the disk write one step of a new file while the next is copied, and sync
       else file.writtenEnd = to;
     }
   });
-  vi.spyOn(WrittenFile.prototype, "sync").mockImplementation(function (this: WrittenFile) {
+  vi.spyOn(WritableFile.prototype, "sync").mockImplementation(function (this: WritableFile) {
     const { size } = fstatSync(this.descriptor);
     most.unsyncedBytes = Math.max(most.unsyncedBytes, size - file.syncedEnd);
     file.syncedEnd = size;
   });
   await store.defragment();
   vi.restoreAllMocks();
-  const { size } = statSync(store.mirrorPlace.path);
+  const { size } = statSync(store.replicaLocation.path);
   expect(file.syncedEnd).toBe(size);
   expect(file.overlappedBytes / size).toBeGreaterThan(0.9);
   expect(most.queuedBytes).toBeLessThanOrEqual(stepLimits.bytes);

@@ -2,7 +2,7 @@ import { type Revision, runSteps } from "@quorate/common";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Mvcc, RangeQuery, ReadMemory } from "../src/index.js";
-import { arrangeRecords, recordsNeeded } from "../src/read/arrange.js";
+import { arrangeRecords, recordsNeeded } from "../src/read/filter-and-sort.js";
 import { bytes, mustOpen, removeScratch, text } from "./support/open.js";
 import { compact, everything, put, remove } from "./support/write.js";
 

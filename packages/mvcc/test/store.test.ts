@@ -280,7 +280,7 @@ describe("a transaction", () => {
   it("leaves nothing behind when it is aborted", async () => {
     const mvcc = mustOpen();
     put(mvcc, "a", "1");
-    const bytesBefore = mvcc.headBytes();
+    const bytesBefore = mvcc.writeBufferBytes();
     const entry = nextEntry(mvcc);
     const transaction = mvcc.begin(entry);
     transaction.put({ key: bytes("a"), value: bytes("2"), lease: undefined });
@@ -288,7 +288,7 @@ describe("a transaction", () => {
     transaction.deleteRange(everything, { wantPrevious: false });
     transaction.setBucket("leases", "x", bytes("y"));
     transaction.abort();
-    expect(mvcc.headBytes()).toBe(bytesBefore);
+    expect(mvcc.writeBufferBytes()).toBe(bytesBefore);
     expect(mvcc.bucket("leases").size).toBe(0);
     expect(mvcc.applied.index).toBe(entry.index - 1);
     expect(read(mvcc)).toEqual(["a=1 2 2 1"]);
@@ -373,7 +373,7 @@ describe("a store behind its thread", () => {
     for (let i = 0; i < 2000; i++) put(mvcc, `k${i % 700}`, String(i));
     await mvcc.flush();
     expect(mvcc.flushed).toEqual(mvcc.applied);
-    expect(mvcc.headBytes()).toBe(0);
+    expect(mvcc.writeBufferBytes()).toBe(0);
     await mvcc.checkpoint();
     expect(mvcc.durable).toEqual(mvcc.applied);
     expect(mvcc.keyCount()).toBe(700);

@@ -150,9 +150,9 @@ export class MaintenanceWork {
 
   /** Reads as an API thread does. */
   #mirror(mvcc: Mvcc): void {
-    const mirror = new Mirror(mvcc.mirrorPlace, { cacheBytes: 100_000 }, this.#world.cluster);
+    const mirror = new Mirror(mvcc.replicaLocation, { cacheBytes: 100_000 }, this.#world.cluster);
     try {
-      if (![1, 2].some(() => mirror.take(Buffer.concat(mvcc.news(mirror.state))))) return;
+      if (![1, 2].some(() => mirror.applyUpdate(Buffer.concat(mvcc.news(mirror.state))))) return;
       if (!Buffer.concat(mirror.range(everything).records).equals(Buffer.concat(mvcc.range(everything).records))) {
         throw new SimFailure("a mirror equals its store", `at revision ${mvcc.revision}`);
       }
@@ -205,6 +205,6 @@ export class MaintenanceWork {
   }
 
   #claimsAt(id: MemberId) {
-    return this.#world.cluster.get(id).member.state.mvcc.owner.claims;
+    return this.#world.cluster.get(id).member.state.mvcc.owner.fileUses;
   }
 }

@@ -12,7 +12,7 @@ import {
   openMvcc,
   readRange,
 } from "@quorate/mvcc";
-import { findDamage } from "@quorate/mvcc/internal";
+import { findCorruption } from "@quorate/mvcc/internal";
 import type { HistoryRevision, KeyEvent, KeyState } from "@quorate/testkit/internal";
 import type { PastStates } from "./past-states.js";
 import { SimFailure } from "./sim-failure.js";
@@ -48,7 +48,7 @@ export async function checkRestored(snapshot: Uint8Array, scratch: string, histo
     await store.close();
   }
   await rollForward(path, history);
-  mustEqual("the result of its verification", findDamage(path), []);
+  mustEqual("the result of its verification", findCorruption(path), []);
 }
 
 function checkContent(store: Mvcc, { revisions, past }: History): void {

@@ -1,7 +1,7 @@
 import { SimpleTokens } from "@quorate/auth";
 import type { MemberId } from "@quorate/common";
 import type { MvccPorts } from "@quorate/mvcc";
-import { isDamage } from "@quorate/mvcc/internal";
+import { isCorruptionError } from "@quorate/mvcc/internal";
 import { type MemberWorld, type NetworkFaults, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
 import { calmNetwork } from "@quorate/testkit/internal";
 import type { MemberOptions, MemberRecord, OpenPorts } from "@quorate/server";
@@ -290,7 +290,7 @@ export class SimWorld {
     const { life } = this.cluster.machine(member);
     if (life === undefined) return;
     life.onUncaught = (error) => {
-      const process = isDamage(error) ? this.cluster.find(member) : undefined;
+      const process = isCorruptionError(error) ? this.cluster.find(member) : undefined;
       process?.member.fail(error as Error);
       return process !== undefined;
     };

@@ -43,7 +43,7 @@ describe("runs with drawn limits", () => {
   });
 
   it("compares the hashes of compactions that reuse short and long pieces of the previous one", async () => {
-    const [taken, compared] = [vi.spyOn(HashSummary.prototype, "takeOld"), vi.spyOn(Truth.prototype, "hashed")];
+    const [taken, compared] = [vi.spyOn(HashSummary.prototype, "takePrevious"), vi.spyOn(Truth.prototype, "hashed")];
     onTestFinished(() => void vi.restoreAllMocks());
     const reused = () =>
       new Set(taken.mock.results.flatMap(({ value }) => (value?.isOutdated === false ? [value.bytes > 4096] : [])));

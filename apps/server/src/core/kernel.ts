@@ -3,7 +3,7 @@
 import type { LeaseExpiry } from "@quorate/lease";
 import type { Disk, LogIndex } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
-import type { Copies } from "@quorate/mvcc/internal";
+import type { PeerCopies } from "@quorate/mvcc/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
@@ -105,7 +105,7 @@ export type Kernel = CoreParts &
     availability: Availability;
     claims: ClaimKeeper;
     changeMembers: ChangeMembers;
-    copies: Copies;
+    copies: PeerCopies;
   }>;
 
 /** What one feature uses of the kernel. Each has the options and the ports. */

@@ -79,7 +79,7 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     unapplied.with().set(load.unapplied);
     queuedTasks.with().set(load.queuedTasks);
     queuedWrites.with().set(load.queuedWrites);
-    headBytes.with().set(member.state.mvcc.headBytes());
+    headBytes.with().set(member.state.mvcc.writeBufferBytes());
     format.with().set(member.state.mvcc.format);
     converted.with().set(Number(member.state.mvcc.isConverted));
     uncompressed.with().set(member.state.mvcc.uncompressedBytes());

@@ -40,7 +40,7 @@ export function collectMemory(metrics: Metrics, { budget, member, guard, transpo
       block_index: [caches.blockIndexBytes, budget.blockIndexBytes],
       recent_keys: [caches.recentBytes, budget.recentKeysBytes],
       sqlite_cache: [undefined, budget.writerPageCacheBytes + budget.readerPageCacheBytes],
-      write_buffer: [mvcc.headBytes(), budget.writeBufferBytes],
+      write_buffer: [mvcc.writeBufferBytes(), budget.writeBufferBytes],
       raft_log: [core.logBytes, budget.logBytes],
       requests: [queues.requestBytes, budget.requestBytes],
       responses: [core.rangeBytes + queues.unsentBytes, budget.responseBytes],

@@ -20,7 +20,7 @@ it("a member that catches up with compressible values raises no alarm over data 
   }
   harness.cluster.wake(behind);
   const { mvcc } = harness.member(behind).state;
-  await harness.cluster.until(() => mvcc.headBytes() > quotaBytes);
+  await harness.cluster.until(() => mvcc.writeBufferBytes() > quotaBytes);
 
   await harness.must(behind, "KV/Put", { key: "after", value: "catching up" });
   await harness.level();

@@ -1,9 +1,9 @@
 import type { Block } from "../record/block.js";
 import type { BlockFile, Slot } from "./block-file.js";
-import { isDamage } from "../body/failures.js";
-import type { FenceEdits, Fences } from "../body/format/fences.js";
-import type { BodyReader } from "../body/query/reader.js";
-import type { TextSpan } from "../record/key-range.js";
+import { isCorruptionError } from "../backend/failures.js";
+import type { PartitionEdits, Partitions } from "../backend/format/partitions.js";
+import type { BackendReader } from "../backend/query/reader.js";
+import type { Latin1Span } from "../record/key-range.js";
 
 /** All scores are halved after this many rows have been read, so that old reads stop counting. */
 const rowsBetweenHalvings = 65_536;
@@ -13,13 +13,13 @@ const rowsBetweenHalvings = 65_536;
  * applies if this thread must build the block from SQL. `cheap` applies if the block is in the file, is in memory but
  * stale, or can be prefetched by the store thread.
  */
-const worth = { loaded: 1, cheap: 1 / 32 } as const;
+const loadThresholds = { loaded: 1, cheap: 1 / 32 } as const;
 
 /** A block in the file returns to memory once its score equals this many complete reads of its partition. */
-const worthMemory = 2;
+const promotionReads = 2;
 
 /** A block in the file is rewritten once more than this fraction of its records has changed. */
-const worthWriting = 1 / 8;
+const rewriteShare = 1 / 8;
 
 /** The fraction of the memory for records that are too large for blocks. */
 const largeShare = 3 / 4;
@@ -28,18 +28,18 @@ const largeShare = 3 / 4;
  * The cache state of one partition. A block is current if its row ID (`blockSeq`, `slotSeq`) is at least `changedSeq`.
  * `score` counts recently read rows.
  */
-type Place = {
+type CacheEntry = {
   block: Block | undefined;
-  blockSeq: number;
+  blockRowId: number;
   /** The block's copy in the block file, which may be older. */
   slot: Slot | undefined;
-  slotSeq: number;
+  slotRowId: number;
   /** The number of records in which the block in memory differs from that in the file. */
-  drift: number;
+  changedSinceStored: number;
   /** The last row ID of the last flush that wrote into the partition. */
-  changedSeq: number;
+  changedRowId: number;
   /** The partition gets no block, because its records are too large, together or singly, or one is corrupt. */
-  isUnfit: boolean;
+  isUncacheable: boolean;
   score: number;
 };
 
@@ -51,20 +51,20 @@ type Place = {
  * bounded, and the least read blocks are evicted to the `BlockFile`.
  */
 export class BlockCache {
-  readonly #fences: Fences;
-  readonly #reader: BodyReader;
+  readonly #partitions: Partitions;
+  readonly #reader: BackendReader;
   readonly #bytesMax: number;
   readonly #file: BlockFile | undefined;
-  readonly #places: Place[];
-  #lastSeq: number;
+  readonly #entries: CacheEntry[];
+  #lastRowId: number;
   /** An LRU cache of the records of partitions without blocks, by row ID. The most recently read is last. */
   readonly #large = new Map<number, Uint8Array>();
   #largeBytes = 0;
   #bytes = 0;
   #rows = 0;
-  #hand = 0;
-  readonly #want: ((at: number) => void) | undefined;
-  readonly #worthLoading: number;
+  #clockHand = 0;
+  readonly #requestPrefetch: ((partitionIndex: number) => void) | undefined;
+  readonly #loadThreshold: number;
 
   /**
    * @param parts `want` requests that the store thread prefetch a partition's block. It is called repeatedly until
@@ -74,21 +74,21 @@ export class BlockCache {
    */
   constructor(
     parts: {
-      fences: Fences;
-      reader: BodyReader;
+      partitions: Partitions;
+      reader: BackendReader;
       file: BlockFile | undefined;
-      want?: ((at: number) => void) | undefined;
+      requestPrefetch?: ((partitionIndex: number) => void) | undefined;
     },
-    options: { bytesMax: number; lastSeq: number; worthLoading?: number },
+    options: { bytesMax: number; lastRowId: number; loadThreshold?: number },
   ) {
-    this.#fences = parts.fences;
+    this.#partitions = parts.partitions;
     this.#reader = parts.reader;
     this.#file = parts.file;
-    this.#want = parts.want;
-    this.#worthLoading = options.worthLoading ?? worth.loaded;
+    this.#requestPrefetch = parts.requestPrefetch;
+    this.#loadThreshold = options.loadThreshold ?? loadThresholds.loaded;
     this.#bytesMax = options.bytesMax;
-    this.#lastSeq = options.lastSeq;
-    this.#places = Array.from({ length: parts.fences.length }, emptyPlace);
+    this.#lastRowId = options.lastRowId;
+    this.#entries = Array.from({ length: parts.partitions.length }, emptyEntry);
   }
 
   get bytes(): number {
@@ -101,7 +101,7 @@ export class BlockCache {
 
   /** Drops everything that is in memory. Blocks in the file stay. */
   clear(): void {
-    for (const place of this.#places) this.#forget(place);
+    for (const entry of this.#entries) this.#dropFromMemory(entry);
     this.#large.clear();
     this.#largeBytes = 0;
   }
@@ -110,96 +110,98 @@ export class BlockCache {
    * The block for a read of about `rows` rows of a partition, or undefined while its score is too low. The caller must
    * not retain it.
    */
-  forPart(at: number, rows: number): Block | undefined {
-    const place = this.#places[at] as Place;
-    this.#count(place, rows);
-    if (isRight(place)) return place.block;
-    const score = place.score / this.#fences.countAt(at);
-    if (score < worth.cheap) return undefined;
-    if (!isKnown(place) && score < this.#worthLoading) {
-      this.#want?.(at);
+  forPartialRead(partitionIndex: number, rows: number): Block | undefined {
+    const entry = this.#entries[partitionIndex] as CacheEntry;
+    this.#addScore(entry, rows);
+    if (isCurrent(entry)) return entry.block;
+    const score = entry.score / this.#partitions.countAt(partitionIndex);
+    if (score < loadThresholds.cheap) return undefined;
+    if (!hasBlock(entry) && score < this.#loadThreshold) {
+      this.#requestPrefetch?.(partitionIndex);
       return undefined;
     }
-    return this.#lent(at, { isLent: true }) ?? this.#load(at);
+    return this.#readFromFile(partitionIndex, { isBorrowed: true }) ?? this.#load(partitionIndex);
   }
 
   /** The latest record of a key. Undefined means that the key does not exist, and null is a cache miss. */
-  find(at: number, key: Uint8Array, keyLatin1: string): Uint8Array | undefined | null {
-    const slot = this.#slotToReadIn(at);
+  find(partitionIndex: number, key: Uint8Array, keyLatin1: string): Uint8Array | undefined | null {
+    const slot = this.#currentSlot(partitionIndex);
     if (slot === undefined) {
-      const block = this.forPart(at, 1);
+      const block = this.forPartialRead(partitionIndex, 1);
       return block === undefined ? null : block.find(keyLatin1);
     }
-    this.#count(this.#places[at] as Place, 1);
+    this.#addScore(this.#entries[partitionIndex] as CacheEntry, 1);
     return (this.#file as BlockFile).find(slot, key, keyLatin1);
   }
 
   /** The block for a read of a whole partition. */
-  forWhole(at: number): Block | undefined {
-    const place = this.#places[at] as Place;
-    place.score += this.#fences.countAt(at);
-    return isRight(place) ? place.block : (this.#lent(at, { isLent: false }) ?? this.#load(at));
+  forWholeRead(partitionIndex: number): Block | undefined {
+    const entry = this.#entries[partitionIndex] as CacheEntry;
+    entry.score += this.#partitions.countAt(partitionIndex);
+    return isCurrent(entry)
+      ? entry.block
+      : (this.#readFromFile(partitionIndex, { isBorrowed: false }) ?? this.#load(partitionIndex));
   }
 
   /** True if a partition cannot be cached as a block. */
-  isUnfit(at: number): boolean {
-    return (this.#places[at] as Place).isUnfit;
+  isUncacheable(partitionIndex: number): boolean {
+    return (this.#entries[partitionIndex] as CacheEntry).isUncacheable;
   }
 
   /** The record with this row ID, through the cache of large records. */
-  large(seq: number): Uint8Array {
-    const record = this.#large.get(seq) ?? this.#reader.record(seq);
-    if (!this.#large.delete(seq)) this.#largeBytes += record.length;
-    this.#large.set(seq, record);
+  largeRecord(rowId: number): Uint8Array {
+    const record = this.#large.get(rowId) ?? this.#reader.record(rowId);
+    if (!this.#large.delete(rowId)) this.#largeBytes += record.length;
+    this.#large.set(rowId, record);
     for (const [oldest, { length }] of this.#large) {
       if (this.#largeBytes <= this.#bytesMax * largeShare) break;
       this.#large.delete(oldest);
       this.#largeBytes -= length;
     }
-    this.#makeRoom(undefined);
+    this.#evictToFit(undefined);
     return record;
   }
 
   /** The large record with this row ID, only if it is cached. */
-  keptLarge(seq: number): Uint8Array | undefined {
-    return this.#large.get(seq);
+  cachedLargeRecord(rowId: number): Uint8Array | undefined {
+    return this.#large.get(rowId);
   }
 
   /**
    * The span of a partition to prefetch, or undefined if it has a block by now, cannot have one, or the file is full.
    */
-  spanToGather(at: number): TextSpan | undefined {
-    const place = this.#places[at] as Place;
-    if (isKnown(place) || place.isUnfit) return undefined;
-    return this.#file?.hasRoom() === true ? this.#spanOf(at) : undefined;
+  spanToPrefetch(partitionIndex: number): Latin1Span | undefined {
+    const entry = this.#entries[partitionIndex] as CacheEntry;
+    if (hasBlock(entry) || entry.isUncacheable) return undefined;
+    return this.#file?.hasFreeSpace() === true ? this.#spanOf(partitionIndex) : undefined;
   }
 
   /**
    * Stores a prefetched block, which must be current, in the file. Undefined marks the partition's records as too large
    * for a block.
    */
-  keep(at: number, block: Block | undefined): void {
-    const place = this.#places[at] as Place;
-    place.isUnfit = block === undefined;
-    if (block === undefined || isKnown(place)) return;
-    place.blockSeq = this.#lastSeq;
-    this.#moveToFile(place, block);
+  keep(partitionIndex: number, block: Block | undefined): void {
+    const entry = this.#entries[partitionIndex] as CacheEntry;
+    entry.isUncacheable = block === undefined;
+    if (block === undefined || hasBlock(entry)) return;
+    entry.blockRowId = this.#lastRowId;
+    this.#moveToFile(entry, block);
   }
 
   /** Applies the partition edits of a flush that ends at `lastSeq`. The caller applies the same edits to `fences`. */
-  apply(edits: FenceEdits, lastSeq: number): void {
-    this.#lastSeq = lastSeq;
-    for (const at of edits.touched) {
-      const place = this.#places[at] as Place;
-      place.changedSeq = lastSeq;
-      place.score = 0;
-      place.isUnfit = false;
+  apply(edits: PartitionEdits, lastRowId: number): void {
+    this.#lastRowId = lastRowId;
+    for (const partitionIndex of edits.touched) {
+      const entry = this.#entries[partitionIndex] as CacheEntry;
+      entry.changedRowId = lastRowId;
+      entry.score = 0;
+      entry.isUncacheable = false;
     }
     for (const splice of edits.splices) {
-      const added = Array.from({ length: splice.insert.length }, emptyPlace);
-      for (const place of this.#places.splice(splice.at, splice.remove, ...added)) {
-        this.#forget(place);
-        if (place.slot !== undefined) this.#file?.drop(place.slot);
+      const added = Array.from({ length: splice.insert.length }, emptyEntry);
+      for (const entry of this.#entries.splice(splice.at, splice.remove, ...added)) {
+        this.#dropFromMemory(entry);
+        if (entry.slot !== undefined) this.#file?.drop(entry.slot);
       }
     }
   }
@@ -212,134 +214,138 @@ export class BlockCache {
    * The block's slot in the file, if that copy is current and the partition is not read often enough to belong in
    * memory.
    */
-  #slotToReadIn(at: number): Slot | undefined {
-    const { block, slot, slotSeq, changedSeq, score } = this.#places[at] as Place;
-    if (block !== undefined || slotSeq < changedSeq) return undefined;
-    return score < this.#fences.countAt(at) * worthMemory ? slot : undefined;
+  #currentSlot(partitionIndex: number): Slot | undefined {
+    const { block, slot, slotRowId, changedRowId, score } = this.#entries[partitionIndex] as CacheEntry;
+    if (block !== undefined || slotRowId < changedRowId) return undefined;
+    return score < this.#partitions.countAt(partitionIndex) * promotionReads ? slot : undefined;
   }
 
-  #lent(at: number, options: { isLent: boolean }): Block | undefined {
-    const slot = this.#slotToReadIn(at);
+  #readFromFile(partitionIndex: number, options: { isBorrowed: boolean }): Block | undefined {
+    const slot = this.#currentSlot(partitionIndex);
     return slot === undefined ? undefined : this.#file?.load(slot, options);
   }
 
-  #spanOf(at: number): TextSpan {
-    const end = at + 1 < this.#fences.length ? this.#fences.keyAt(at + 1) : undefined;
-    return { start: this.#fences.keyAt(at), end };
+  #spanOf(partitionIndex: number): Latin1Span {
+    const end = partitionIndex + 1 < this.#partitions.length ? this.#partitions.keyAt(partitionIndex + 1) : undefined;
+    return { start: this.#partitions.keyAt(partitionIndex), end };
   }
 
-  #count(place: Place, rows: number): void {
-    place.score += rows;
+  #addScore(entry: CacheEntry, rows: number): void {
+    entry.score += rows;
     this.#rows += rows;
-    if (this.#rows >= rowsBetweenHalvings) this.#halve();
+    if (this.#rows >= rowsBetweenHalvings) this.#halveScores();
   }
 
-  #load(at: number): Block | undefined {
-    const place = this.#places[at] as Place;
-    const count = this.#fences.countAt(at);
-    if (place.isUnfit || count === 0 || this.#bytesMax === 0) return undefined;
-    const span = this.#spanOf(at);
+  #load(partitionIndex: number): Block | undefined {
+    const entry = this.#entries[partitionIndex] as CacheEntry;
+    const count = this.#partitions.countAt(partitionIndex);
+    if (entry.isUncacheable || count === 0 || this.#bytesMax === 0) return undefined;
+    const span = this.#spanOf(partitionIndex);
     let block: Block | undefined;
     try {
-      block = this.#renewed(place, span) ?? this.#gathered(place, span, count);
+      block = this.#refresh(entry, span) ?? this.#loadFromSql(entry, span, count);
     } catch (error) {
       // Only a read of the corrupt record itself should fail.
-      if (!isDamage(error)) throw error;
-      place.isUnfit = true;
+      if (!isCorruptionError(error)) throw error;
+      entry.isUncacheable = true;
     }
-    this.#forget(place);
+    this.#dropFromMemory(entry);
     if (block === undefined) return undefined;
-    place.block = block;
-    place.blockSeq = this.#lastSeq;
-    this.#bytes += block.weight;
-    this.#makeRoom(place);
+    entry.block = block;
+    entry.blockRowId = this.#lastRowId;
+    this.#bytes += block.memoryBytes;
+    this.#evictToFit(entry);
     return block;
   }
 
-  #makeRoom(keep: Place | undefined): void {
+  #evictToFit(keep: CacheEntry | undefined): void {
     const bytesMax = this.#bytesMax - this.#largeBytes;
-    while (this.#bytes > Math.max(bytesMax, keep?.block?.weight ?? 0)) this.#evict(keep);
+    while (this.#bytes > Math.max(bytesMax, keep?.block?.memoryBytes ?? 0)) this.#evict(keep);
   }
 
   /**
    * Refreshes a stale block with the records written since. Undefined if there is no such block or a key was deleted.
    */
-  #renewed(place: Place, span: TextSpan): Block | undefined {
-    let { block: older, blockSeq: seq } = place;
-    if (older === undefined && place.slot !== undefined) {
-      older = this.#file?.load(place.slot, { isLent: false });
-      seq = place.slotSeq;
-      place.drift = 0;
+  #refresh(entry: CacheEntry, span: Latin1Span): Block | undefined {
+    let { block: older, blockRowId: rowId } = entry;
+    if (older === undefined && entry.slot !== undefined) {
+      older = this.#file?.load(entry.slot, { isBorrowed: false });
+      rowId = entry.slotRowId;
+      entry.changedSinceStored = 0;
     }
-    if (older === undefined || seq >= place.changedSeq) return older;
-    const { changed, unchanged } = this.#reader.changedSince(span, seq);
-    if (changed.hasStandIns) return undefined;
-    const { block, replaced } = older.with(changed);
+    if (older === undefined || rowId >= entry.changedRowId) return older;
+    const { changed, unchanged } = this.#reader.changedSince(span, rowId);
+    if (changed.hasPlaceholders) return undefined;
+    const { block, replaced } = older.merge(changed);
     // Each older record is unchanged, replaced or deleted, so a difference reveals a deletion.
     if (older.length !== unchanged + replaced) return undefined;
-    place.drift += changed.length;
-    return block.weight > this.#bytesMax / 4 ? undefined : block;
+    entry.changedSinceStored += changed.length;
+    return block.memoryBytes > this.#bytesMax / 4 ? undefined : block;
   }
 
-  #gathered(place: Place, span: TextSpan, count: number): Block | undefined {
+  #loadFromSql(entry: CacheEntry, span: Latin1Span, count: number): Block | undefined {
     const block = this.#reader.latest(span, count);
     if (block.length === 0) return undefined;
-    place.isUnfit = block.weight > this.#bytesMax / 4 || block.hasStandIns;
-    place.drift = Number.POSITIVE_INFINITY;
-    return place.isUnfit ? undefined : block;
+    entry.isUncacheable = block.memoryBytes > this.#bytesMax / 4 || block.hasPlaceholders;
+    entry.changedSinceStored = Number.POSITIVE_INFINITY;
+    return entry.isUncacheable ? undefined : block;
   }
 
   /** CLOCK eviction: the hand halves each score that it passes, and evicts the first block whose score is 0. */
-  #evict(keep: Place | undefined): void {
+  #evict(keep: CacheEntry | undefined): void {
     for (;;) {
-      this.#hand = (this.#hand + 1) % this.#places.length;
-      const place = this.#places[this.#hand] as Place;
-      if (place.block === undefined || place === keep) continue;
-      if (place.score === 0) {
-        this.#moveToFile(place, place.block);
-        return this.#forget(place);
+      this.#clockHand = (this.#clockHand + 1) % this.#entries.length;
+      const entry = this.#entries[this.#clockHand] as CacheEntry;
+      if (entry.block === undefined || entry === keep) continue;
+      if (entry.score === 0) {
+        this.#moveToFile(entry, entry.block);
+        return this.#dropFromMemory(entry);
       }
-      place.score >>>= 1;
+      entry.score >>>= 1;
     }
   }
 
-  #moveToFile(place: Place, block: Block): void {
-    if (this.#file === undefined || (place.slot !== undefined && place.drift <= block.length * worthWriting)) return;
-    if (place.slot !== undefined) this.#file.drop(place.slot);
-    place.slot = this.#file.keep(block);
-    place.slotSeq = place.blockSeq;
+  #moveToFile(entry: CacheEntry, block: Block): void {
+    if (
+      this.#file === undefined ||
+      (entry.slot !== undefined && entry.changedSinceStored <= block.length * rewriteShare)
+    )
+      return;
+    if (entry.slot !== undefined) this.#file.drop(entry.slot);
+    entry.slot = this.#file.store(block);
+    entry.slotRowId = entry.blockRowId;
   }
 
-  #forget(place: Place): void {
-    if (place.block !== undefined) this.#bytes -= place.block.weight;
-    place.block = undefined;
+  #dropFromMemory(entry: CacheEntry): void {
+    if (entry.block !== undefined) this.#bytes -= entry.block.memoryBytes;
+    entry.block = undefined;
   }
 
-  #halve(): void {
+  #halveScores(): void {
     this.#rows = 0;
-    for (const place of this.#places) place.score >>>= 1;
+    for (const entry of this.#entries) entry.score >>>= 1;
   }
 }
 
-function emptyPlace(): Place {
+function emptyEntry(): CacheEntry {
   return {
     block: undefined,
-    blockSeq: 0,
+    blockRowId: 0,
     slot: undefined,
-    slotSeq: 0,
-    drift: 0,
-    changedSeq: 0,
-    isUnfit: false,
+    slotRowId: 0,
+    changedSinceStored: 0,
+    changedRowId: 0,
+    isUncacheable: false,
     score: 0,
   };
 }
 
 /** True when there is a block in memory or in the file, even if it is out of date. */
-function isKnown(place: Place): boolean {
-  return place.block !== undefined || place.slot !== undefined;
+function hasBlock(entry: CacheEntry): boolean {
+  return entry.block !== undefined || entry.slot !== undefined;
 }
 
 /** True if the block in memory is up to date. */
-function isRight(place: Place): boolean {
-  return place.block !== undefined && place.blockSeq >= place.changedSeq;
+function isCurrent(entry: CacheEntry): boolean {
+  return entry.block !== undefined && entry.blockRowId >= entry.changedRowId;
 }

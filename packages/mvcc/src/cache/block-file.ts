@@ -4,14 +4,14 @@ import { ByteSlab } from "@quorate/common/internal";
 import { Block } from "../record/block.js";
 import { KeyIndex } from "./key-index.js";
 import { keyLatin1Of } from "../record/record.js";
-import { backgroundCalls, type FileCalls } from "../body/file/file-calls.js";
-import { floorBytes } from "../owner/space.js";
-import { ScratchFile } from "../body/file/files.js";
+import { backgroundCalls, type FileCalls } from "../backend/file/file-calls.js";
+import { freeBytesMin } from "../owner/space.js";
+import { ScratchFile } from "../backend/file/files.js";
 
 /** The default limit on the file's size. */
 export const blockFileBytesMax = 2048 * 1024 * 1024;
 /** The interval at which free disk space is checked while the file exists. */
-const lookEveryMs = 5000;
+const spaceCheckIntervalMs = 5000;
 /** Space is allocated in whole units, so that a freed slot fits another block. */
 const unitBytes = 16_384;
 /** Blocks are written in batches of this size, because each write wakes another thread. */
@@ -61,8 +61,8 @@ export class BlockFile {
   #writingBytes = 0;
   #indexBytes = 0;
   readonly #slab = new ByteSlab();
-  #lent = newMemory(0);
-  #isLooking = false;
+  #scratchBuffer = newMemory(0);
+  #isCheckingSpace = false;
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -83,13 +83,13 @@ export class BlockFile {
   }
 
   /** True if blocks can be stored now. The first call returns false and starts measuring the free space. */
-  hasRoom(): boolean {
-    return this.#takesMore() && this.#end * unitBytes < this.#endMax;
+  hasFreeSpace(): boolean {
+    return this.#acceptsWrites() && this.#end * unitBytes < this.#endMax;
   }
 
   /** Stores a block. @returns undefined if there is no space now. */
-  keep(block: Block): Slot | undefined {
-    if (!this.#takesMore()) return undefined;
+  store(block: Block): Slot | undefined {
+    if (!this.#acceptsWrites()) return undefined;
     const { bytes, starts } = block.parts;
     const size = starts.byteLength + bytes.length;
     const units = Math.ceil(size / unitBytes);
@@ -98,7 +98,7 @@ export class BlockFile {
     this.#file ??= new ScratchFile(this.#files, this.#path);
     const file = this.#file;
     const index = this.#indexBytes < this.#indexBytesMax ? new KeyIndex(block) : undefined;
-    this.#indexBytes += index?.weight ?? 0;
+    this.#indexBytes += index?.memoryBytes ?? 0;
     const checksum = crc32c(bytes, crc32c(new Uint8Array(starts.buffer, starts.byteOffset, starts.byteLength)));
     const slot: Slot = {
       file,
@@ -123,13 +123,13 @@ export class BlockFile {
    * @param options `isLent`: the block is valid only until the next `load`, which reuses its buffer. Allocating a
    * buffer takes twice as long as the read.
    */
-  load(slot: Slot, options: { isLent: boolean }): Block | undefined {
+  load(slot: Slot, options: { isBorrowed: boolean }): Block | undefined {
     if (slot.block !== undefined) return slot.block;
     if (slot.file !== this.#file) return undefined;
-    const found = options.isLent ? this.#lend(slot.size) : newMemory(slot.size);
+    const found = options.isBorrowed ? this.#borrowScratch(slot.size) : newMemory(slot.size);
     if (!slot.file.read(found, slot.position * unitBytes)) return undefined;
     if (crc32c(found) !== slot.checksum) {
-      this.#giveBack(slot.file);
+      this.#discardFile(slot.file);
       return undefined;
     }
     const starts = new Uint32Array(found.buffer, 0, slot.startsLength);
@@ -142,11 +142,11 @@ export class BlockFile {
     const { index, file, position, startsLength } = slot;
     if (index === undefined || file !== this.#file) return null;
     const bytesAt = position * unitBytes + startsLength * Uint32Array.BYTES_PER_ELEMENT;
-    for (let place = index.next(key, 0); place >= 0; place = index.next(key, place + 1)) {
-      const record = this.#slab.take(index.sizeAt(place));
-      if (!file.read(record, bytesAt + index.startAt(place))) return null;
-      if (!index.isIntact(place, record)) {
-        this.#giveBack(file);
+    for (let recordIndex = index.next(key, 0); recordIndex >= 0; recordIndex = index.next(key, recordIndex + 1)) {
+      const record = this.#slab.take(index.sizeAt(recordIndex));
+      if (!file.read(record, bytesAt + index.startAt(recordIndex))) return null;
+      if (!index.isIntact(recordIndex, record)) {
+        this.#discardFile(file);
         return null;
       }
       if (keyLatin1Of(record) === keyLatin1) return record;
@@ -165,18 +165,18 @@ export class BlockFile {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#timer = undefined;
-    if (this.#file !== undefined) this.#giveBack(this.#file);
+    if (this.#file !== undefined) this.#discardFile(this.#file);
   }
 
-  #takesMore(): boolean {
+  #acceptsWrites(): boolean {
     if (this.#isClosed || this.#writingBytes > writingBytesMax) return false;
-    if (this.#timer === undefined && !this.#isLooking) this.#look();
+    if (this.#timer === undefined && !this.#isCheckingSpace) this.#checkFreeSpace();
     return true;
   }
 
-  #lend(size: number): Uint8Array {
-    if (this.#lent.length < size) this.#lent = newMemory(Math.ceil(size / unitBytes) * unitBytes);
-    return this.#lent.subarray(0, size);
+  #borrowScratch(size: number): Uint8Array {
+    if (this.#scratchBuffer.length < size) this.#scratchBuffer = newMemory(Math.ceil(size / unitBytes) * unitBytes);
+    return this.#scratchBuffer.subarray(0, size);
   }
 
   #grow(units: number): number | undefined {
@@ -194,48 +194,48 @@ export class BlockFile {
     for (let from = 0, to = 1; from < slots.length; to++) {
       const last = slots[to - 1] as Slot;
       if (slots[to]?.position === last.position + last.units) continue;
-      this.#writeRun(file, slots.slice(from, to));
+      this.#writeAdjacent(file, slots.slice(from, to));
       from = to;
     }
   }
 
-  #writeRun(file: ScratchFile, slots: readonly Slot[]): void {
-    const pieces = slots.flatMap(piecesOf);
-    file.write(pieces, (slots[0] as Slot).position * unitBytes, (isWritten) => {
+  #writeAdjacent(file: ScratchFile, slots: readonly Slot[]): void {
+    const buffers = slots.flatMap(buffersOf);
+    file.write(buffers, (slots[0] as Slot).position * unitBytes, (isWritten) => {
       for (const slot of slots) {
         this.#writingBytes -= slot.size;
         slot.block = undefined;
         if (slot.isDropped) this.#reuse(slot);
       }
-      if (!isWritten) this.#giveBack(file);
+      if (!isWritten) this.#discardFile(file);
     });
   }
 
   #reuse(slot: Slot): void {
     if (slot.file !== this.#file) return;
-    this.#indexBytes -= slot.index?.weight ?? 0;
+    this.#indexBytes -= slot.index?.memoryBytes ?? 0;
     const free = this.#free.get(slot.units);
     if (free === undefined) this.#free.set(slot.units, [slot.position]);
     else free.push(slot.position);
   }
 
   /** Checks the free space periodically. If the disk fills up, the file is discarded to make space for real data. */
-  #look(): void {
-    this.#isLooking = true;
+  #checkFreeSpace(): void {
+    this.#isCheckingSpace = true;
     void this.#files.freeBytes(this.#path).then((freeBytes = 0) => {
-      this.#isLooking = false;
+      this.#isCheckingSpace = false;
       if (this.#isClosed) return;
-      const spare = freeBytes - floorBytes.cache;
-      if (spare < 0 && this.#file !== undefined) this.#giveBack(this.#file);
+      const spare = freeBytes - freeBytesMin.cache;
+      if (spare < 0 && this.#file !== undefined) this.#discardFile(this.#file);
       else this.#endMax = Math.min(this.#bytesMax, this.#end * unitBytes + Math.max(spare, 0));
-      this.#timer = this.#clock.after(lookEveryMs, () => {
+      this.#timer = this.#clock.after(spaceCheckIntervalMs, () => {
         this.#timer = undefined;
-        if (this.#file !== undefined) this.#look();
+        if (this.#file !== undefined) this.#checkFreeSpace();
       });
     });
   }
 
-  #giveBack(file: ScratchFile): void {
+  #discardFile(file: ScratchFile): void {
     if (file !== this.#file) return;
     for (const slot of this.#waiting) {
       this.#writingBytes -= slot.size;
@@ -257,7 +257,7 @@ function newMemory(size: number): Uint8Array {
 }
 
 /** The buffers that make up a slot in the file, padded to whole units. */
-function piecesOf(slot: Slot): Uint8Array[] {
+function buffersOf(slot: Slot): Uint8Array[] {
   const { bytes, starts } = (slot.block as Block).parts;
   const rest = slot.units * unitBytes - slot.size;
   return [new Uint8Array(starts.buffer, starts.byteOffset, starts.byteLength), bytes, padding.subarray(0, rest)];

@@ -16,15 +16,15 @@ export class KeyIndex {
     this.#starts = block.parts.starts.slice();
     this.#hashes = new Uint32Array(block.length);
     this.#checksums = new Uint32Array(block.length);
-    for (let place = 0; place < block.length; place++) {
-      const record = block.record(place);
-      this.#hashes[place] = keyHashOf(record, keyStartOf(record), keyEndOf(record));
-      this.#checksums[place] = crc32c(record);
+    for (let index = 0; index < block.length; index++) {
+      const record = block.record(index);
+      this.#hashes[index] = keyHashOf(record, keyStartOf(record), keyEndOf(record));
+      this.#checksums[index] = crc32c(record);
     }
   }
 
   /** The approximate memory use in bytes. */
-  get weight(): number {
+  get memoryBytes(): number {
     return this.#starts.byteLength + this.#hashes.byteLength + this.#checksums.byteLength + 300;
   }
 
@@ -33,15 +33,15 @@ export class KeyIndex {
     return this.#hashes.indexOf(keyHashOf(key, 0, key.length), from);
   }
 
-  isIntact(place: number, record: Uint8Array): boolean {
-    return crc32c(record) === this.#checksums[place];
+  isIntact(index: number, record: Uint8Array): boolean {
+    return crc32c(record) === this.#checksums[index];
   }
 
-  startAt(place: number): number {
-    return this.#starts[place] as number;
+  startAt(index: number): number {
+    return this.#starts[index] as number;
   }
 
-  sizeAt(place: number): number {
-    return (this.#starts[place + 1] as number) - (this.#starts[place] as number);
+  sizeAt(index: number): number {
+    return (this.#starts[index + 1] as number) - (this.#starts[index] as number);
   }
 }

@@ -1,8 +1,8 @@
 import type { LeaseId, Revision } from "@quorate/common";
-import type { HeadVersion } from "../head/head-layer.js";
+import type { BufferedVersion } from "../write-buffer/memtable.js";
 import { keyHashOf } from "./key-hash.js";
 import { RecentRecords } from "./recent-records.js";
-import type { FoundKey } from "../record/record.js";
+import type { KeyState } from "../record/record.js";
 
 /** Larger records are not cached, because a few of them would evict thousands of others. */
 const recordBytesMax = 8192;
@@ -28,7 +28,7 @@ const keyAt = 2;
 const lengthsAt = 3;
 const chunkAt = 4;
 const recordAt = 5;
-const seqAt = 6;
+const rowIdAt = 6;
 const revisionAt = 7;
 const createdAt = 8;
 const versionAt = 9;
@@ -50,8 +50,8 @@ const numberEnd = two32 * (upperMask + 1);
  * A cached key, whose version is 0 if it was deleted. A put needs only the metadata, so the view of the record is
  * created lazily.
  */
-class RecentKey implements FoundKey {
-  readonly seq: number;
+class RecentKey implements KeyState {
+  readonly rowId: number;
   readonly revision: Revision;
   readonly createRevision: Revision;
   readonly version: number;
@@ -61,18 +61,18 @@ class RecentKey implements FoundKey {
   readonly #end: number;
 
   constructor(
-    numbers: { seq: number; revision: number; createRevision: number; version: number },
+    numbers: { rowId: number; revision: number; createRevision: number; version: number },
     lease: LeaseId | undefined,
-    place: { chunk: Uint8Array | undefined; start: number; end: number },
+    location: { chunk: Uint8Array | undefined; start: number; end: number },
   ) {
-    this.seq = numbers.seq;
+    this.rowId = numbers.rowId;
     this.revision = numbers.revision as Revision;
     this.createRevision = numbers.createRevision as Revision;
     this.version = numbers.version;
     this.lease = lease;
-    this.#chunk = place.chunk;
-    this.#start = place.start;
-    this.#end = place.end;
+    this.#chunk = location.chunk;
+    this.#start = location.start;
+    this.#end = location.end;
   }
 
   get record(): Uint8Array | undefined {
@@ -89,7 +89,7 @@ export class RecentKeys {
   readonly #records: RecentRecords;
   /** A ring buffer in insertion order, as is `#keys`. */
   readonly #entries: Uint32Array;
-  readonly #places: number;
+  readonly #capacity: number;
   readonly #keys: Uint8Array;
   /** For each hash bucket, the offset of its first entry + 1, or 0 if it is empty. */
   readonly #buckets: Uint32Array;
@@ -97,46 +97,46 @@ export class RecentKeys {
   #count = 0;
   #keysEnd = 0;
   /** The highest row ID of a change that was evicted or could not be cached. */
-  #unknownSeq = 0;
+  #uncachedRowId = 0;
   /** The last key that was looked up, with its hash and entry, because it is usually written next. */
-  #asked: Uint8Array | undefined;
-  #askedHash = 0;
-  #askedAt = -1;
+  #lastKey: Uint8Array | undefined;
+  #lastHash = 0;
+  #lastEntryAt = -1;
 
   constructor(bytesMax: number) {
     const recordsBytes = bytesMax * recordsShare;
-    this.#places = Math.floor((bytesMax - recordsBytes) / entryBytes);
+    this.#capacity = Math.floor((bytesMax - recordsBytes) / entryBytes);
     this.#records = new RecentRecords(recordsBytes);
-    this.#entries = new Uint32Array(this.#places * fields);
-    this.#keys = new Uint8Array(Math.max(this.#places * keyBytesExpected, this.#places === 0 ? 0 : keyBytesMax));
-    this.#buckets = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(this.#places, 1))));
+    this.#entries = new Uint32Array(this.#capacity * fields);
+    this.#keys = new Uint8Array(Math.max(this.#capacity * keyBytesExpected, this.#capacity === 0 ? 0 : keyBytesMax));
+    this.#buckets = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(this.#capacity, 1))));
   }
 
   /** True if every key that changed after row `seq` is cached. */
-  knowsAllSince(seq: number): boolean {
-    return this.#unknownSeq <= seq;
+  coversAllSince(rowId: number): boolean {
+    return this.#uncachedRowId <= rowId;
   }
 
   /** The newest state of a key. Undefined is a cache miss, not an absent key. */
-  find(key: Uint8Array): FoundKey | undefined {
+  find(key: Uint8Array): KeyState | undefined {
     const hash = keyHashOf(key, 0, key.length);
     const at = this.#find(hash, key);
-    this.#asked = key;
-    this.#askedHash = hash;
-    this.#askedAt = at;
+    this.#lastKey = key;
+    this.#lastHash = hash;
+    this.#lastEntryAt = at;
     if (at < 0) return undefined;
     const entries = this.#entries;
     const start = entries[at + recordAt] as number;
     const end = start + this.#recordLength(at);
-    const place = { chunk: this.#records.chunk(entries[at + chunkAt] as number), start, end };
+    const location = { chunk: this.#records.chunk(entries[at + chunkAt] as number), start, end };
     const upper = entries[at + upperAt] as number;
     const numbers = {
-      seq: this.#seqOf(at),
+      rowId: this.#rowIdOf(at),
       revision: (entries[at + revisionAt] as number) + ((upper >>> upperBits) & upperMask) * two32,
       createRevision: (entries[at + createdAt] as number) + ((upper >>> (2 * upperBits)) & upperMask) * two32,
       version: entries[at + versionAt] as number,
     };
-    return new RecentKey(numbers, this.#leaseOf(at), place);
+    return new RecentKey(numbers, this.#leaseOf(at), location);
   }
 
   /**
@@ -149,22 +149,22 @@ export class RecentKeys {
     const entries = this.#entries;
     if (entries[at + versionAt] === 0) return 0;
     const chunk = this.#records.chunk(entries[at + chunkAt] as number);
-    if (chunk === undefined) return this.#seqOf(at);
+    if (chunk === undefined) return this.#rowIdOf(at);
     const start = entries[at + recordAt] as number;
     return chunk.subarray(start, start + this.#recordLength(at));
   }
 
   /** Caches the newest version of a key. */
-  note(key: Uint8Array, change: HeadVersion): void {
-    const isAsked = this.#asked === key;
-    const hash = isAsked ? this.#askedHash : keyHashOf(key, 0, key.length);
-    let at = isAsked ? this.#askedAt : this.#find(hash, key);
-    this.#asked = undefined; // The caller may reuse the key's buffer.
-    const { memory, start, end, long, seq, revision, createRevision, version, lease } = change;
-    const fits = Math.max(seq, revision) < numberEnd && version < two32 && key.length <= keyBytesMax;
-    if (!fits || this.#places === 0) {
+  update(key: Uint8Array, change: BufferedVersion): void {
+    const isLastKey = this.#lastKey === key;
+    const hash = isLastKey ? this.#lastHash : keyHashOf(key, 0, key.length);
+    let at = isLastKey ? this.#lastEntryAt : this.#find(hash, key);
+    this.#lastKey = undefined; // The caller may reuse the key's buffer.
+    const { memory, start, end, longRecord, rowId, revision, createRevision, version, lease } = change;
+    const fits = Math.max(rowId, revision) < numberEnd && version < two32 && key.length <= keyBytesMax;
+    if (!fits || this.#capacity === 0) {
       if (at >= 0) this.#unlink(at);
-      this.#unknownSeq = Math.max(this.#unknownSeq, seq);
+      this.#uncachedRowId = Math.max(this.#uncachedRowId, rowId);
       return;
     }
     if (at >= 0 && this.#isOld(at)) {
@@ -173,16 +173,16 @@ export class RecentKeys {
     }
     if (at < 0) at = this.#insert(hash, key);
     const entries = this.#entries;
-    const isKept = long === undefined && version > 0 && end - start <= recordBytesMax;
-    entries[at + lengthsAt] = (key.length << 16) + (isKept ? end - start : 0);
-    entries[at + chunkAt] = isKept ? this.#records.numberOf(memory) : 0;
+    const isRecordCached = longRecord === undefined && version > 0 && end - start <= recordBytesMax;
+    entries[at + lengthsAt] = (key.length << 16) + (isRecordCached ? end - start : 0);
+    entries[at + chunkAt] = isRecordCached ? this.#records.numberOf(memory) : 0;
     entries[at + recordAt] = start;
-    entries[at + seqAt] = seq;
+    entries[at + rowIdAt] = rowId;
     entries[at + revisionAt] = revision;
     entries[at + createdAt] = createRevision;
     entries[at + versionAt] = version;
     entries[at + upperAt] =
-      Math.floor(seq / two32) |
+      Math.floor(rowId / two32) |
       (Math.floor(revision / two32) << upperBits) |
       (Math.floor(createRevision / two32) << (2 * upperBits));
     entries[at + leaseAt] = lease === undefined ? 0 : Number(BigInt.asUintN(32, lease));
@@ -190,20 +190,20 @@ export class RecentKeys {
   }
 
   /** Removes a key whose cached version has been aborted. */
-  forget(key: Uint8Array): void {
+  invalidate(key: Uint8Array): void {
     const at = this.#find(keyHashOf(key, 0, key.length), key);
     if (at >= 0) this.#unlink(at);
-    this.#asked = undefined;
+    this.#lastKey = undefined;
   }
 
   /** Removes all keys. Changes up to row `seq` count as not cached. */
-  clear(seq: number): void {
+  clear(rowId: number): void {
     this.#buckets.fill(0);
     this.#oldest = 0;
     this.#count = 0;
     this.#keysEnd = 0;
-    this.#unknownSeq = seq;
-    this.#asked = undefined;
+    this.#uncachedRowId = rowId;
+    this.#lastKey = undefined;
   }
 
   /** Evicts records beyond the memory limit. */
@@ -220,8 +220,8 @@ export class RecentKeys {
     return this.#count * entryBytes + this.#records.bytes;
   }
 
-  #seqOf(at: number): number {
-    return (this.#entries[at + seqAt] as number) + ((this.#entries[at + upperAt] as number) & upperMask) * two32;
+  #rowIdOf(at: number): number {
+    return (this.#entries[at + rowIdAt] as number) + ((this.#entries[at + upperAt] as number) & upperMask) * two32;
   }
 
   #leaseOf(at: number): LeaseId | undefined {
@@ -232,22 +232,22 @@ export class RecentKeys {
   /** True if newer entries fill half of the ring. The entry is then reinserted, so that a hot key is not evicted. */
   #isOld(at: number): boolean {
     const after = at - this.#oldest * fields;
-    const older = after >= 0 ? after : after + this.#places * fields;
-    return this.#count * fields - older > (this.#places * fields) / 2;
+    const older = after >= 0 ? after : after + this.#capacity * fields;
+    return this.#count * fields - older > (this.#capacity * fields) / 2;
   }
 
   /** Adds an entry for a key that has none, and evicts others to make space for both. */
   #insert(hash: number, key: Uint8Array): number {
     const entries = this.#entries;
     const { length } = key;
-    if (this.#count === this.#places) this.#dropOldest();
+    if (this.#count === this.#capacity) this.#dropOldest();
     if (this.#keysEnd + length > this.#keys.length) {
       while (this.#isKeyAhead(this.#keys.length)) this.#dropOldest();
       this.#keysEnd = 0;
     }
     while (this.#isKeyAhead(this.#keysEnd + length)) this.#dropOldest();
-    this.#makeRoomIn(hash & (this.#buckets.length - 1));
-    const at = ((this.#oldest + this.#count++) % this.#places) * fields;
+    this.#boundChain(hash & (this.#buckets.length - 1));
+    const at = ((this.#oldest + this.#count++) % this.#capacity) * fields;
     for (let i = 0; i < length; i++) this.#keys[this.#keysEnd + i] = key[i] as number;
     const bucket = hash & (this.#buckets.length - 1);
     entries[at + nextAt] = this.#buckets[bucket] as number;
@@ -258,7 +258,7 @@ export class RecentKeys {
     return at;
   }
 
-  #makeRoomIn(bucket: number): void {
+  #boundChain(bucket: number): void {
     const entries = this.#entries;
     let at = (this.#buckets[bucket] as number) - 1;
     for (let keys = 1; at >= 0; keys++) {
@@ -278,13 +278,13 @@ export class RecentKeys {
   #dropOldest(): void {
     const at = this.#oldest * fields;
     if (this.#keyLength(at) > 0) this.#drop(at);
-    this.#oldest = (this.#oldest + 1) % this.#places;
+    this.#oldest = (this.#oldest + 1) % this.#capacity;
     this.#count--;
   }
 
   /** Evicts an entry that is still valid, and records that its change is no longer cached. */
   #drop(at: number): void {
-    this.#unknownSeq = Math.max(this.#unknownSeq, this.#seqOf(at));
+    this.#uncachedRowId = Math.max(this.#uncachedRowId, this.#rowIdOf(at));
     this.#unlink(at);
   }
 

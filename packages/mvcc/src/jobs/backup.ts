@@ -1,19 +1,19 @@
 import { withCode } from "@quorate/common/internal";
-import { SharedFile } from "../body/file/file-calls.js";
-import { backupPath, fileBytes, readChunks } from "../body/file/files.js";
-import { freeInSteps, reopenRemoved } from "../body/file/free-in-steps.js";
-import { failureFault, isDamage } from "../body/failures.js";
-import type { Runtime } from "../body/threads/runtime.js";
+import { SharedFile } from "../backend/file/file-calls.js";
+import { backupPath, fileBytes, readChunks } from "../backend/file/files.js";
+import { freeInSteps, reopenRemoved } from "../backend/file/free-in-steps.js";
+import { errorDetailOfFailure, isCorruptionError } from "../backend/failures.js";
+import type { Runtime } from "../backend/threads/runtime.js";
 import { MvccError } from "../mvcc-error.js";
 import { inspectDatabase } from "../offline/inspect-database.js";
 import type { Backup, CopyProgram, CopyRequest, MvccPorts, ScrubOptions, ScrubResult, StoreCopy } from "../mvcc.js";
-import type { Claim, FileOwner } from "../owner/file-owner.js";
+import type { FileUse, FileOwner } from "../owner/file-owner.js";
 import { StreamedCopy } from "./streamed-copy.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
 /** `bytes` is an estimate. `whenQuiet` resolves when the job that may still be changing rows has ended. */
-export type CopyOrder = Pick<Claim, "purpose" | "client" | "bytes"> &
-  Readonly<{ signal: AbortSignal | undefined; whenQuiet(): Promise<void> }>;
+export type CopyJobOptions = Pick<FileUse, "purpose" | "client" | "bytes"> &
+  Readonly<{ signal: AbortSignal | undefined; afterRunningJob(): Promise<void> }>;
 
 type Parts = Readonly<{ path: string; owner: FileOwner; runtime: Runtime; telemetry: MvccTelemetry; ports: MvccPorts }>;
 
@@ -37,8 +37,8 @@ export class Backups {
    * @throws the signal's reason, the error passed to `stop`, or an MvccError such as "mvcc/no-space".
    * The temporary file has been removed then.
    */
-  make(order: CopyOrder): Promise<Backup> {
-    return this.#write("copy", order, async (request, signal) => {
+  make(copyOptions: CopyJobOptions): Promise<Backup> {
+    return this.#write("copy", copyOptions, async (request, signal) => {
       const checksums = await this.#parts.runtime.run("copy", request, { signal });
       const { applied, revision, bucket } = inspectDatabase(request.to);
       return { checksums, applied, revision, bucket };
@@ -46,8 +46,8 @@ export class Backups {
   }
 
   /** Like `make`, but `program` writes the copy in its own format. */
-  copy(program: CopyProgram, order: CopyOrder, kind: "copy" | "stream" = "copy"): Promise<StoreCopy> {
-    return this.#write(kind, order, async (request, signal) => {
+  copy(program: CopyProgram, copyOptions: CopyJobOptions, kind: "copy" | "stream" = "copy"): Promise<StoreCopy> {
+    return this.#write(kind, copyOptions, async (request, signal) => {
       this.#transactions++;
       await this.#parts.runtime.runProgram(program, request, { signal }).finally(() => this.#transactions--);
       return { checksums: undefined };
@@ -55,34 +55,39 @@ export class Backups {
   }
 
   /** @see Mvcc.stream. Without threads, it falls back to a temporary file. */
-  async stream(program: CopyProgram, order: CopyOrder): Promise<StoreCopy> {
+  async stream(program: CopyProgram, copyOptions: CopyJobOptions): Promise<StoreCopy> {
     const { path: from, runtime, owner } = this.#parts;
-    if (runtime.kind !== "threaded") return this.copy(program, order, "stream");
+    if (runtime.kind !== "threaded") return this.copy(program, copyOptions, "stream");
     const to = this.temporaryPath();
-    const copy = new StreamedCopy(to, owner, order.client);
-    const claim: Claim = { ...order, kind: "stream", press: copy.press.bind(copy), cancel: copy.stop.bind(copy) };
-    const making = this.#copy({ ...order, claim, to, stopped: copy.signal }, (signal) =>
+    const copy = new StreamedCopy(to, owner, copyOptions.client);
+    const fileUse: FileUse = {
+      ...copyOptions,
+      kind: "stream",
+      applyPressure: copy.applyPressure.bind(copy),
+      cancel: copy.stop.bind(copy),
+    };
+    const writing = this.#copy({ ...copyOptions, fileUse, to, stopped: copy.signal }, (signal) =>
       runtime.runProgram(program, { from, to, ring: copy.memory }, { signal, receive: copy.receive.bind(copy) }),
     );
-    await copy.start(making.then(() => owner.release(claim)));
+    await copy.start(writing.then(() => owner.release(fileUse)));
     return copy;
   }
 
   /** @see Mvcc.scrub */
-  scrub(options: ScrubOptions, whenQuiet: CopyOrder["whenQuiet"]): Promise<ScrubResult> {
+  scrub(options: ScrubOptions, afterRunningJob: CopyJobOptions["afterRunningJob"]): Promise<ScrubResult> {
     const { path, runtime, owner } = this.#parts;
     const stopping = new AbortController();
-    const claim: Claim = { kind: "scrub", cancel: (error) => stopping.abort(error) };
+    const fileUse: FileUse = { kind: "scrub", cancel: (error) => stopping.abort(error) };
     return this.#whileRunning([options.signal, stopping.signal], async (signal) => {
       try {
-        await owner.acquire(claim, signal);
+        await owner.acquire(fileUse, signal);
         // The running job may be replacing the file.
-        if (owner.claims.some(({ kind }) => kind === "rewrite")) await whenQuiet();
+        if (owner.fileUses.some(({ kind }) => kind === "rewrite")) await afterRunningJob();
         return await runtime.run("scrub", path, { signal, receive: options.onProgress });
       } catch (cause) {
-        throw signal.aborted ? cause : new MvccError(failureFault(path, cause), { cause });
+        throw signal.aborted ? cause : new MvccError(errorDetailOfFailure(path, cause), { cause });
       } finally {
-        owner.release(claim);
+        owner.release(fileUse);
       }
     });
   }
@@ -120,19 +125,24 @@ export class Backups {
    * fails.
    */
   #copy<T>(
-    { claim, to, stopped, ...order }: CopyOrder & Readonly<{ claim: Claim; to: string; stopped: AbortSignal }>,
+    {
+      fileUse,
+      to,
+      stopped,
+      ...copyOptions
+    }: CopyJobOptions & Readonly<{ fileUse: FileUse; to: string; stopped: AbortSignal }>,
     write: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const { path, runtime, owner, telemetry } = this.#parts;
     const { clock } = this.#parts.ports;
-    return this.#whileRunning([order.signal, stopped], async (signal) => {
+    return this.#whileRunning([copyOptions.signal, stopped], async (signal) => {
       const span = telemetry.start("mvcc.backup", {});
       const startMs = clock.monotonicMs();
       try {
         // Checked first, because `acquire` may cancel other copies.
-        if (claim.purpose === "peer") await owner.checkSpaceForPeer(claim.bytes ?? 0);
-        await owner.acquire(claim, signal);
-        await order.whenQuiet();
+        if (fileUse.purpose === "peer") await owner.checkSpaceForPeer(fileUse.bytes ?? 0);
+        await owner.acquire(fileUse, signal);
+        await copyOptions.afterRunningJob();
         signal.throwIfAborted();
         const made = await write(signal);
         telemetry.end(span, undefined);
@@ -140,40 +150,42 @@ export class Backups {
         return made;
       } catch (cause) {
         await runtime.files.remove(to);
-        owner.release(claim);
+        owner.release(fileUse);
         // Corruption is found in the copy, but it comes from the original, so the error names the original.
-        const isKnown = signal.aborted || (cause instanceof MvccError && !isDamage(cause));
-        const error = isKnown ? cause : new MvccError(failureFault(isDamage(cause) ? path : to, cause), { cause });
+        const isKnown = signal.aborted || (cause instanceof MvccError && !isCorruptionError(cause));
+        const error = isKnown
+          ? cause
+          : new MvccError(errorDetailOfFailure(isCorruptionError(cause) ? path : to, cause), { cause });
         telemetry.fail(span, error as Error);
         throw error;
       }
     });
   }
 
-  #write<Facts extends { checksums: readonly number[] | undefined }>(
+  #write<Metadata extends { checksums: readonly number[] | undefined }>(
     kind: "copy" | "stream",
-    order: CopyOrder,
-    write: (request: CopyRequest, signal: AbortSignal) => Promise<Facts>,
-  ): Promise<StoreCopy & Facts> {
+    copyOptions: CopyJobOptions,
+    write: (request: CopyRequest, signal: AbortSignal) => Promise<Metadata>,
+  ): Promise<StoreCopy & Metadata> {
     const { path: from, runtime, owner } = this.#parts;
     const [to, stopping] = [this.temporaryPath(), new AbortController()];
-    const claim: Claim = { ...order, kind, cancel: (error) => stopping.abort(error) };
-    return this.#copy({ ...order, claim, to, stopped: stopping.signal }, async (signal) => {
+    const fileUse: FileUse = { ...copyOptions, kind, cancel: (error) => stopping.abort(error) };
+    return this.#copy({ ...copyOptions, fileUse, to, stopped: stopping.signal }, async (signal) => {
       await runtime.files.remove(to);
       await runtime.files.close(await runtime.files.open(to, "wx"));
-      const facts = await write({ from, to }, signal);
+      const metadata = await write({ from, to }, signal);
       signal.throwIfAborted();
-      const copy = this.#copiedFile(to, facts.checksums, { claim, cancelled: stopping.signal });
+      const copy = this.#copiedFile(to, metadata.checksums, { fileUse, cancelled: stopping.signal });
       stopping.signal.addEventListener("abort", copy.close);
-      owner.written(claim, copy.sizeBytes);
-      return { ...facts, ...copy, path: to };
+      owner.written(fileUse, copy.sizeBytes);
+      return { ...metadata, ...copy, path: to };
     });
   }
 
   #copiedFile(
     path: string,
     checksums: readonly number[] | undefined,
-    { claim, cancelled }: Readonly<{ claim: Claim; cancelled: AbortSignal }>,
+    { fileUse, cancelled }: Readonly<{ fileUse: FileUse; cancelled: AbortSignal }>,
   ): StoreCopy {
     const [{ files }, { clock, pacing }, { owner }] = [this.#parts.runtime, this.#parts.ports, this.#parts];
     const sizeBytes = fileBytes(path);
@@ -187,7 +199,7 @@ export class Backups {
       const isPaced = pacing !== undefined && !cancelled.aborted && (await owner.hasSpaceBeside(sizeBytes));
       if (!isPaced) return void (await Promise.all([files.remove(path), file?.close()]));
       // The copy is no longer needed, so a peer's next copy may cancel this slow removal and take the space.
-      Object.assign(claim, { purpose: undefined });
+      Object.assign(fileUse, { purpose: undefined });
       file ??= new SharedFile(files, files.open(path, "r"));
       const removed = await file
         .use((_, descriptor) => files.remove(path).then(() => reopenRemoved(descriptor)))
@@ -209,7 +221,7 @@ export class Backups {
         }
       },
       close() {
-        closing ??= remove().then(() => owner.release(claim));
+        closing ??= remove().then(() => owner.release(fileUse));
       },
     };
   }

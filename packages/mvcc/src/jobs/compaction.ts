@@ -1,14 +1,20 @@
 import type { Revision } from "@quorate/common";
 import { formatGoBytes, formatGoDuration, type Span } from "@quorate/common/internal";
-import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf, type Removal } from "../body/jobs.js";
+import {
+  type BackendJob,
+  type BackendResult,
+  type BackendSize,
+  inUseBytesOf,
+  type RemovalEstimate,
+} from "../backend/jobs.js";
 import type { HashLock } from "./hash-lock.js";
-import type { CompactionRequest } from "../head/head-layer.js";
+import type { CompactionRequest } from "../write-buffer/memtable.js";
 import type { MvccPorts } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
-import type { Claim } from "../owner/file-owner.js";
+import type { FileUse } from "../owner/file-owner.js";
 import { FileRewrite, type RewriteParts } from "./file-rewrite.js";
 import { type BackgroundTask, Pause } from "./scheduler.js";
-import type { SizeSurveys } from "./size-surveys.js";
+import type { UnusedSpaceMeasurements } from "./unused-space-measurements.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
 /** Hashes of past compactions that are remembered, as etcd does. */
@@ -35,11 +41,11 @@ export type CompactionSettings = Readonly<{
 type Parts = RewriteParts &
   Readonly<{
     settings: CompactionSettings;
-    surveys: SizeSurveys;
+    spaceMeasurements: UnusedSpaceMeasurements;
     telemetry: MvccTelemetry;
     lock: HashLock;
     ports: Pick<MvccPorts, "clock" | "logger">;
-    finishedOne: () => void;
+    onFinished: () => void;
     chargedBytes: () => number;
     /** Whether a caller or a defragmentation waits for any compaction. */
     isAnyAwaited: () => boolean;
@@ -47,18 +53,18 @@ type Parts = RewriteParts &
 
 type Stage =
   | { kind: "hash" }
-  | { kind: "rows"; afterSeq: number }
-  | { kind: "rewrite"; afterSeq: number; rewrite: FileRewrite; pagesMax: number }
+  | { kind: "rows"; afterRowId: number }
+  | { kind: "rewrite"; afterRowId: number; rewrite: FileRewrite; pagesMax: number }
   | { kind: "finish" };
 
 /** A cost model, which `bench/compaction.bench.ts` measures. @see docs/decisions/0058-writes-on-rationed-disks.md */
-export function isRewriteCheaper({ bytes, leafBytes, runs }: Removal, size: BodySize): boolean {
+export function isRewriteCheaper({ bytes, leafBytes, batches }: RemovalEstimate, size: BackendSize): boolean {
   const keptBytes = inUseBytesOf(size) - bytes;
   // In place, each run of adjacent rows costs two pages and one I/O operation. A volume with limited IOPS writes 40 kB
   // in the time of one operation.
-  const runBytes = runs >= 9000 ? 40_000 : 2 * size.pageBytes;
+  const runBytes = batches >= 9000 ? 40_000 : 2 * size.pageBytes;
   // Removing half of the file in place would be followed by a defragmentation anyway.
-  return keptBytes <= 5 * leafBytes && (keptBytes <= bytes || keptBytes <= runs * runBytes + bytes / 5);
+  return keptBytes <= 5 * leafBytes && (keptBytes <= bytes || keptBytes <= batches * runBytes + bytes / 5);
 }
 
 /**
@@ -76,7 +82,7 @@ export class Compactions implements BackgroundTask {
   #startedMs = 0;
   /** The size in use after the last compaction, or at the start. */
   #compactedBytes: number;
-  readonly #queue: (CompactionRequest & Claim)[] = [];
+  readonly #queue: (CompactionRequest & FileUse)[] = [];
   readonly #hashes: CompactionHash[] = [];
   #finished: Revision | undefined;
   #requested: Revision | undefined;
@@ -132,22 +138,22 @@ export class Compactions implements BackgroundTask {
     if (revision === undefined || (this.#finished !== undefined && this.#finished >= revision))
       return Promise.resolve();
     const finished = new Promise<void>((resolve, reject) => this.#waiters.push({ revision, resolve, reject }));
-    if (this.#hasBacklog) this.#parts.scheduler.pump();
+    if (this.#hasBacklog) this.#parts.scheduler.dispatch();
     return finished;
   }
 
-  nextJob(): BodyJob | undefined {
+  nextJob(): BackendJob | undefined {
     const [request] = this.#queue;
     const isEnding = this.#stage?.kind === "rewrite" && this.#stage.rewrite.isEnding;
-    if (request === undefined || (this.#sleep.isOn && !isEnding)) return undefined;
+    if (request === undefined || (this.#sleep.isActive && !isEnding)) return undefined;
     if (this.#stage === undefined) {
       if (this.#isPostponed()) return undefined;
       this.#startedMs = this.#parts.ports.clock.monotonicMs();
       this.#removed = 0;
       this.#span = this.#parts.telemetry.start("mvcc.compact", { "mvcc.revision": request.to }, request);
-      this.#stage = this.#needsHash() ? { kind: "hash" } : { kind: "rows", afterSeq: 0 };
+      this.#stage = this.#needsHash() ? { kind: "hash" } : { kind: "rows", afterRowId: 0 };
     }
-    const [stage, { to }, { owner, settings, surveys, size }] = [this.#stage, request, this.#parts];
+    const [stage, { to }, { owner, settings, spaceMeasurements, size }] = [this.#stage, request, this.#parts];
     if (stage.kind === "hash") {
       const hashed = { upTo: to, compacted: request.previous, finished: this.#finished, isCompaction: true };
       return this.#parts.lock.nextJob(this, () => hashed);
@@ -158,19 +164,19 @@ export class Compactions implements BackgroundTask {
     }
     if (!owner.mayRun(request)) return undefined;
     // Wait for the size estimate, so that callers who wait for the compaction see the new size in use.
-    if (stage.kind === "finish") return surveys.isRunning ? undefined : { kind: "finish-compaction", to };
+    if (stage.kind === "finish") return spaceMeasurements.isRunning ? undefined : { kind: "finish-compaction", to };
     const { compactionBatchLimit: rows, compactionRewriteBytes: rewriteBytesMin } = settings;
-    return { kind: "compact", from: this.#finished ?? 0, to, afterSeq: stage.afterSeq, rows, rewriteBytesMin };
+    return { kind: "compact", from: this.#finished ?? 0, to, afterRowId: stage.afterRowId, rows, rewriteBytesMin };
   }
 
-  take(result: BodyResult): boolean {
+  handleResult(result: BackendResult): boolean {
     const [request] = this.#queue;
     if (request === undefined || this.#stage === undefined) return false;
     if (this.#stage.kind === "hash") {
       if (result.hash === undefined) return false;
       this.#parts.lock.release(this);
       this.#remember({ hash: result.hash, previous: request.previous, revision: request.to });
-      this.#stage = { kind: "rows", afterSeq: 0 };
+      this.#stage = { kind: "rows", afterRowId: 0 };
     } else if (this.#stage.kind !== "finish") {
       this.#parts.telemetry.countCompactionSlice(result);
       this.#removed += result.removed ?? 0;
@@ -190,7 +196,7 @@ export class Compactions implements BackgroundTask {
   skip(): boolean {
     const stage = this.#stage;
     if (stage?.kind !== "hash" && stage?.kind !== "rewrite") return false;
-    this.#stage = { kind: "rows", afterSeq: 0 };
+    this.#stage = { kind: "rows", afterRowId: 0 };
     if (stage.kind === "hash") this.#parts.lock.release(this);
     else stage.rewrite.abandon();
     return true;
@@ -221,32 +227,32 @@ export class Compactions implements BackgroundTask {
     return inUseBytesOf(size()) - this.#compactedBytes < settings.compactionBacklogBytes;
   }
 
-  #afterRows(request: Claim, { afterSeq, removal, size }: BodyResult): Stage {
-    const { owner, settings, surveys } = this.#parts;
-    if (afterSeq === undefined) {
-      surveys.noteRemoved(this.#isResumed ? undefined : this.#removed);
+  #afterRows(request: FileUse, { afterRowId, removal, size }: BackendResult): Stage {
+    const { owner, settings, spaceMeasurements } = this.#parts;
+    if (afterRowId === undefined) {
+      spaceMeasurements.onRowsRemoved(this.#isResumed ? undefined : this.#removed);
       return { kind: "finish" };
     }
-    const inPlace = { kind: "rows", afterSeq } as const;
+    const inPlace = { kind: "rows", afterRowId } as const;
     if (removal === undefined || this.#attemptedTo === request.revision || this.#mustWorkInPlace()) return inPlace;
     this.#attemptedTo = request.revision;
     const isForced = settings.compactionRewriteBytes === 0;
-    const claim: Claim = { kind: "compaction-rewrite" };
-    const mayRewrite = (isForced || isRewriteCheaper(removal, size)) && owner.mayRun(claim);
-    owner.release(claim);
+    const fileUse: FileUse = { kind: "compaction-rewrite" };
+    const mayRewrite = (isForced || isRewriteCheaper(removal, size)) && owner.mayRun(fileUse);
+    owner.release(fileUse);
     if (!mayRewrite) return inPlace;
     const pagesMax = isForced ? Infinity : size.pages + (growthShareMax * removal.bytes) / size.pageBytes;
-    return { kind: "rewrite", afterSeq, pagesMax, rewrite: new FileRewrite(this.#parts, request) };
+    return { kind: "rewrite", afterRowId, pagesMax, rewrite: new FileRewrite(this.#parts, request) };
   }
 
-  #afterRewrite(stage: Stage & { kind: "rewrite" }, result: BodyResult): Stage {
-    const outcome = stage.rewrite.take(result);
+  #afterRewrite(stage: Stage & { kind: "rewrite" }, result: BackendResult): Stage {
+    const outcome = stage.rewrite.handleResult(result);
     if (outcome === undefined) return stage;
     if (outcome.kind === "failed") {
       const error = new MvccError(outcome.fault).message;
       this.#parts.ports.logger.warn("the compaction could not rewrite the database; continuing in place", { error });
     }
-    return outcome.kind === "complete" ? { kind: "finish" } : { kind: "rows", afterSeq: stage.afterSeq };
+    return outcome.kind === "complete" ? { kind: "finish" } : { kind: "rows", afterRowId: stage.afterRowId };
   }
 
   /** A resumed compaction works in place, because its rewrite may have crashed the previous process. */
@@ -260,7 +266,7 @@ export class Compactions implements BackgroundTask {
     if (this.#hashes.length > hashesKept) this.#hashes.shift();
   }
 
-  #finish(request: CompactionRequest & Claim, result: BodyResult): void {
+  #finish(request: CompactionRequest & FileUse, result: BackendResult): void {
     this.#parts.telemetry.end(this.#span, result);
     this.#span = undefined;
     this.#stage = undefined;
@@ -278,11 +284,11 @@ export class Compactions implements BackgroundTask {
     }
     this.#waiters = left;
     this.#parts.owner.release(request);
-    this.#parts.finishedOne();
+    this.#parts.onFinished();
   }
 
   /** The log fields have etcd's names. */
-  #log(revision: Revision, size: BodySize): void {
+  #log(revision: Revision, size: BackendSize): void {
     const { pages, pageBytes } = size;
     this.#parts.ports.logger.info("finished scheduled compaction", {
       "compact-revision": revision,

@@ -1,8 +1,8 @@
 import type { Logger, SpanContext } from "@quorate/common";
 import { formatGoBytes, type Span } from "@quorate/common/internal";
-import { type BodyJob, type BodyResult, inUseBytesOf, type RewriteState } from "../body/jobs.js";
+import { type BackendJob, type BackendResult, inUseBytesOf, type RewriteState } from "../backend/jobs.js";
 import { MvccError } from "../mvcc-error.js";
-import { busyRetries, FileRewrite, lockedFault, type RewriteParts } from "./file-rewrite.js";
+import { busyRetries, FileRewrite, lockedErrorDetail, type RewriteParts } from "./file-rewrite.js";
 import { type BackgroundTask, Pause } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
@@ -13,7 +13,7 @@ const packFromShare = 0.05;
 
 export type DefragmentationParts = RewriteParts & Readonly<{ telemetry: MvccTelemetry; logger: Logger }>;
 
-export interface DefragmentationOwner {
+export interface DefragmentationListener {
   /** The tracing span of a request that waits for the defragmentation. */
   parent(): SpanContext | undefined;
   /** False while a compaction has to come first. */
@@ -30,7 +30,7 @@ export interface DefragmentationOwner {
  * The procedure as a coroutine. It yields a function that returns the next job, or undefined while it must wait, and
  * resumes with that job's result.
  */
-type Plan<Result> = Generator<() => BodyJob | undefined, Result, BodyResult>;
+type Plan<Result> = Generator<() => BackendJob | undefined, Result, BackendResult>;
 
 /** The result of a rewrite. `hasBegun` means that the space ran out after copying had begun. */
 type Outcome = Readonly<{ kind: "replaced" }> | Obstacle;
@@ -44,28 +44,28 @@ type Obstacle = Readonly<{ kind: "mount-point" } | { kind: "no-space"; neededByt
  */
 export class Defragmentation implements BackgroundTask {
   readonly #parts: DefragmentationParts;
-  readonly #owner: DefragmentationOwner;
+  readonly #listener: DefragmentationListener;
   readonly #plan: Plan<void>;
-  #next: () => BodyJob | undefined;
+  #next: () => BackendJob | undefined;
   #span: Span | undefined;
-  readonly #claim = { kind: "defragmentation" } as const;
+  readonly #fileUse = { kind: "defragmentation" } as const;
   #fileRewrite: FileRewrite | undefined;
   #isOver = false;
 
-  constructor(parts: DefragmentationParts, owner: DefragmentationOwner) {
+  constructor(parts: DefragmentationParts, listener: DefragmentationListener) {
     this.#parts = parts;
-    this.#owner = owner;
+    this.#listener = listener;
     this.#plan = this.#defragment();
-    this.#next = this.#plan.next().value as () => BodyJob | undefined;
+    this.#next = this.#plan.next().value as () => BackendJob | undefined;
   }
 
-  nextJob(): BodyJob | undefined {
-    if (!this.#owner.mayBegin()) return undefined;
-    this.#span ??= this.#parts.telemetry.start("mvcc.defragment", {}, { parent: this.#owner.parent() });
+  nextJob(): BackendJob | undefined {
+    if (!this.#listener.mayBegin()) return undefined;
+    this.#span ??= this.#parts.telemetry.start("mvcc.defragment", {}, { parent: this.#listener.parent() });
     return this.#next();
   }
 
-  take(result: BodyResult): boolean {
+  handleResult(result: BackendResult): boolean {
     try {
       const step = this.#plan.next(result);
       if (step.done !== true) {
@@ -90,19 +90,19 @@ export class Defragmentation implements BackgroundTask {
 
   #end(error: Error | undefined): void {
     this.#isOver = true;
-    this.#parts.owner.release(this.#claim);
-    this.#owner.ended(error);
+    this.#parts.owner.release(this.#fileUse);
+    this.#listener.ended(error);
   }
 
   *#defragment(): Plan<void> {
     let outcome = yield* this.#rewrite();
     const pagesBefore = this.#parts.size().pages;
     let mayTry = true;
-    for (const { job, take } of this.#shrinkingJobs()) {
+    for (const { job, handleResult } of this.#shrinkingJobs()) {
       if (outcome.kind === "replaced") return;
       mayTry &&= outcome.kind === "no-space" && !outcome.hasBegun;
-      const result = yield () => (this.#isAlone() ? job : undefined);
-      take?.(result);
+      const result = yield () => (this.#hasExclusiveAccess() ? job : undefined);
+      handleResult?.(result);
       yield* this.#trim();
       if (mayTry) outcome = yield* this.#rewrite();
     }
@@ -111,17 +111,17 @@ export class Defragmentation implements BackgroundTask {
   }
 
   *#rewrite(): Plan<Outcome> {
-    const nextJob = (): BodyJob | undefined => {
-      if (this.#fileRewrite === undefined && this.#isAlone()) {
-        this.#owner.copying();
-        this.#fileRewrite = new FileRewrite(this.#parts, this.#claim);
+    const nextJob = (): BackendJob | undefined => {
+      if (this.#fileRewrite === undefined && this.#hasExclusiveAccess()) {
+        this.#listener.copying();
+        this.#fileRewrite = new FileRewrite(this.#parts, this.#fileUse);
       }
       return this.#fileRewrite?.nextJob();
     };
     let state: RewriteState | undefined;
     while (state === undefined) {
       const result = yield nextJob;
-      state = this.#fileRewrite?.take(result);
+      state = this.#fileRewrite?.handleResult(result);
     }
     const hasBegun = this.#fileRewrite?.hasBegun === true;
     this.#fileRewrite = undefined;
@@ -133,23 +133,23 @@ export class Defragmentation implements BackgroundTask {
   /**
    * The jobs that free space in place: SQLite's log, the free pages, and then the unused space in the history's pages.
    */
-  *#shrinkingJobs(): Generator<Readonly<{ job: BodyJob; take?: (result: BodyResult) => void }>> {
+  *#shrinkingJobs(): Generator<Readonly<{ job: BackendJob; handleResult?: (result: BackendResult) => void }>> {
     const { size } = this.#parts;
     yield { job: { kind: "trim" } };
     yield* this.#vacuumJobs();
-    const { pages, slackPages = 0, lastSeq } = size();
-    if (slackPages < pages * packFromShare) return;
-    let afterSeq: number | undefined = 0;
-    const take = (result: BodyResult): void => {
-      afterSeq = result.afterSeq;
+    const { pages, unusedPages = 0, lastRowId } = size();
+    if (unusedPages < pages * packFromShare) return;
+    let afterRowId: number | undefined = 0;
+    const handleResult = (result: BackendResult): void => {
+      afterRowId = result.afterRowId;
     };
-    while (afterSeq !== undefined) {
-      yield { job: { kind: "pack", afterSeq, lastSeq }, take };
-      if (afterSeq === undefined || size().freePages >= pagesPerSlice) yield* this.#vacuumJobs();
+    while (afterRowId !== undefined) {
+      yield { job: { kind: "pack", afterRowId, lastRowId }, handleResult };
+      if (afterRowId === undefined || size().freePages >= pagesPerSlice) yield* this.#vacuumJobs();
     }
   }
 
-  *#vacuumJobs(): Generator<Readonly<{ job: BodyJob }>> {
+  *#vacuumJobs(): Generator<Readonly<{ job: BackendJob }>> {
     const { size } = this.#parts;
     for (let left = size().freePages; left > 0 && size().freePages > 0; left -= pagesPerSlice) {
       yield { job: { kind: "vacuum", pages: pagesPerSlice } };
@@ -162,15 +162,16 @@ export class Defragmentation implements BackgroundTask {
    */
   *#trim(): Plan<void> {
     const pause = new Pause(this.#parts.scheduler);
-    const nextJob = (): BodyJob | undefined => (!pause.isOn && this.#isAlone() ? { kind: "trim" } : undefined);
+    const nextJob = (): BackendJob | undefined =>
+      !pause.isActive && this.#hasExclusiveAccess() ? { kind: "trim" } : undefined;
     for (let retries = 0; (yield nextJob).isComplete !== true; pause.begin(busyRetries.ms)) {
-      if (++retries > busyRetries.max) throw new MvccError(lockedFault(this.#parts.path));
+      if (++retries > busyRetries.max) throw new MvccError(lockedErrorDetail(this.#parts.path));
     }
     yield () => ({ kind: "trim" });
   }
 
-  #isAlone(): boolean {
-    return this.#parts.owner.mayRun(this.#claim);
+  #hasExclusiveAccess(): boolean {
+    return this.#parts.owner.mayRun(this.#fileUse);
   }
 
   #incomplete(pagesBefore: number, obstacle: Obstacle): MvccError {

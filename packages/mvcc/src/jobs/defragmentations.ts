@@ -2,7 +2,7 @@ import type { SpanContext } from "@quorate/common";
 import type { MvccError } from "../mvcc-error.js";
 import type { Compactions } from "./compaction.js";
 import { Defragmentation, type DefragmentationParts } from "./defragmentation.js";
-import type { SizeSurveys } from "./size-surveys.js";
+import type { UnusedSpaceMeasurements } from "./unused-space-measurements.js";
 
 /**
  * A compaction that leaves this share of the file free triggers a defragmentation, which then writes less than it
@@ -24,7 +24,7 @@ type Request = Readonly<{
   reject: (error: Error) => void;
 }>;
 
-type Parts = DefragmentationParts & Readonly<{ compactions: Compactions; surveys: SizeSurveys }>;
+type Parts = DefragmentationParts & Readonly<{ compactions: Compactions; spaceMeasurements: UnusedSpaceMeasurements }>;
 
 /** Runs one defragmentation at a time, after the compactions that were applied before it. Requests share one where they can. */
 export class Defragmentations {
@@ -58,7 +58,7 @@ export class Defragmentations {
   }
 
   /** A write has failed for lack of space, and will be retried. */
-  noteDiskFull(): void {
+  onDiskFull(): void {
     this.#failedWrites++;
   }
 
@@ -66,14 +66,16 @@ export class Defragmentations {
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#failedWrites = 0;
-    const { compactions, surveys, scheduler } = this.#parts;
+    const { compactions, spaceMeasurements, scheduler } = this.#parts;
     const finished = (): number => compactions.finished ?? -1;
     const awaited = this.#requests[0]?.compacted ?? -1;
     let covered: number | undefined;
     const task = new Defragmentation(this.#parts, {
       parent: () => this.#requests.find(({ parent }) => parent !== undefined)?.parent,
       mayBegin: () =>
-        covered !== undefined || this.#failedWrites >= failedWritesMax || (finished() >= awaited && !surveys.isRunning),
+        covered !== undefined ||
+        this.#failedWrites >= failedWritesMax ||
+        (finished() >= awaited && !spaceMeasurements.isRunning),
       copying: () => {
         covered = finished();
       },

@@ -1,7 +1,13 @@
-import type { FileGuard } from "../body/file/file-guard.js";
-import { type BodyJob, type BodyResult, type BodySize, inUseBytesOf, type RewriteState } from "../body/jobs.js";
+import type { FileGuard } from "../backend/file/file-guard.js";
+import {
+  type BackendJob,
+  type BackendResult,
+  type BackendSize,
+  inUseBytesOf,
+  type RewriteState,
+} from "../backend/jobs.js";
 import type { MvccFault } from "../mvcc-error.js";
-import type { Claim, FileOwner } from "../owner/file-owner.js";
+import type { FileUse, FileOwner } from "../owner/file-owner.js";
 import { reserveFor } from "../owner/space.js";
 import { Pause, type Scheduler } from "./scheduler.js";
 
@@ -13,7 +19,7 @@ const waitingMs = 250;
  */
 export const busyRetries = { ms: 50, max: 200 } as const;
 
-export function lockedFault(path: string): MvccFault {
+export function lockedErrorDetail(path: string): MvccFault {
   return { code: "mvcc/locked", path, reason: "another program keeps reading an older state of the database" };
 }
 
@@ -22,7 +28,7 @@ export type RewriteParts = Readonly<{
   guard: FileGuard;
   scheduler: Scheduler;
   owner: FileOwner;
-  size: () => BodySize;
+  size: () => BackendSize;
 }>;
 
 /**
@@ -31,7 +37,7 @@ export type RewriteParts = Readonly<{
  */
 export class FileRewrite {
   readonly #parts: RewriteParts;
-  readonly #request: Claim;
+  readonly #request: FileUse;
   readonly #release: () => void;
   readonly #pause: Pause;
   /** Undefined before the first job. */
@@ -41,7 +47,7 @@ export class FileRewrite {
   #retries = 0;
 
   /** @param request the defragmentation, or the compaction whose rows are left out. */
-  constructor(parts: RewriteParts, request: Claim) {
+  constructor(parts: RewriteParts, request: FileUse) {
     this.#parts = parts;
     this.#request = request;
     this.#pause = new Pause(parts.scheduler);
@@ -62,23 +68,23 @@ export class FileRewrite {
     if (this.isEnding) return;
     const bytes = inUseBytesOf(this.#parts.size());
     this.#outcome = { kind: "no-space", neededBytes: bytes + reserveFor("rewrite", bytes) };
-    this.#parts.scheduler.pump();
+    this.#parts.scheduler.dispatch();
   }
 
-  nextJob(): BodyJob | undefined {
+  nextJob(): BackendJob | undefined {
     const { owner, guard } = this.#parts;
     if (this.isEnding) return { kind: "end-rewrite" };
     if (!this.hasBegun) return { kind: "rewrite", begins: { compactedTo: this.#request.revision } };
     if (this.#state === "copying") return { kind: "rewrite" };
-    if (this.#state === "busy" && this.#pause.isOn) return undefined;
+    if (this.#state === "busy" && this.#pause.isActive) return undefined;
     if (owner.mayRun(this.#request)) return { kind: "replace", guard: guard.memory };
-    if (this.#pause.isOn) return undefined;
+    if (this.#pause.isActive) return undefined;
     this.#pause.begin(waitingMs);
     return { kind: "rewrite" };
   }
 
   /** @returns the outcome, after the last job. */
-  take({ rewrite }: BodyResult): RewriteState | undefined {
+  handleResult({ rewrite }: BackendResult): RewriteState | undefined {
     if (rewrite === undefined || ["no-space", "mount-point", "unneeded", "failed"].includes(rewrite.kind)) {
       this.#release();
       return rewrite ?? this.#outcome;
@@ -86,7 +92,8 @@ export class FileRewrite {
     this.#state = rewrite.kind;
     if (rewrite.kind === "complete") this.#outcome = rewrite;
     if (rewrite.kind !== "busy") return undefined;
-    if (++this.#retries > busyRetries.max) this.#outcome = { kind: "failed", fault: lockedFault(this.#parts.path) };
+    if (++this.#retries > busyRetries.max)
+      this.#outcome = { kind: "failed", fault: lockedErrorDetail(this.#parts.path) };
     else this.#pause.begin(busyRetries.ms);
     return undefined;
   }
@@ -97,6 +104,6 @@ export class FileRewrite {
       this.#release();
       return true;
     };
-    this.#parts.scheduler.add({ nextJob: () => ({ kind: "end-rewrite" }), take: end, fail: end });
+    this.#parts.scheduler.add({ nextJob: () => ({ kind: "end-rewrite" }), handleResult: end, fail: end });
   }
 }

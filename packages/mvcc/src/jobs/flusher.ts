@@ -1,8 +1,8 @@
 import { assert, type Clock, type LogIndex, type Term, type Timer } from "@quorate/common";
-import type { BodyJob, BodyResult, BodySize, BodyState } from "../body/jobs.js";
+import type { BackendJob, BackendResult, BackendSize, BackendState } from "../backend/jobs.js";
 import type { Work } from "./scheduler.js";
-import type { Head } from "../head/head.js";
-import type { HeadLayer } from "../head/head-layer.js";
+import type { WriteBuffer } from "../write-buffer/write-buffer.js";
+import type { Memtable } from "../write-buffer/memtable.js";
 import type { EntryId } from "../mvcc.js";
 import { PeriodicCheckpoint } from "./periodic-checkpoint.js";
 import type { MvccTelemetry } from "./telemetry.js";
@@ -21,7 +21,7 @@ export type FlushSettings = Readonly<{
 /** The flusher's callbacks into the store. */
 export interface FlushListener {
   /** Called when the backend has committed these memtables, before they leave the write buffer. */
-  flushed(layers: readonly HeadLayer[], result: BodyResult): void;
+  flushed(memtables: readonly Memtable[], result: BackendResult): void;
   /** A checkpoint has written what maintenance had left in SQLite's log. */
   maintained(workMs: number): void;
 }
@@ -53,7 +53,7 @@ const checkpointWriteBackBytes = 256 * 1024;
  * stall the disk.
  */
 export class Flusher {
-  readonly #head: Head;
+  readonly #writeBuffer: WriteBuffer;
   readonly #settings: FlushSettings;
   readonly #clock: Clock;
   readonly #listener: FlushListener;
@@ -61,13 +61,13 @@ export class Flusher {
   readonly #wake: () => void;
   readonly #isFileHeld: () => boolean;
   readonly #periodic: PeriodicCheckpoint;
-  #state: { flushed: EntryId; durable: EntryId; lastSeq: number };
+  #state: { flushed: EntryId; durable: EntryId; lastRowId: number };
   #timer: Timer | undefined;
   #isDue = false;
   /** The log index of the last applied compaction. */
   #compactionIndex = 0;
   #wantsCheckpoint = false;
-  #isPausing = false;
+  #awaitsCheckpointRetry = false;
   /** True if maintenance has written since the last checkpoint. The next checkpoint is then paced as maintenance. */
   #isMaintaining = false;
   #logBytes = 0;
@@ -84,7 +84,7 @@ export class Flusher {
   /** @param isSynced true if the database file is complete and synced, with nothing pending in SQLite's log. */
   constructor(
     parts: {
-      head: Head;
+      writeBuffer: WriteBuffer;
       settings: FlushSettings;
       clock: Clock;
       listener: FlushListener;
@@ -94,10 +94,10 @@ export class Flusher {
       /** Whether a checkpoint could write nothing now. */
       isFileHeld: () => boolean;
     },
-    state: BodyState,
+    state: BackendState,
     isSynced: boolean,
   ) {
-    this.#head = parts.head;
+    this.#writeBuffer = parts.writeBuffer;
     this.#settings = parts.settings;
     this.#clock = parts.clock;
     this.#listener = parts.listener;
@@ -108,7 +108,7 @@ export class Flusher {
     const flushed = { index: state.appliedIndex as LogIndex, term: state.appliedTerm as Term };
     // After a crash, the state may be only in SQLite's unsynced log. The first checkpoint makes it durable.
     const durable = isSynced ? flushed : { index: 0 as LogIndex, term: 0 as Term };
-    this.#state = { flushed, durable, lastSeq: state.lastSeq };
+    this.#state = { flushed, durable, lastRowId: state.lastRowId };
     this.#wantsCheckpoint = !isSynced && state.appliedIndex > 0;
   }
 
@@ -121,7 +121,7 @@ export class Flusher {
   }
 
   get isHeadFull(): boolean {
-    return this.#head.bytes >= this.#settings.headBytesMax;
+    return this.#writeBuffer.bytes >= this.#settings.headBytesMax;
   }
 
   onHeadDrained(run: () => void): void {
@@ -133,22 +133,22 @@ export class Flusher {
    * Flushes until the write buffer is empty, with as many retries as necessary, and then calls `run`.
    * Undefined cancels the wait.
    */
-  onHeadEmpty(run: (() => void) | undefined): void {
+  onWriteBufferEmpty(run: (() => void) | undefined): void {
     this.#emptyWaiter = run;
   }
 
   /** Called when a large transaction has written an entry directly to the backend, while the write buffer was empty. */
-  noteWritten(entry: EntryId, lastSeq: number): void {
-    this.#state = { ...this.#state, flushed: entry, lastSeq };
+  onWrittenDirectly(entry: EntryId, lastRowId: number): void {
+    this.#state = { ...this.#state, flushed: entry, lastRowId };
     this.#flushWaiters = settle(this.#flushWaiters, entry.index);
     this.#periodic.flushed();
   }
 
   /** Called after each applied entry. @returns true if a flush is due now; otherwise a timer triggers it later. */
-  noteApplied(): boolean {
-    this.#head.sealLarge();
-    if (this.#head.bytes >= this.#settings.flushBytes) return true;
-    if (this.#timer === undefined && !this.#isDue && !this.#head.isEmpty)
+  onApplied(): boolean {
+    this.#writeBuffer.sealIfFull();
+    if (this.#writeBuffer.bytes >= this.#settings.flushBytes) return true;
+    if (this.#timer === undefined && !this.#isDue && !this.#writeBuffer.isEmpty)
       this.#waitForQuiet(this.#settings.flushDelayMs);
     return false;
   }
@@ -157,27 +157,27 @@ export class Flusher {
    * A compaction begins once it is flushed. That flush is immediate, because members return different hashes until all
    * have begun.
    */
-  noteCompaction(index: LogIndex): void {
+  onCompactionApplied(index: LogIndex): void {
     this.#compactionIndex = index;
     this.#cancelTimer();
     this.#waitForQuiet(0);
   }
 
   #waitForQuiet(longestMs: number): void {
-    const { bytes } = this.#head;
+    const { bytes } = this.#writeBuffer;
     const delayMs = Math.min(this.#periodic.isRecent ? steadyQuietMs : quietMs, longestMs);
     if (this.#periodic.isRecent) this.#periodic.schedule();
     this.#timer = this.#clock.after(delayMs, () => {
       this.#timer = undefined;
-      if (this.#head.bytes !== bytes && longestMs > delayMs) return this.#waitForQuiet(longestMs - delayMs);
+      if (this.#writeBuffer.bytes !== bytes && longestMs > delayMs) return this.#waitForQuiet(longestMs - delayMs);
       // Another flush may have taken everything. Then the next change has to start a timer of its own.
-      this.#isDue = !this.#head.isEmpty;
+      this.#isDue = !this.#writeBuffer.isEmpty;
       this.#wake();
     });
   }
 
   /** Tracks the size of SQLite's log after each job, because compaction and conversion fill it too. */
-  noteSize(size: BodySize, kind: BodyJob["kind"]): void {
+  onSizeChanged(size: BackendSize, kind: BackendJob["kind"]): void {
     this.#logBytes = size.walBytes;
     this.#writtenBack.log = Math.min(this.#writtenBack.log, size.walBytes);
     this.#writtenBack.database = Math.min(this.#writtenBack.database, size.walBytes);
@@ -191,7 +191,7 @@ export class Flusher {
   }
 
   /** A compaction has little or no space for SQLite's log. After a checkpoint, the log is reused from its start. */
-  noteLogFull(): void {
+  onLogFull(): void {
     this.#wantsCheckpoint = true;
   }
 
@@ -207,9 +207,10 @@ export class Flusher {
 
   /** The next flush or checkpoint, if there is a reason for one. */
   nextWork(): Work | undefined {
-    const isAsked = this.#wantsCheckpoint || (this.#durableWaiters.length > 0 && !this.#needsFlush());
-    if (isAsked && !this.#isPausing && !this.#isFileHeld()) return this.#checkpoint({ isRequired: true });
-    if (this.#periodic.next === "flush" && this.#head.isEmpty) this.#periodic.flushed();
+    const isRequested = this.#wantsCheckpoint || (this.#durableWaiters.length > 0 && !this.#needsFlush());
+    if (isRequested && !this.#awaitsCheckpointRetry && !this.#isFileHeld())
+      return this.#checkpoint({ isRequired: true });
+    if (this.#periodic.next === "flush" && this.#writeBuffer.isEmpty) this.#periodic.flushed();
     if (this.#periodic.next === "checkpoint") return this.#checkpoint({ isRequired: false });
     if (this.#periodic.next === "flush" || this.#needsFlush()) return this.#flush();
     return this.#needsLogWriteBack ? this.#writeBack({ isBeforeCheckpoint: false }) : undefined;
@@ -218,11 +219,11 @@ export class Flusher {
   /** Stops for good, and rejects all waiters. */
   fail(error: Error): void {
     this.stop();
-    this.refuse(error);
+    this.rejectWaiters(error);
   }
 
   /** Rejects all waiters because of a temporary failure. The buffered changes remain, and are flushed later. */
-  refuse(error: Error): void {
+  rejectWaiters(error: Error): void {
     for (const waiter of [...this.#flushWaiters, ...this.#durableWaiters]) waiter.reject(error);
     this.#flushWaiters = [];
     this.#durableWaiters = [];
@@ -252,49 +253,49 @@ export class Flusher {
   #needsFlush(): boolean {
     const waits = (waiter: Waiter): boolean => waiter.index > this.flushed.index;
     if (this.#flushWaiters.some(waits) || this.#durableWaiters.some(waits)) return true;
-    if (this.#head.isEmpty) return false;
+    if (this.#writeBuffer.isEmpty) return false;
     if (this.flushed.index < this.#compactionIndex) return true;
-    return this.#isDue || this.#emptyWaiter !== undefined || this.#head.bytes >= this.#settings.flushBytes;
+    return this.#isDue || this.#emptyWaiter !== undefined || this.#writeBuffer.bytes >= this.#settings.flushBytes;
   }
 
   #flush(): Work {
     if (this.#periodic.next === "flush") this.#cancelTimer();
-    const layers = this.#head.takeOldest();
-    const last = layers[layers.length - 1] as HeadLayer;
-    const { applied, revision, compacted, lastSeq } = last.state;
-    const changes = layers.reduce((sum, layer) => sum + layer.log.length, 0);
-    assert(this.#state.lastSeq + changes === lastSeq, "changes are numbered without gaps");
-    const runs = layers.map((layer) => layer.takeRun());
-    const bytes = runs.reduce((sum, run) => sum + run.length, 0);
-    const job: BodyJob = {
+    const memtables = this.#writeBuffer.selectForFlush();
+    const last = memtables[memtables.length - 1] as Memtable;
+    const { applied, revision, compacted, lastRowId } = last.state;
+    const changes = memtables.reduce((sum, memtable) => sum + memtable.versions.length, 0);
+    assert(this.#state.lastRowId + changes === lastRowId, "changes are numbered without gaps");
+    const batches = memtables.map((memtable) => memtable.encodeBatch());
+    const bytes = batches.reduce((sum, run) => sum + run.length, 0);
+    const job: BackendJob = {
       kind: "flush",
       writesBack: this.#settings.writesBack,
-      runs,
-      bucketChanges: layers.flatMap((layer) => layer.bucketChanges),
+      batches,
+      bucketChanges: memtables.flatMap((memtable) => memtable.bucketChanges),
       state: {
         appliedIndex: applied.index,
         appliedTerm: applied.term,
         revision,
         compactedPlusOne: compacted === undefined ? 0 : compacted + 1,
-        lastSeq,
+        lastRowId,
       },
     };
     const attributes = { "mvcc.revision": revision, "mvcc.changes": changes, "mvcc.run.bytes": bytes };
-    const links = layers.flatMap((layer) => layer.links);
+    const links = memtables.flatMap((memtable) => memtable.links);
     const span = this.#telemetry.start("mvcc.flush", attributes, { links });
-    const done = (result: BodyResult): void => {
+    const done = (result: BackendResult): void => {
       this.#telemetry.end(span, result);
       this.#telemetry.countFlush(result, { changes, bytes });
-      this.#state = { ...this.#state, flushed: applied, lastSeq };
-      this.#listener.flushed(layers, result);
-      this.#head.dropOldest(layers, result.runs ?? []);
+      this.#state = { ...this.#state, flushed: applied, lastRowId };
+      this.#listener.flushed(memtables, result);
+      this.#writeBuffer.dropOldest(memtables, result.batches ?? []);
       // If the load fills the write buffer, flush again at once instead of leaving the store thread idle.
-      this.#isDue = (this.#isDue || this.#drainWaiters.length > 0) && this.#head.layers.length > 1;
+      this.#isDue = (this.#isDue || this.#drainWaiters.length > 0) && this.#writeBuffer.memtables.length > 1;
       this.#flushWaiters = settle(this.#flushWaiters, applied.index);
       this.#periodic.flushed();
-      this.#tellDrained();
-      this.noteApplied(); // Schedules the flush of the changes that arrived meanwhile.
-      if (this.#head.isEmpty) this.#tellEmpty();
+      this.#notifyDrained();
+      this.onApplied(); // Schedules the flush of the changes that arrived meanwhile.
+      if (this.#writeBuffer.isEmpty) this.#notifyEmpty();
     };
     const failed = (error: Error): void => {
       this.#telemetry.fail(span, error);
@@ -310,7 +311,7 @@ export class Flusher {
       if (isBeforeCheckpoint) this.#writtenBack.database = this.#logBytes;
       this.#isCheckpointPrepared = isBeforeCheckpoint;
     };
-    const done = (result: BodyResult): void => {
+    const done = (result: BackendResult): void => {
       if (isBeforeCheckpoint) this.#preparingMs = result.workMs;
       ended();
     };
@@ -332,13 +333,13 @@ export class Flusher {
     this.#periodic.checkpointing();
     const { flushed } = this;
     const span = this.#telemetry.start("mvcc.checkpoint", {});
-    const done = (own: BodyResult): void => {
+    const done = (own: BackendResult): void => {
       const result = { ...own, workMs: preparingMs + own.workMs };
       this.#telemetry.end(span, result);
       this.#telemetry.countCheckpoint(result);
       if (this.#isMaintaining) this.#listener.maintained(result.workMs);
       this.#isMaintaining = false;
-      if (result.isComplete !== true) return isRequired ? this.#pause() : this.#periodic.schedule();
+      if (result.isComplete !== true) return isRequired ? this.#retryCheckpointLater() : this.#periodic.schedule();
       this.#state = { ...this.#state, durable: flushed };
       this.#durableWaiters = settle(this.#durableWaiters, flushed.index);
     };
@@ -351,26 +352,26 @@ export class Flusher {
   }
 
   /** Retries after a delay, because a reader of an older snapshot has left the checkpoint incomplete. */
-  #pause(): void {
+  #retryCheckpointLater(): void {
     this.#wantsCheckpoint = true;
-    this.#isPausing = true;
+    this.#awaitsCheckpointRetry = true;
     this.#clock.after(checkpointRetryMs, () => {
-      this.#isPausing = false;
+      this.#awaitsCheckpointRetry = false;
       this.#wake();
     });
   }
 
-  #tellEmpty(): void {
+  #notifyEmpty(): void {
     const run = this.#emptyWaiter;
     this.#emptyWaiter = undefined;
     run?.();
   }
 
   #isDrained(): boolean {
-    return this.#head.bytes <= this.#settings.headBytesMax / 2;
+    return this.#writeBuffer.bytes <= this.#settings.headBytesMax / 2;
   }
 
-  #tellDrained(): void {
+  #notifyDrained(): void {
     if (this.#drainWaiters.length === 0 || !this.#isDrained()) return;
     const waiting = this.#drainWaiters;
     this.#drainWaiters = [];

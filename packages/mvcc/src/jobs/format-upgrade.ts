@@ -1,5 +1,5 @@
 import type { Logger } from "@quorate/common";
-import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
+import type { BackendJob, BackendResult, BackendSize } from "../backend/jobs.js";
 import type { FileOwner } from "../owner/file-owner.js";
 import type { BackgroundTask } from "./scheduler.js";
 
@@ -8,7 +8,7 @@ const rowsPerSlice = 1000;
 type Parts = Readonly<{
   owner: FileOwner;
   /** The file's size after the last job. */
-  size: () => BodySize;
+  size: () => BackendSize;
   /** A conversion that makes the file larger waits while it has this many bytes in use. */
   bytesMax: number;
   logger: Logger;
@@ -18,7 +18,7 @@ type Parts = Readonly<{
 /** Upgrades the file to format 2 when asked to, and then converts its rows. A restart resumes the conversion. */
 export class FormatUpgrade implements BackgroundTask {
   readonly #parts: Parts;
-  readonly #claim = { kind: "conversion" } as const;
+  readonly #fileUse = { kind: "conversion" } as const;
   #waiters: Readonly<{ resolve: () => void; reject: (error: Error) => void }>[] = [];
   #job: "upgrade" | "convert" = "convert";
   #pagesBefore = 0;
@@ -34,20 +34,20 @@ export class FormatUpgrade implements BackgroundTask {
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
-  nextJob(): BodyJob | undefined {
+  nextJob(): BackendJob | undefined {
     const { owner, size, bytesMax } = this.#parts;
     const { format, isConverted, pages, freePages, pageBytes } = size();
     if (isConverted) return undefined;
     this.#job = format === 1 ? "upgrade" : "convert";
-    if (format === 1) return this.#waiters.length > 0 && owner.mayRun(this.#claim) ? { kind: "upgrade" } : undefined;
+    if (format === 1) return this.#waiters.length > 0 && owner.mayRun(this.#fileUse) ? { kind: "upgrade" } : undefined;
     this.#pagesBefore = pages - freePages;
     if (this.#isGrowing && this.#pagesBefore * pageBytes >= bytesMax) return undefined;
-    return owner.mayRun(this.#claim) ? { kind: "convert", rows: rowsPerSlice } : undefined;
+    return owner.mayRun(this.#fileUse) ? { kind: "convert", rows: rowsPerSlice } : undefined;
   }
 
-  take({ size }: BodyResult): boolean {
+  handleResult({ size }: BackendResult): boolean {
     const { logger, owner } = this.#parts;
-    owner.release(this.#claim);
+    owner.release(this.#fileUse);
     if (this.#job === "upgrade") {
       logger.info("upgraded the database to format 2");
       for (const { resolve } of this.#waiters.splice(0)) resolve();

@@ -1,4 +1,4 @@
-import type { BodyJob, HashRequest } from "../body/jobs.js";
+import type { BackendJob, HashRequest } from "../backend/jobs.js";
 
 /** Rows hashed in one slice: a few milliseconds. */
 const rows = 4000;
@@ -8,7 +8,7 @@ export class HashLock {
   #holder: object | undefined;
 
   /** The next slice of the holder's hash, or undefined while another one runs. `begin` is called for the first. */
-  nextJob(holder: object, begin: () => HashRequest): BodyJob | undefined {
+  nextJob(holder: object, begin: () => HashRequest): BackendJob | undefined {
     const request = this.#holder === undefined ? begin() : undefined;
     this.#holder ??= holder;
     return this.#holder === holder ? { kind: "hash", request, rows } : undefined;

@@ -1,8 +1,8 @@
 import { withCode } from "@quorate/common/internal";
-import { type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
+import { type BackendResult, type BackendSize, inUseBytesOf } from "../backend/jobs.js";
 import type { LiveBackup } from "../mvcc.js";
 import { LiveFile, type LiveFileParts } from "./live-file.js";
-import type { Claim, FileOwner } from "../owner/file-owner.js";
+import type { FileUse, FileOwner } from "../owner/file-owner.js";
 import { heldMsMax } from "../owner/rules.js";
 import type { Scheduler } from "./scheduler.js";
 
@@ -34,31 +34,31 @@ export class LiveBackups {
   }
 
   /** Returns true, once, if the last live backup was not read to its end. The next peer then gets a copy. */
-  forgetUnfinished(): boolean {
+  takeLastUnfinished(): boolean {
     const last = this.#last;
     this.#last = undefined;
     return last !== undefined && last.readBytes < last.sizeBytes;
   }
 
   /** @see Mvcc.liveBackup */
-  async open(size: BodySize): Promise<LiveBackup | undefined> {
+  async open(size: BackendSize): Promise<LiveBackup | undefined> {
     const { owner, clock } = this.#parts;
     const isSparse = size.pages * size.pageBytes > 2 * inUseBytesOf(size) + unusedBytesMin;
     if (isSparse || this.#isClosed) return undefined;
     const stopping = new AbortController();
     this.#stopping.add(stopping);
     const bytes = size.pages * size.pageBytes;
-    const claim: Claim = { kind: "live", purpose: "peer", bytes, cancel: (error) => stopping.abort(error) };
+    const fileUse: FileUse = { kind: "live", purpose: "peer", bytes, cancel: (error) => stopping.abort(error) };
     const end = (): void => {
       this.#stopping.delete(stopping);
-      owner.release(claim);
+      owner.release(fileUse);
     };
-    const file = await owner.acquire(claim, stopping.signal).then(
+    const file = await owner.acquire(fileUse, stopping.signal).then(
       () => (stopping.signal.aborted ? undefined : this.#holdAfterCheckpoint(stopping)),
       () => undefined,
     );
     if (file === undefined) return void end();
-    void Promise.allSettled([file.verified]).then(() => Object.assign(claim, { isVerified: true }));
+    void Promise.allSettled([file.verified]).then(() => Object.assign(fileUse, { isVerified: true }));
     const deadline = clock.after(heldMsMax(file.sizeBytes), () =>
       stopping.abort(withCode("mvcc/copy-stalled", new Error("the transfer has delayed checkpoints for too long"))),
     );
@@ -74,7 +74,7 @@ export class LiveBackups {
    * SQLite's log may grow to three times its usual size, in proportion to the transfer's progress. A transfer that is
    * too slow thus ends early.
    */
-  noteSize({ walBytes }: BodySize): void {
+  onSizeChanged({ walBytes }: BackendSize): void {
     const file = this.#file;
     if (file === undefined || walBytes <= this.#parts.checkpointBytes * (1 + (2 * file.readBytes) / file.sizeBytes))
       return;
@@ -99,7 +99,7 @@ export class LiveBackups {
     let checkpoints = 0;
     const decline = (): void => resolve(undefined);
     stopping.signal.addEventListener("abort", decline);
-    const isLast = ({ isComplete }: BodyResult): boolean => {
+    const isLast = ({ isComplete }: BackendResult): boolean => {
       if (isComplete === true && !stopping.signal.aborted) resolve(this.#hold(stopping));
       return isComplete === true || stopping.signal.aborted || ++checkpoints === checkpointsMax;
     };

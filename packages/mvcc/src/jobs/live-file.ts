@@ -1,13 +1,13 @@
 import { crc32c } from "@node-rs/crc32";
 import { type Clock, giveAway, type Revision } from "@quorate/common";
 import { type Pacing, withCode } from "@quorate/common/internal";
-import type { Runtime } from "../body/threads/runtime.js";
-import type { DatabaseFile } from "../body/file/database-file.js";
-import { journalModeAt } from "../body/file/foreign-log.js";
-import { checkedPieceBytes } from "../body/file/files.js";
-import { holdState } from "../body/verify/live-check.js";
+import type { Runtime } from "../backend/threads/runtime.js";
+import type { DatabaseFile } from "../backend/file/database-file.js";
+import { journalModeAt } from "../backend/file/foreign-log.js";
+import { checkedChunkBytes } from "../backend/file/files.js";
+import { openReadSnapshot } from "../backend/verify/live-check.js";
 import type { EntryId, LiveBackup } from "../mvcc.js";
-import { factsOf } from "../offline/inspect-database.js";
+import { databaseMetadataOf } from "../offline/inspect-database.js";
 
 export type LiveFileParts = Readonly<{
   path: string;
@@ -39,13 +39,13 @@ export class LiveFile implements LiveBackup {
    * SQLite's log must be empty, and stay so until `begun` is called.
    * @param stopping aborting it closes the backup, and readers throw its reason.
    */
-  constructor(parts: LiveFileParts, stopping: AbortController, begun: () => void) {
+  constructor(parts: LiveFileParts, stopping: AbortController, onCheckStarted: () => void) {
     this.#parts = parts;
     this.#stopping = stopping;
     const { descriptor } = parts.file();
-    const db = holdState(parts.path);
+    const db = openReadSnapshot(parts.path);
     try {
-      ({ applied: this.applied, revision: this.revision, bucket: this.bucket } = factsOf(db));
+      ({ applied: this.applied, revision: this.revision, bucket: this.bucket } = databaseMetadataOf(db));
       this.sizeBytes =
         Number(db.pragma("page_count", { simple: true })) * Number(db.pragma("page_size", { simple: true }));
     } catch (error) {
@@ -59,8 +59,8 @@ export class LiveFile implements LiveBackup {
     });
     const request = { checked: parts.path, descriptor, sizeBytes: this.sizeBytes };
     this.#verifiedChecksums = parts.runtime
-      .run("check", request, { signal: stopping.signal, receive: begun })
-      .finally(begun);
+      .run("check", request, { signal: stopping.signal, receive: onCheckStarted })
+      .finally(onCheckStarted);
     this.verified = this.#verifiedChecksums.then(() => {});
     const fail = (error: unknown): void => {
       if (error === stopping.signal.reason) return;
@@ -71,17 +71,17 @@ export class LiveFile implements LiveBackup {
   }
 
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
-    for (let at = fromByte - (fromByte % checkedPieceBytes); at < this.sizeBytes; at += checkedPieceBytes) {
-      const piece = await this.#read(at);
-      const end = at + piece.length;
+    for (let at = fromByte - (fromByte % checkedChunkBytes); at < this.sizeBytes; at += checkedChunkBytes) {
+      const chunk = await this.#read(at);
+      const end = at + chunk.length;
       if (end === this.sizeBytes) {
         const expected = await this.#verifiedChecksums;
         if (this.#readChecksums.some((checksum, number) => checksum !== expected[number])) throw changed();
       }
-      if (at === 0) piece.fill(1, journalModeAt, journalModeAt + 2);
+      if (at === 0) chunk.fill(1, journalModeAt, journalModeAt + 2);
       this.readBytes = Math.max(this.readBytes, end);
-      for (let from = Math.max(0, fromByte - at); from < piece.length; from += bytes) {
-        yield from === 0 && bytes >= piece.length ? giveAway(piece) : piece.subarray(from, from + bytes);
+      for (let from = Math.max(0, fromByte - at); from < chunk.length; from += bytes) {
+        yield from === 0 && bytes >= chunk.length ? giveAway(chunk) : chunk.subarray(from, from + bytes);
       }
     }
   }
@@ -95,14 +95,14 @@ export class LiveFile implements LiveBackup {
     const { signal } = this.#stopping;
     signal.throwIfAborted();
     const startMs = clock.monotonicMs();
-    const piece = Buffer.allocUnsafeSlow(Math.min(checkedPieceBytes, this.sizeBytes - at));
-    const found = await file().read(piece, at);
+    const chunk = Buffer.allocUnsafeSlow(Math.min(checkedChunkBytes, this.sizeBytes - at));
+    const found = await file().read(chunk, at);
     signal.throwIfAborted(); // The file may have been written since.
-    const [number, checksum] = [at / checkedPieceBytes, crc32c(piece)];
+    const [number, checksum] = [at / checkedChunkBytes, crc32c(chunk)];
     this.#readChecksums[number] ??= checksum;
-    if (found < piece.length || this.#readChecksums[number] !== checksum) throw changed();
+    if (found < chunk.length || this.#readChecksums[number] !== checksum) throw changed();
     await pacing?.rest(clock.monotonicMs() - startMs);
-    return piece;
+    return chunk;
   }
 }
 

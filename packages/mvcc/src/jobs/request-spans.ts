@@ -81,7 +81,7 @@ export class RequestSpans {
       endRange(span, range.revision, totals.count, returned);
       return totals;
     } catch (error) {
-      noteError(span, error);
+      recordError(span, error);
       throw error;
     } finally {
       if (span.isRecording()) span.end();
@@ -106,13 +106,13 @@ function endOnError<T>(span: Span, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    noteError(span, error);
+    recordError(span, error);
     span.end();
     throw error;
   }
 }
 
-function noteError(span: Span, error: unknown): void {
+function recordError(span: Span, error: unknown): void {
   if (error instanceof MvccError) span.setAttribute("error.type", error.fault.code);
   else span.setStatus({ code: SpanStatusCode.ERROR, message: String(error) });
 }

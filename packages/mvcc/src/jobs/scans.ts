@@ -1,9 +1,9 @@
 import { crc32c } from "@node-rs/crc32";
 import type { Revision, SpanContext } from "@quorate/common";
 import type { Span } from "@quorate/common/internal";
-import { emptyHash } from "../body/query/hasher.js";
-import type { BodyJob, HashRequest } from "../body/jobs.js";
-import type { Buckets } from "../head/buckets.js";
+import { emptyHash } from "../backend/query/hasher.js";
+import type { BackendJob, HashRequest } from "../backend/jobs.js";
+import type { Buckets } from "../write-buffer/buckets.js";
 import type { Compactions } from "./compaction.js";
 import type { HashLock } from "./hash-lock.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
@@ -40,13 +40,13 @@ export class Scans {
     if (upTo < 0) return { hash: emptyHash(), compactRevision: compacted, hashRevision: upTo, revision: current };
     // As in etcd, a stored hash is returned even if its revision has been compacted since. The lookup uses the
     // requested number, so a request for the newest revision (0) finds only the hash of a compaction to 0.
-    const asked = revision ?? (0 as Revision);
-    const stored = this.#parts.compactions.hashAt(asked);
+    const requested = revision ?? (0 as Revision);
+    const stored = this.#parts.compactions.hashAt(requested);
     if (stored !== undefined) {
-      return { hash: stored.hash, compactRevision: stored.previous, hashRevision: asked, revision: current };
+      return { hash: stored.hash, compactRevision: stored.previous, hashRevision: requested, revision: current };
     }
     checkReadable(upTo, bounds);
-    const hash = await this.#ofRows(upTo, compacted, parent);
+    const hash = await this.#hashRows(upTo, compacted, parent);
     return { hash, compactRevision: compacted, hashRevision: upTo, revision: current };
   }
 
@@ -54,7 +54,7 @@ export class Scans {
   async hash(parent?: SpanContext): Promise<number> {
     const tables = this.#parts.buckets.content();
     const { current, compacted } = this.#parts.store.bounds;
-    return crc32c(tables, await this.#ofRows(current, compacted, parent));
+    return crc32c(tables, await this.#hashRows(current, compacted, parent));
   }
 
   /** @param flushedRevision compactions beyond it wait, because they would remove rows that count as live. */
@@ -64,7 +64,7 @@ export class Scans {
     // Copy the prefix, because sending a view would clone its whole buffer.
     const first = { ...query, prefix: new Uint8Array(query.prefix) };
     let progress: number | undefined;
-    const nextJob = (): BodyJob =>
+    const nextJob = (): BackendJob =>
       signal?.aborted
         ? { kind: "end-usage", id }
         : { kind: "usage", id, query: progress === undefined ? first : undefined };
@@ -79,16 +79,16 @@ export class Scans {
     return usage;
   }
 
-  async #ofRows(upTo: Revision, compacted: Revision | undefined, parent: SpanContext | undefined): Promise<number> {
+  async #hashRows(upTo: Revision, compacted: Revision | undefined, parent: SpanContext | undefined): Promise<number> {
     const { store, owner, scheduler, compactions, lock, telemetry } = this.#parts;
-    const claim = { kind: "reader", revision: compacted ?? 0 } as const;
-    const release = owner.hold(claim);
+    const fileUse = { kind: "reader", revision: compacted ?? 0 } as const;
+    const release = owner.hold(fileUse);
     let span: Span | undefined;
     const begin = (): HashRequest => {
       span = telemetry.start("mvcc.hash", { "mvcc.revision": upTo }, { parent });
       return { upTo, compacted, finished: compactions.finished, isCompaction: false };
     };
-    const nextJob = () => lock.nextJob(claim, begin);
+    const nextJob = () => lock.nextJob(fileUse, begin);
     try {
       await store.flush();
       const result = await scheduler.runUntil(nextJob, ({ hash }) => hash !== undefined);
@@ -98,7 +98,7 @@ export class Scans {
       telemetry.fail(span, error as Error);
       throw error;
     } finally {
-      lock.release(claim);
+      lock.release(fileUse);
       release(); // This wakes the scheduler, for the next hash too.
     }
   }

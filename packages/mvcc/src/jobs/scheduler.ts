@@ -1,15 +1,15 @@
 import type { Clock } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
-import { type Consequence, consequences, failureKindOf } from "../body/failures.js";
-import type { Body, BodyJob, BodyResult } from "../body/jobs.js";
+import { type FailurePolicy, failurePolicies, failureKindOf } from "../backend/failures.js";
+import type { Backend, BackendJob, BackendResult } from "../backend/jobs.js";
 import type { MvccError } from "../mvcc-error.js";
 
 /** Long-running work, such as a compaction or hash, that is divided into short jobs (slices) between the flushes. */
 export interface BackgroundTask {
   /** The next slice, or undefined while the task must wait. It is then responsible for waking the scheduler. */
-  nextJob(): BodyJob | undefined;
+  nextJob(): BackendJob | undefined;
   /** Handles a slice's result. @returns true if the task has finished. */
-  take(result: BodyResult): boolean;
+  handleResult(result: BackendResult): boolean;
   /**
    * Called when a slice has failed and is not retried. @returns true if the task continues without that part of its
    * work.
@@ -20,7 +20,11 @@ export interface BackgroundTask {
 }
 
 /** A single job with its callbacks. After `failed`, nothing of the job was written, and it may be submitted again. */
-export type Work = Readonly<{ job: BodyJob; done: (result: BodyResult) => void; failed: (error: MvccError) => void }>;
+export type Work = Readonly<{
+  job: BackendJob;
+  done: (result: BackendResult) => void;
+  failed: (error: MvccError) => void;
+}>;
 
 /** Returns the flush or checkpoint that is due, if any. */
 export type UrgentWork = () => Work | undefined;
@@ -28,15 +32,15 @@ export type UrgentWork = () => Work | undefined;
 /** The scheduler's callbacks into the store. */
 export interface SchedulerListener {
   /** Called after each successful job, before the job's own callback. */
-  changed(result: BodyResult, kind: BodyJob["kind"]): void;
+  changed(result: BackendResult, kind: BackendJob["kind"]): void;
   /** Called for a failed job that is retried or abandoned. @returns the error for the job's waiters. */
-  failed(kind: BodyJob["kind"], consequence: Consequence, cause: Error): MvccError;
+  failed(kind: BackendJob["kind"], policy: FailurePolicy, cause: Error): MvccError;
   /** After this failure the store cannot go on. */
   fatal(error: Error): void;
 }
 
 /** Maintenance jobs, for which at most an operator waits. `Pacing` determines the pauses between them. */
-const pacedJobs: ReadonlySet<BodyJob["kind"]> = new Set([
+const pacedJobs: ReadonlySet<BackendJob["kind"]> = new Set([
   "compact",
   "vacuum",
   "pack",
@@ -47,7 +51,7 @@ const pacedJobs: ReadonlySet<BodyJob["kind"]> = new Set([
   "convert",
 ]);
 /** Shorter pauses are accumulated, because timers have no finer resolution. */
-const restMsMin = 2;
+const pauseMsMin = 2;
 
 /** The delay before a failed job is retried. */
 const retryMs = 1000;
@@ -58,7 +62,7 @@ const retryMs = 1000;
  * neither starves. Background tasks take turns among themselves.
  */
 export class Scheduler {
-  readonly #body: Body;
+  readonly #backend: Backend;
   readonly #clock: Clock;
   readonly #urgent: UrgentWork;
   readonly #listener: SchedulerListener;
@@ -66,7 +70,7 @@ export class Scheduler {
   /** No job starts during this pause after a failure. */
   readonly #retryPause = new Pause(this);
   #isBusy = false;
-  #isPumping = false;
+  #isDispatching = false;
   #isStopped = false;
   #wasUrgent = false;
   #afterJob: (() => void)[] = [];
@@ -76,16 +80,16 @@ export class Scheduler {
   #isPaused = false;
   readonly #pacing: Pacing | undefined;
   /** During a pacing pause, urgent work starts but background slices do not. */
-  #isSliceResting = false;
-  #owedRestMs = 0;
+  #isPacingPause = false;
+  #owedPauseMs = 0;
 
   constructor(
-    body: Body,
+    backend: Backend,
     ports: { clock: Clock; pacing?: Pacing | undefined },
     urgent: UrgentWork,
     listener: SchedulerListener,
   ) {
-    this.#body = body;
+    this.#backend = backend;
     this.#listener = listener;
     this.#clock = ports.clock;
     this.#pacing = ports.pacing;
@@ -94,18 +98,18 @@ export class Scheduler {
 
   add(task: BackgroundTask): void {
     this.#tasks.push(task);
-    this.pump();
+    this.dispatch();
   }
 
   /** Adds a task that runs until `isLast` returns true. `isLast` sees each result before any other job starts. */
-  runUntil(nextJob: BackgroundTask["nextJob"], isLast: BackgroundTask["take"]): Promise<BodyResult> {
+  runUntil(nextJob: BackgroundTask["nextJob"], isLast: BackgroundTask["handleResult"]): Promise<BackendResult> {
     return new Promise((resolve, fail) => {
-      const take = (result: BodyResult): boolean => {
+      const handleResult = (result: BackendResult): boolean => {
         const isOver = isLast(result);
         if (isOver) resolve(result);
         return isOver;
       };
-      this.add({ nextJob, take, fail });
+      this.add({ nextJob, handleResult, fail });
     });
   }
 
@@ -116,7 +120,7 @@ export class Scheduler {
 
   submit(work: Work): void {
     this.#submitted.push(work);
-    this.pump();
+    this.dispatch();
   }
 
   /** Ends the reservation, and drops submitted jobs that have not started. @param last runs before any other job. */
@@ -131,7 +135,7 @@ export class Scheduler {
     this.#isPaused = true;
     return () => {
       this.#isPaused = false;
-      this.pump();
+      this.dispatch();
     };
   }
 
@@ -139,28 +143,28 @@ export class Scheduler {
   after(delayMs: number, run: () => void): void {
     this.#clock.after(delayMs, () => {
       run();
-      this.pump();
+      this.dispatch();
     });
   }
 
   /** Charges `workMs` of background work, and delays the next slice as long as the pacing requires. */
-  restAfter(workMs: number): void {
-    this.#owedRestMs += this.#pacing?.restMs(workMs) ?? 0;
-    if (this.#isSliceResting || this.#owedRestMs < restMsMin) return;
-    this.#isSliceResting = true;
-    this.after(this.#owedRestMs, () => {
-      this.#isSliceResting = false;
-      this.restAfter(0);
+  pauseAfter(workMs: number): void {
+    this.#owedPauseMs += this.#pacing?.restMs(workMs) ?? 0;
+    if (this.#isPacingPause || this.#owedPauseMs < pauseMsMin) return;
+    this.#isPacingPause = true;
+    this.after(this.#owedPauseMs, () => {
+      this.#isPacingPause = false;
+      this.pauseAfter(0);
     });
-    this.#owedRestMs = 0;
+    this.#owedPauseMs = 0;
   }
 
   /** Starts the next job, unless one is running. */
-  pump(): void {
-    if (this.#isPumping) return;
-    this.#isPumping = true;
+  dispatch(): void {
+    if (this.#isDispatching) return;
+    this.#isDispatching = true;
     while (!this.#isBusy && !this.#isStopped && this.#startOne());
-    this.#isPumping = false;
+    this.#isDispatching = false;
   }
 
   /** Resolves when the running job has succeeded or failed. */
@@ -187,7 +191,7 @@ export class Scheduler {
   }
 
   #startOne(): boolean {
-    if (this.#retryPause.isOn || this.#isPaused) return false;
+    if (this.#retryPause.isActive || this.#isPaused) return false;
     const submitted = this.#submitted.shift();
     if (submitted !== undefined) this.#run(submitted.job, submitted.done, submitted.failed);
     if (submitted !== undefined || this.#isReserved) return submitted !== undefined;
@@ -204,7 +208,7 @@ export class Scheduler {
 
   /** Starts a slice of the first ready task, and moves that task to the end of the queue. */
   #startSlice(): boolean {
-    if (this.#isSliceResting) return false;
+    if (this.#isPacingPause) return false;
     for (const task of this.#tasks) {
       const job = task.nextJob();
       if (job === undefined) continue;
@@ -215,46 +219,46 @@ export class Scheduler {
     return false;
   }
 
-  #runSlice(task: BackgroundTask, job: BodyJob): void {
+  #runSlice(task: BackgroundTask, job: BackendJob): void {
     this.#wasUrgent = false;
-    const done = (result: BodyResult): void => {
-      if (pacedJobs.has(job.kind)) this.restAfter(result.workMs);
+    const done = (result: BackendResult): void => {
+      if (pacedJobs.has(job.kind)) this.pauseAfter(result.workMs);
       if (!this.#tasks.includes(task)) return; // The task was aborted while its job ran.
       // `take` may add another task, which must not start before `take` has returned.
-      const wasPumping = this.#isPumping;
-      this.#isPumping = true;
-      const isOver = task.take(result);
-      this.#isPumping = wasPumping;
+      const wasDispatching = this.#isDispatching;
+      this.#isDispatching = true;
+      const isOver = task.handleResult(result);
+      this.#isDispatching = wasDispatching;
       if (isOver) this.#tasks.splice(this.#tasks.indexOf(task), 1);
     };
-    this.#run(job, done, (error, consequence) => {
-      if (consequence === "again") return; // The task will return the same slice again.
+    this.#run(job, done, (error, policy) => {
+      if (policy === "again") return; // The task will return the same slice again.
       if (task.skip?.() === true) return;
-      const place = this.#tasks.indexOf(task);
-      if (place !== -1) this.#tasks.splice(place, 1);
+      const index = this.#tasks.indexOf(task);
+      if (index !== -1) this.#tasks.splice(index, 1);
       task.fail(error);
     });
   }
 
   #run(
-    job: BodyJob,
-    done: (result: BodyResult) => void,
-    failed: (error: MvccError, consequence: Consequence) => void,
+    job: BackendJob,
+    done: (result: BackendResult) => void,
+    failed: (error: MvccError, policy: FailurePolicy) => void,
   ): void {
     this.#isBusy = true;
-    const succeeded = (result: BodyResult): void => {
+    const succeeded = (result: BackendResult): void => {
       this.#endJob();
       this.#listener.changed(result, job.kind);
       done(result);
-      this.pump();
+      this.dispatch();
     };
-    this.#body.run(job, succeeded, (cause) => {
-      const consequence = consequences[job.kind][failureKindOf(cause)];
-      if (consequence === "stop") return this.#listener.fatal(cause);
+    this.#backend.run(job, succeeded, (cause) => {
+      const policy = failurePolicies[job.kind][failureKindOf(cause)];
+      if (policy === "stop") return this.#listener.fatal(cause);
       this.#endJob();
-      if (consequence === "again") this.#retryPause.begin(retryMs);
-      failed(this.#listener.failed(job.kind, consequence, cause), consequence);
-      this.pump();
+      if (policy === "again") this.#retryPause.begin(retryMs);
+      failed(this.#listener.failed(job.kind, policy, cause), policy);
+      this.dispatch();
     });
   }
 
@@ -266,7 +270,7 @@ export class Scheduler {
 
 /** A task's wait between two of its slices. */
 export class Pause {
-  isOn = false;
+  isActive = false;
   readonly #scheduler: Scheduler;
 
   constructor(scheduler: Scheduler) {
@@ -275,9 +279,9 @@ export class Pause {
 
   begin(delayMs: number): void {
     if (delayMs <= 0) return;
-    this.isOn = true;
+    this.isActive = true;
     this.#scheduler.after(delayMs, () => {
-      this.isOn = false;
+      this.isActive = false;
     });
   }
 }

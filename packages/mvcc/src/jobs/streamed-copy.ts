@@ -1,25 +1,25 @@
 import { assert } from "@quorate/common";
 import { withCode } from "@quorate/common/internal";
-import { copyBytes, ring, type StreamMessage } from "../body/copy/copy-stream.js";
-import { backgroundCalls as files, SharedFile } from "../body/file/file-calls.js";
-import { readChunks } from "../body/file/files.js";
+import { copyBytes, ring, type StreamMessage } from "../backend/copy/copy-stream.js";
+import { backgroundCalls as files, SharedFile } from "../backend/file/file-calls.js";
+import { readChunks } from "../backend/file/files.js";
 import type { StoreCopy } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
-import type { Claim, FileOwner } from "../owner/file-owner.js";
+import type { FileUse, FileOwner } from "../owner/file-owner.js";
 
 /**
  * The reading end of a `CopyOutput`: a copy thread writes into a shared ring buffer, which is read once, from the
  * start. If a slow client delays other work, the thread spills the rest to a file.
  */
 export class StreamedCopy implements StoreCopy {
-  readonly memory = new SharedArrayBuffer(ring.headerBytes + ring.pieces * ring.pieceBytes);
+  readonly memory = new SharedArrayBuffer(ring.headerBytes + ring.chunks * ring.chunkBytes);
   sizeBytes = 0;
   readonly #header = new Int32Array(this.memory, 0, 2);
   readonly #overflowPath: string;
   readonly #stopping = new AbortController();
   /** The copy thread's messages that have not been processed. */
   readonly #messages: StreamMessage[] = [];
-  #making: Promise<void> | undefined;
+  #writing: Promise<void> | undefined;
   #outcome: { error: unknown } | "made" | undefined;
   #wake: (() => void) | undefined;
   #overflow: SharedFile | undefined;
@@ -27,8 +27,8 @@ export class StreamedCopy implements StoreCopy {
   readonly #owner: FileOwner;
   readonly #client: string | undefined;
   #receivedBytes = 0;
-  #spill: Claim | undefined;
-  #refusal: string | undefined;
+  #spill: FileUse | undefined;
+  #rejection: string | undefined;
 
   constructor(overflowPath: string, owner: FileOwner, client: string | undefined) {
     this.#owner = owner;
@@ -42,13 +42,13 @@ export class StreamedCopy implements StoreCopy {
   }
 
   /** Resolves once the size is known. @param making settles when the thread has ended. */
-  async start(making: Promise<void>): Promise<void> {
+  async start(writing: Promise<void>): Promise<void> {
     const end = (outcome: { error: unknown } | "made"): void => {
       this.#outcome = outcome;
       if (this.#spill !== undefined) this.#owner.written(this.#spill);
       this.#wake?.();
     };
-    this.#making = making.then(
+    this.#writing = writing.then(
       () => end("made"),
       (error: unknown) => end({ error }),
     );
@@ -64,10 +64,10 @@ export class StreamedCopy implements StoreCopy {
   }
 
   /** @see Claim.press */
-  press(pressure: "spill" | "end"): void {
-    if (this.#messages.length < ring.pieces - 1) return; // The thread is not waiting for the reader.
-    if (pressure === "end" && this.#refusal !== undefined) {
-      const reason = `the client reads slowly while other work waits, and ${this.#refusal}`;
+  applyPressure(pressure: "spill" | "end"): void {
+    if (this.#messages.length < ring.chunks - 1) return; // The thread is not waiting for the reader.
+    if (pressure === "end" && this.#rejection !== undefined) {
+      const reason = `the client reads slowly while other work waits, and ${this.#rejection}`;
       this.stop(withCode("mvcc/copy-stalled", new Error(reason)));
     }
     if (this.#spill !== undefined) return;
@@ -82,7 +82,7 @@ export class StreamedCopy implements StoreCopy {
     this.#owner.acquire(this.#spill, this.signal).then(
       () => Atomics.store(this.#header, ring.maySpillAt, 1),
       (error: Error) => {
-        this.#refusal = error instanceof MvccError && "reason" in error.fault ? error.fault.reason : error.message;
+        this.#rejection = error instanceof MvccError && "reason" in error.fault ? error.fault.reason : error.message;
       },
     );
   }
@@ -98,13 +98,13 @@ export class StreamedCopy implements StoreCopy {
         this.#overflow = new SharedFile(files, files.open(this.#overflowPath, "r"));
         return yield* readChunks(this.#overflow, { bytes, fromByte, checksums: message.checksums });
       }
-      const piece = new Uint8Array(
+      const ringChunk = new Uint8Array(
         this.memory,
-        ring.headerBytes + (taken % ring.pieces) * ring.pieceBytes,
+        ring.headerBytes + (taken % ring.chunks) * ring.chunkBytes,
         message.bytes,
       );
-      for (let at = 0; at < piece.length; at += bytes) {
-        const part = piece.subarray(at, at + bytes);
+      for (let at = 0; at < ringChunk.length; at += bytes) {
+        const part = ringChunk.subarray(at, at + bytes);
         const chunk = Buffer.allocUnsafeSlow(part.length);
         copyBytes(part, chunk, 0);
         yield chunk;
@@ -121,7 +121,7 @@ export class StreamedCopy implements StoreCopy {
   stop(reason: Error): void {
     if (this.signal.aborted) return;
     this.#stopping.abort(reason);
-    void this.#making?.then(async () => {
+    void this.#writing?.then(async () => {
       await Promise.all([files.remove(this.#overflowPath), this.#overflow?.close()]);
       if (this.#spill !== undefined) this.#owner.release(this.#spill);
     });

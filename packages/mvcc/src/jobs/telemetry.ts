@@ -1,7 +1,7 @@
 import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
 import type { Meter, SpanContext, Tracer } from "@quorate/common";
 import type { Span } from "@quorate/common/internal";
-import type { BodyJob, BodyResult, BodySize } from "../body/jobs.js";
+import type { BackendJob, BackendResult, BackendSize } from "../backend/jobs.js";
 import { RequestSpans } from "./request-spans.js";
 
 /** The background spans of this package: one for each job of the store thread. */
@@ -37,7 +37,7 @@ export class MvccTelemetry {
     return this.#tracer?.startSpan(name, options, cause.parent && trace.setSpanContext(ROOT_CONTEXT, cause.parent));
   }
 
-  end(span: Span | undefined, result: BodyResult | undefined): void {
+  end(span: Span | undefined, result: BackendResult | undefined): void {
     if (span === undefined) return;
     if (result !== undefined) span.setAttribute("mvcc.work_ms", result.workMs);
     span.end();
@@ -49,24 +49,24 @@ export class MvccTelemetry {
   }
 
   /** Counts what every job has in common. */
-  countJob(result: BodyResult, kind: BodyJob["kind"]): void {
+  countJob(result: BackendResult, kind: BackendJob["kind"]): void {
     this.#metrics.workSeconds.add(result.workMs / 1000, { kind });
-    this.showSize(result.size);
+    this.recordSize(result.size);
   }
 
-  showSize({ pages, freePages, walBytes }: BodySize): void {
+  recordSize({ pages, freePages, walBytes }: BackendSize): void {
     this.#metrics.usedPages.set(pages - freePages);
     this.#metrics.freePages.set(freePages);
     this.#metrics.logBytes.set(walBytes);
   }
 
-  countFlush(result: BodyResult, run: { changes: number; bytes: number }): void {
+  countFlush(result: BackendResult, flushed: { changes: number; bytes: number }): void {
     this.#metrics.flushSeconds.record(result.workMs / 1000);
-    this.#metrics.flushedChanges.add(run.changes);
-    this.#metrics.flushedBytes.add(run.bytes);
+    this.#metrics.flushedChanges.add(flushed.changes);
+    this.#metrics.flushedBytes.add(flushed.bytes);
   }
 
-  countCheckpoint(result: BodyResult): void {
+  countCheckpoint(result: BackendResult): void {
     this.#metrics.checkpointSeconds.record(result.workMs / 1000);
   }
 
@@ -74,7 +74,7 @@ export class MvccTelemetry {
     this.#metrics.backupSeconds.record(seconds);
   }
 
-  countCompactionSlice(result: BodyResult): void {
+  countCompactionSlice(result: BackendResult): void {
     this.#metrics.compactionSliceSeconds.record(result.workMs / 1000);
     this.#metrics.compactedRows.add(result.removed ?? 0);
   }

@@ -5,7 +5,7 @@ import { OperationSpans } from "@quorate/common/internal/tracing";
 import { bytesCodec, type Codec, rangeOfPrefix, readerOf, textCodec, transactionOf } from "./key-value-access.js";
 import type { KeyValueOptions, KeyValueStore, KeyValueTransaction } from "./key-value-types.js";
 import { KeyValueWatches } from "./key-value-watches.js";
-import { makeDirectory } from "../body/file/files.js";
+import { makeDirectory } from "../backend/file/files.js";
 import type { MvccOptions, MvccPorts, WriteTransaction } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { openMvcc } from "../open/open-mvcc.js";
@@ -85,7 +85,8 @@ function open<Value extends string | Uint8Array>(
   }
 
   function commit(change: (transaction: WriteTransaction) => void): Revision {
-    if (store.isHeadFull()) throw new MvccError({ code: "mvcc/too-much-pending", pendingBytes: store.headBytes() });
+    if (store.isHeadFull())
+      throw new MvccError({ code: "mvcc/too-much-pending", pendingBytes: store.writeBufferBytes() });
     // There is no log, so the index only counts transactions.
     const transaction = store.begin({ index: (store.applied.index + 1) as LogIndex, term: store.applied.term });
     isInTransaction = true;

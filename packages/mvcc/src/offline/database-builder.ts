@@ -1,12 +1,12 @@
 import { assert, type Revision } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
-import { BodyWriter } from "../body/write/writer.js";
-import { syncFile } from "../body/file/files.js";
-import { type Connection, openForBuilding } from "../body/format/schema.js";
+import { BackendWriter } from "../backend/write/writer.js";
+import { syncFile } from "../backend/file/files.js";
+import { type Connection, openForBuilding } from "../backend/format/schema.js";
 import type { BucketChange, DataFormat, EntryId } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { blankRecord, keyEndOf, keyLatin1Of, keyOf, parseRecord } from "../record/record.js";
-import { encodeRun, type RunChange, RunMemory } from "../record/run.js";
+import { encodeFlushBatch, type BatchChange, FlushBatchPool } from "../record/flush-batch.js";
 import type { StoredRecord } from "./stored-record.js";
 
 const cacheBytesDefault = 32 * 1024 * 1024;
@@ -33,14 +33,14 @@ export class DatabaseBuilder {
   readonly #path: string;
   readonly #batchBytesMax: number;
   readonly #db: Connection;
-  readonly #writer: BodyWriter;
+  readonly #writer: BackendWriter;
   readonly #latest: Statement;
   readonly #bucketChanges: BucketChange[] = [];
-  readonly #memory = new RunMemory();
+  readonly #memory = new FlushBatchPool();
   #batch: StoredRecord[] = [];
   #batchBytes = 0;
-  #lastSeq = 0;
-  #lastBlankSeq = 0;
+  #lastRowId = 0;
+  #lastBlankRowId = 0;
   #last: StoredRecord | undefined;
 
   /**
@@ -53,7 +53,7 @@ export class DatabaseBuilder {
     this.#batchBytesMax = cacheBytes * batchShareOfCache;
     this.#path = path;
     this.#db = openForBuilding({ path, pageBytes: 4096, cacheBytes, format });
-    this.#writer = new BodyWriter(this.#db);
+    this.#writer = new BackendWriter(this.#db);
     this.#latest = this.#db.prepare("SELECT seq FROM latest WHERE key = ?").pluck();
   }
 
@@ -84,14 +84,14 @@ export class DatabaseBuilder {
     assert(revision >= (this.#last?.main ?? 1), "a store's revision is that of its last record, or later");
     this.#write();
     this.#writer.flush({
-      runs: [],
+      batches: [],
       bucketChanges: this.#bucketChanges,
       state: {
         appliedIndex: applied.index,
         appliedTerm: applied.term,
         revision,
         compactedPlusOne: compactedRevision === undefined ? 0 : compactedRevision + 1,
-        lastSeq: this.#lastSeq,
+        lastRowId: this.#lastRowId,
       },
     });
     this.#writer.inTransaction(() =>
@@ -108,39 +108,39 @@ export class DatabaseBuilder {
 
   #write(): void {
     if (this.#batch.length === 0) return;
-    const run = encodeRun(this.#changesOf(this.#batch), this.#memory);
-    this.#lastSeq += this.#batch.length;
-    const state = { lastSeq: this.#lastSeq, revision: (this.#batch.at(-1) as StoredRecord).main };
-    this.#writer.flush({ runs: [run], bucketChanges: [], state });
-    this.#memory.giveBack([run]);
+    const flushBatch = encodeFlushBatch(this.#changesOf(this.#batch), this.#memory);
+    this.#lastRowId += this.#batch.length;
+    const state = { lastRowId: this.#lastRowId, revision: (this.#batch.at(-1) as StoredRecord).main };
+    this.#writer.flush({ batches: [flushBatch], bucketChanges: [], state });
+    this.#memory.recycle([flushBatch]);
     this.#batch = [];
     this.#batchBytes = 0;
   }
 
   /** Assigns each record its row ID, and finds that of the record which it supersedes. */
-  #changesOf(records: readonly StoredRecord[]): RunChange[] {
-    const places = new Map<string, number>();
+  #changesOf(records: readonly StoredRecord[]): BatchChange[] {
+    const rowIds = new Map<string, number>();
     return records.map((stored, i) => {
       const { main: revision, sub, isDeletion, record } = stored;
-      const seq = this.#lastSeq + 1 + i;
-      const placed = { memory: record, start: 0, end: record.length, long: undefined, revision, sub };
+      const rowId = this.#lastRowId + 1 + i;
+      const location = { memory: record, start: 0, end: record.length, longRecord: undefined, revision, sub };
       if (record.length === 0) {
         // etcd indexes these as versions of the empty key, so a compaction keeps only the last one.
-        const previousSeq = this.#lastBlankSeq;
-        this.#lastBlankSeq = seq;
-        return { ...placed, memory: blankRecord, end: blankRecord.length, previousSeq, version: 1 };
+        const previousRowId = this.#lastBlankRowId;
+        this.#lastBlankRowId = rowId;
+        return { ...location, memory: blankRecord, end: blankRecord.length, previousRowId, version: 1 };
       }
       const version = isDeletion ? 0 : this.#versionOf(stored);
       const key = keyLatin1Of(record);
       // The first version of a key supersedes nothing, so it needs no lookup.
-      const previousSeq = version === 1 ? 0 : (places.get(key) ?? this.#placeOf(record));
-      places.set(key, isDeletion ? 0 : seq);
-      return { ...placed, end: isDeletion ? keyEndOf(record) : record.length, previousSeq, version };
+      const previousRowId = version === 1 ? 0 : (rowIds.get(key) ?? this.#latestRowIdOf(record));
+      rowIds.set(key, isDeletion ? 0 : rowId);
+      return { ...location, end: isDeletion ? keyEndOf(record) : record.length, previousRowId, version };
     });
   }
 
   /** The row ID of a key's last written record, or 0 if the key does not exist. */
-  #placeOf(record: Uint8Array): number {
+  #latestRowIdOf(record: Uint8Array): number {
     return (this.#latest.get(keyOf(record)) as number | undefined) ?? 0;
   }
 

@@ -1,26 +1,26 @@
 import type { Revision } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
-import { readState } from "../body/format/body-state.js";
-import { HistoryScan } from "../body/query/history-scan.js";
-import { isCompressedAt, originalAt } from "../body/format/record-decoder.js";
-import { trailer } from "../body/format/record-encoder.js";
+import { readState } from "../backend/format/backend-state.js";
+import { HistoryScan } from "../backend/query/history-scan.js";
+import { isCompressedAt, originalAt } from "../backend/format/record-decoder.js";
+import { trailer } from "../backend/format/record-encoder.js";
 import {
   closeOnError,
   type Connection,
   formatOf,
-  givenLimit,
+  limitParameter,
   openForReading,
-  openWhole,
+  withCheckedDatabase,
   rowKind,
-  withOpenFaults,
-} from "../body/format/schema.js";
-import { type DatabaseFacts, factsOf } from "./inspect-database.js";
+  withOpenErrors,
+} from "../backend/format/schema.js";
+import { type DatabaseFacts, databaseMetadataOf } from "./inspect-database.js";
 import { blankRecord, isBlank } from "../record/record.js";
 import type { StoredRecord } from "./stored-record.js";
-import { crossCheck } from "../body/verify/cross-check.js";
-import { noteGarbage } from "../body/threads/garbage.js";
-import { corruption } from "../body/verify/corruption.js";
-import { UsageScan } from "../body/query/usage-scan.js";
+import { crossCheck } from "../backend/verify/cross-check.js";
+import { reportGarbage } from "../backend/threads/garbage.js";
+import { corruption } from "../backend/verify/corruption.js";
+import { UsageScan } from "../backend/query/usage-scan.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 
 const cacheBytes = 1024 * 1024;
@@ -46,17 +46,17 @@ export class DatabaseReader {
   readonly finishedCompaction: Revision | undefined;
   readonly #db: Connection;
   readonly #scan: HistoryScan;
-  readonly #history: Readonly<{ endSeq: number; rows: number }>;
+  readonly #history: Readonly<{ endRowId: number; rows: number }>;
 
-  private constructor(db: Connection, { isFrozen }: ReaderOptions) {
+  private constructor(db: Connection, { isFrozen: isAppendOnly }: ReaderOptions) {
     this.#db = db;
     // A transaction sees the state of its first read.
     db.exec("BEGIN");
-    this.facts = factsOf(db);
-    const { finishedPlusOne, lastSeq, historyRows } = readState(db);
-    this.#history = { endSeq: lastSeq + 1, rows: historyRows };
+    this.facts = databaseMetadataOf(db);
+    const { finishedPlusOne, lastRowId, historyRows } = readState(db);
+    this.#history = { endRowId: lastRowId + 1, rows: historyRows };
     this.#scan = new HistoryScan(db);
-    if (isFrozen === true) {
+    if (isAppendOnly === true) {
       // Only the history is read, but a store with a wrong index may have written wrong changes into it.
       crossCheck(db);
       db.exec("COMMIT");
@@ -69,8 +69,8 @@ export class DatabaseReader {
    * each with the path.
    */
   static open(path: string, options: ReaderOptions = {}): DatabaseReader {
-    openWhole(path, () => {});
-    return withOpenFaults(path, () => {
+    withCheckedDatabase(path, () => {});
+    return withOpenErrors(path, () => {
       const db = openForReading({ path, cacheBytes });
       return closeOnError(db, () => new DatabaseReader(db, options));
     });
@@ -83,7 +83,7 @@ export class DatabaseReader {
       const record = given instanceof Uint8Array ? given : slab.take(given.length);
       if (!(given instanceof Uint8Array)) {
         given.writeTo(record);
-        noteGarbage(record.length);
+        reportGarbage(record.length);
       }
       yield { main, sub, isDeletion, record };
     }
@@ -96,10 +96,10 @@ export class DatabaseReader {
   *deferredRecords(): Generator<Omit<StoredRecord, "record"> & Readonly<{ record: Uint8Array | DeferredRecord }>> {
     const scan = this.#scan;
     let count = 0;
-    for (let fromSeq = -1, next = 0; next > fromSeq; ) {
-      fromSeq = next;
-      const rows = scan.slice(fromSeq, this.#history.endSeq, sliceRows, slabBytes);
-      for (const { seq, main, sub, kind, bytes, start, end } of rows) {
+    for (let fromRowId = -1, next = 0; next > fromRowId; ) {
+      fromRowId = next;
+      const rows = scan.slice(fromRowId, this.#history.endRowId, sliceRows, slabBytes);
+      for (const { rowId, main, sub, kind, bytes, start, end } of rows) {
         const isDeletion = kind === rowKind.deletion;
         if (isCompressedAt(bytes, end)) {
           const writeTo = (target: Uint8Array): void =>
@@ -109,7 +109,7 @@ export class DatabaseReader {
           const record = bytes.subarray(start, end);
           yield { main, sub, isDeletion, record: isBlank(record) ? noRecord : record };
         }
-        next = seq + 1;
+        next = rowId + 1;
         count++;
       }
     }
@@ -126,16 +126,16 @@ export class DatabaseReader {
     const slice = this.#db
       .prepare(
         `SELECT group_concat(concat_ws(',', seq, main, sub, kind, bytes))
-         FROM (SELECT seq, main, sub, kind, ${bytes} AS bytes FROM history WHERE seq > ? AND seq < ? ORDER BY seq ${givenLimit})`,
+         FROM (SELECT seq, main, sub, kind, ${bytes} AS bytes FROM history WHERE seq > ? AND seq < ? ORDER BY seq ${limitParameter})`,
       )
       .pluck();
     for (let after = 0; ; ) {
-      const numbers = (slice.get(after, this.#history.endSeq, sliceRows) as string | null)?.split(",");
+      const numbers = (slice.get(after, this.#history.endRowId, sliceRows) as string | null)?.split(",");
       if (numbers === undefined) return;
       for (let at = 0; at < numbers.length; at += 5) {
-        const [seq = 0, main = 0, sub = 0, kind, length = 0] = numbers.slice(at, at + 5).map(Number);
-        if (!(seq > after)) throw corruption(this.#db.name, "the rows of the history are out of order");
-        after = seq;
+        const [rowId = 0, main = 0, sub = 0, kind, length = 0] = numbers.slice(at, at + 5).map(Number);
+        if (!(rowId > after)) throw corruption(this.#db.name, "the rows of the history are out of order");
+        after = rowId;
         yield { main, sub, isDeletion: kind === rowKind.deletion, bytes: length === blankRecord.length ? 0 : length };
       }
     }
@@ -145,7 +145,7 @@ export class DatabaseReader {
   usage(query: UsageQuery, onProgress?: (fraction: number) => void): UsageReport {
     const scan = new UsageScan(this.#db, query);
     for (;;) {
-      const usage = scan.advance(this.#db, readState(this.#db).lastSeq);
+      const usage = scan.advance(this.#db, readState(this.#db).lastRowId);
       if (typeof usage !== "number") return usage;
       onProgress?.(usage);
     }

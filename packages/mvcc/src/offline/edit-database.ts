@@ -1,9 +1,9 @@
 import { silentLogger } from "@quorate/common";
-import { setForeignLogAside } from "../body/file/foreign-log.js";
+import { setForeignLogAside } from "../backend/file/foreign-log.js";
 import type { BucketChange } from "../mvcc.js";
-import { readState } from "../body/format/body-state.js";
-import { openForWriting, openWhole } from "../body/format/schema.js";
-import { BodyWriter } from "../body/write/writer.js";
+import { readState } from "../backend/format/backend-state.js";
+import { openForWriting, withCheckedDatabase } from "../backend/format/schema.js";
+import { BackendWriter } from "../backend/write/writer.js";
 import { MvccError } from "../mvcc-error.js";
 import { checkDatabase } from "./inspect-database.js";
 
@@ -15,8 +15,8 @@ export function changeBuckets(path: string, changes: readonly BucketChange[]): v
   setForeignLogAside(path, silentLogger);
   const db = openForWriting({ path, pageBytes: 4096, cacheBytes: 1024 * 1024 });
   try {
-    const { lastSeq, revision } = readState(db);
-    new BodyWriter(db).flush({ runs: [], bucketChanges: changes, state: { lastSeq, revision } });
+    const { lastRowId, revision } = readState(db);
+    new BackendWriter(db).flush({ batches: [], bucketChanges: changes, state: { lastRowId, revision } });
     db.pragma("wal_checkpoint(TRUNCATE)");
   } finally {
     db.close();
@@ -29,8 +29,8 @@ export function changeBuckets(path: string, changes: readonly BucketChange[]): v
  * @returns descriptions of the corruption, or an empty list if there is none.
  * @throws MvccError when it cannot even be opened.
  */
-export function findDamage(path: string): readonly string[] {
-  openWhole(path, () => {});
+export function findCorruption(path: string): readonly string[] {
+  withCheckedDatabase(path, () => {});
   try {
     checkDatabase(path);
     return [];

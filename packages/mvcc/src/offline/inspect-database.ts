@@ -1,9 +1,9 @@
 import type { LogIndex, Revision, Term } from "@quorate/common";
-import { readBuckets, readState } from "../body/format/body-state.js";
-import { replaceFile } from "../body/file/files.js";
-import { type Connection, openWhole } from "../body/format/schema.js";
-import { verifyAll } from "../body/verify/verify.js";
-import { Buckets } from "../head/buckets.js";
+import { readBuckets, readState } from "../backend/format/backend-state.js";
+import { replaceFile } from "../backend/file/files.js";
+import { type Connection, withCheckedDatabase } from "../backend/format/schema.js";
+import { verifyAll } from "../backend/verify/verify.js";
+import { Buckets } from "../write-buffer/buckets.js";
 import type { EntryId } from "../mvcc.js";
 
 /** The metadata of a database file, which can be read without reading its keys. */
@@ -22,7 +22,7 @@ export type DatabaseFacts = Readonly<{
  * @throws MvccError "mvcc/cannot-open", "mvcc/foreign-file", "mvcc/newer-format", "mvcc/corrupt", each with the path.
  */
 export function inspectDatabase(path: string): DatabaseFacts {
-  return openWhole(path, factsOf);
+  return withCheckedDatabase(path, databaseMetadataOf);
 }
 
 /**
@@ -31,13 +31,13 @@ export function inspectDatabase(path: string): DatabaseFacts {
  * @throws MvccError as `inspectDatabase`. "mvcc/corrupt" describes the first problem found.
  */
 export function checkDatabase(path: string, options: { skipsRecords?: boolean } = {}): void {
-  openWhole(path, (db) => {
+  withCheckedDatabase(path, (db) => {
     for (const _ of verifyAll(db, options));
   });
 }
 
 /** Reads the metadata of an open database. */
-export function factsOf(db: Connection): DatabaseFacts {
+export function databaseMetadataOf(db: Connection): DatabaseFacts {
   const state = readState(db);
   const buckets = new Buckets(readBuckets(db));
   return {

@@ -163,7 +163,7 @@ function guard<Target extends object>(
   target: Target,
   checks: Checks<Target>,
   checkState: () => void,
-  refuse?: (error: unknown) => unknown,
+  reject?: (error: unknown) => unknown,
 ): Target {
   const methods = target as Methods;
   for (const name in checks) {
@@ -173,8 +173,8 @@ function guard<Target extends object>(
         checkState();
         check(...args);
       } catch (error) {
-        if (refuse === undefined) throw error;
-        return refuse(error);
+        if (reject === undefined) throw error;
+        return reject(error);
       }
       return method.apply(target, args);
     };

@@ -1,16 +1,16 @@
 import { basename, dirname, join } from "node:path";
 import { withDefaultPorts } from "@quorate/common";
 import { Backups } from "../jobs/backup.js";
-import { failureFault } from "../body/failures.js";
+import { errorDetailOfFailure } from "../backend/failures.js";
 import { BlockFile, blockFileBytesMax } from "../cache/block-file.js";
-import type { Body } from "../body/jobs.js";
-import { localRuntime, type Runtime, threadedRuntime } from "../body/threads/runtime.js";
-import { BodyReader } from "../body/query/reader.js";
-import { aroundCheckpoints, behind } from "../body/threads/barriers.js";
-import { removeStaleBackups } from "../body/file/files.js";
-import { setForeignLogAside } from "../body/file/foreign-log.js";
-import { exemptLogIndexFromCopyOnWrite } from "../body/file/log-index.js";
-import { closeOnError, openForReading, withOpenFaults, type WriterSettings } from "../body/format/schema.js";
+import type { Backend } from "../backend/jobs.js";
+import { localRuntime, type Runtime, threadedRuntime } from "../backend/threads/runtime.js";
+import { BackendReader } from "../backend/query/reader.js";
+import { aroundCheckpoints, withBarrier } from "../backend/threads/barriers.js";
+import { removeStaleBackups } from "../backend/file/files.js";
+import { setForeignLogAside } from "../backend/file/foreign-log.js";
+import { exemptLogIndexFromCopyOnWrite } from "../backend/file/log-index.js";
+import { closeOnError, openForReading, withOpenErrors, type WriterSettings } from "../backend/format/schema.js";
 import type { Mvcc, MvccOptions, MvccPorts } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { FileOwner } from "../owner/file-owner.js";
@@ -19,7 +19,7 @@ import { type MemberStore, ReplaceableStore } from "./replaceable-store.js";
 import { addChecks } from "./check-calls.js";
 import { checkStoreOptions } from "./check-values.js";
 import { openLocked } from "./store-lock.js";
-import { Store, type StoreParts } from "./store.js";
+import { Store, type StoreDependencies } from "./store.js";
 import { MvccTelemetry } from "../jobs/telemetry.js";
 
 const mebibyte = 1024 * 1024;
@@ -60,25 +60,25 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): MemberS
   const fatal = (cause: Error): void => {
     if (hasFailed) return;
     hasFailed = true;
-    const error = new MvccError(failureFault(path, cause), { cause });
+    const error = new MvccError(errorDetailOfFailure(path, cause), { cause });
     current?.fail(error);
     ports.fatal(error);
   };
-  const runtime = (options.storeThread === false ? localRuntime : threadedRuntime)(writerOf(options), {
+  const runtime = (options.storeThread === false ? localRuntime : threadedRuntime)(writerSettingsOf(options), {
     ...ports,
     fatal,
   });
   const { measureFreeBytes = () => runtime.files.freeBytes(path) } = ports;
   const owner = new FileOwner(options, { ...ports, measureFreeBytes });
   const backups = new Backups({ path, owner, runtime, telemetry, ports });
-  withOpenFaults(path, () => setForeignLogAside(path, ports.logger));
+  withOpenErrors(path, () => setForeignLogAside(path, ports.logger));
   exemptLogIndexFromCopyOnWrite(path);
   const store = ReplaceableStore.open(path, {
     open: (found) => {
       current = openStore(options, ports, { runtime, owner, telemetry, backups, fatal, ...found });
       return current;
     },
-    replaceInThread: runtime.replaceBody,
+    replaceInThread: runtime.replaceBackend,
   });
   removeStaleBackups(path, ports.logger);
   if (runtime.kind !== "inline") current?.preload(options.preloadBytes ?? 0);
@@ -89,7 +89,7 @@ function cacheBytesOf(options: MvccOptions): number {
   return options.cacheBytes ?? 128 * mebibyte;
 }
 
-function writerOf(options: MvccOptions): WriterSettings {
+function writerSettingsOf(options: MvccOptions): WriterSettings {
   const { path, pageBytes = 4096, threadYoungBytes, format, compactionHashBytes, compactionVerifyBytes } = options;
   const cacheBytes = options.caches?.writerPageBytes ?? Math.floor(cacheBytesOf(options) / 4);
   return { path, pageBytes, cacheBytes, threadYoungBytes, format, compactionHashBytes, compactionVerifyBytes };
@@ -101,26 +101,26 @@ function openBlockFile(
 ): BlockFile | undefined {
   const { directory = dirname(path), bytesMax = blockFileBytesMax } = blockFile ?? {};
   if (bytesMax === 0) return undefined;
-  const place = join(directory, `${basename(path)}.blocks.quorate-tmp`);
-  return new BlockFile({ path: place, bytesMax, indexBytesMax: caches?.blockIndexBytes }, ports);
+  const blockFilePath = join(directory, `${basename(path)}.blocks.quorate-tmp`);
+  return new BlockFile({ path: blockFilePath, bytesMax, indexBytesMax: caches?.blockIndexBytes }, ports);
 }
 
 function openStore(
   options: MvccOptions,
   ports: MvccPorts,
-  shared: Pick<StoreParts, "runtime" | "owner" | "telemetry" | "backups" | "fatal" | "guard" | "isSynced"> & {
-    body?: Body;
+  shared: Pick<StoreDependencies, "runtime" | "owner" | "telemetry" | "backups" | "fatal" | "guard" | "isSynced"> & {
+    backend?: Backend;
   },
 ): Store {
   const { path, caches } = options;
   const cacheBytes = cacheBytesOf(options);
   const { runtime, owner } = shared;
-  const isAlone = runtime.kind === "inline";
-  const body = shared.body ?? runtime.openBody();
+  const isInline = runtime.kind === "inline";
+  const backend = shared.backend ?? runtime.openBackend();
   const connect = () => openForReading({ path, cacheBytes: caches?.readerPageBytes ?? Math.floor(cacheBytes / 8) });
-  const reader = closeOnError(body, () => new BodyReader(connect()));
+  const reader = closeOnError(backend, () => new BackendReader(connect()));
   const { clock } = ports;
-  const blockFile = isAlone ? undefined : openBlockFile(options, { clock, files: runtime.files });
+  const blockFile = isInline ? undefined : openBlockFile(options, { clock, files: runtime.files });
   const { hasSpareThread } = owner;
   const threads = { startThread: () => runtime.startReader(reader, shared.guard.memory), hasSpareThread };
   const readLimits = {
@@ -137,7 +137,7 @@ function openStore(
     flushBytes: options.flushBytes ?? 16 * mebibyte,
     flushDelayMs: options.flushDelayMs ?? 2000,
     checkpointBytes: options.checkpointBytes ?? 96 * mebibyte,
-    checkpointIntervalMs: options.checkpointIntervalMs ?? (isAlone ? undefined : 3000),
+    checkpointIntervalMs: options.checkpointIntervalMs ?? (isInline ? undefined : 3000),
     conversionBytesMax: options.conversionBytesMax ?? Number.POSITIVE_INFINITY,
     compactionBatchLimit: options.compactionBatchLimit ?? 1000,
     compactionSleepMs: options.compactionSleepMs ?? 10,
@@ -146,11 +146,11 @@ function openStore(
     quotaBytes: options.quotaBytes ?? Number.POSITIVE_INFINITY,
     writesBack: ports.pacing !== undefined || runtime.kind === "simulated",
   };
-  const readPool = new ReadPool({ ...threads, reader, clock, blocksRead: runtime.blocksRead }, readLimits);
+  const readPool = new ReadPool({ ...threads, reader, clock, diskBlocksRead: runtime.diskBlocksRead }, readLimits);
   const readBarrier = aroundCheckpoints(() => readPool.whenReadsEnded());
   return new Store({
     ...shared,
-    body: behind(readBarrier, behind(ports.writeBarrier, body)),
+    backend: withBarrier(readBarrier, withBarrier(ports.writeBarrier, backend)),
     reader,
     readPool,
     connect,

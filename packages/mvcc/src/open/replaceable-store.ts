@@ -1,8 +1,8 @@
 import { assert } from "@quorate/common";
-import { holdFiles } from "../body/file/files.js";
-import type { Body } from "../body/jobs.js";
+import { holdFiles } from "../backend/file/files.js";
+import type { Backend } from "../backend/jobs.js";
 import { inspectDatabase, replaceDatabase } from "../offline/inspect-database.js";
-import { FileGuard } from "../body/file/file-guard.js";
+import { FileGuard } from "../backend/file/file-guard.js";
 import type { MirrorPlace, MirrorState, Mvcc } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { Store } from "./store.js";
@@ -10,16 +10,16 @@ import { Store } from "./store.js";
 /** How the file at the store's path is opened and replaced. */
 export type StoreOpener = Readonly<{
   /** Opens the current file, or adopts the backend that `replaceInThread` has opened. */
-  open(found: { guard: FileGuard; isSynced: boolean; body?: Body }): Store;
+  open(found: { guard: FileGuard; isSynced: boolean; backend?: Backend }): Store;
   /** Puts another file in its place without blocking the caller. Absent without a store thread. */
-  replaceInThread: ((by: string) => Promise<Body>) | undefined;
+  replaceInThread: ((by: string) => Promise<Backend>) | undefined;
 }>;
 
 /** The copies of the database that a member makes for its peers and its backups. */
-export type Copies = Pick<Store, "backup" | "forPeer" | "checkSpaceForPeer" | "releaseFile">;
+export type PeerCopies = Pick<Store, "backup" | "backupForPeer" | "checkSpaceForPeer" | "releaseFile">;
 
 /** A store with the members that the server needs beyond the public interface. */
-export type MemberStore = Mvcc & Copies & Pick<Store, "owner" | "files" | "temporaryPath">;
+export type MemberStore = Mvcc & PeerCopies & Pick<Store, "owner" | "files" | "temporaryPath">;
 
 /**
  * Keeps one stable store object for callers while `install` replaces the file, and with it the `Store` behind the
@@ -55,12 +55,12 @@ export class ReplaceableStore {
     this.#store = opener.open({ guard: this.#guard, isSynced: false });
   }
 
-  get mirrorPlace(): MirrorPlace {
+  get replicaLocation(): MirrorPlace {
     return { path: this.#path, guard: this.#guard.memory };
   }
 
   news(seen: MirrorState): Uint8Array[] {
-    return this.#store.news(seen, this.#guard.fileNumber);
+    return this.#store.news(seen, this.#guard.fileGeneration);
   }
 
   async close(): Promise<void> {
@@ -86,18 +86,18 @@ export class ReplaceableStore {
     const { open, replaceInThread } = this.#opener;
     // The last close of a removed file blocks until its space is freed, which is slow for a large file. Holding the
     // files open keeps that close out of this thread.
-    const letGo = replaceInThread && holdFiles(this.#path, `${this.#path}-wal`);
+    const closeOldFiles = replaceInThread && holdFiles(this.#path, `${this.#path}-wal`);
     let waiters: (() => void)[];
     this.#guard.hold();
     try {
-      const body = replaceInThread && (await replaceInThread(path));
+      const backend = replaceInThread && (await replaceInThread(path));
       waiters = old.release();
-      if (body === undefined) replaceDatabase({ path: this.#path, by: path });
-      this.#store = open({ guard: this.#guard, isSynced: true, ...(body && { body }) });
-      this.#guard.noteReplaced();
+      if (backend === undefined) replaceDatabase({ path: this.#path, by: path });
+      this.#store = open({ guard: this.#guard, isSynced: true, ...(backend && { backend }) });
+      this.#guard.markReplaced();
     } finally {
       this.#guard.release();
-      letGo?.();
+      closeOldFiles?.();
     }
     for (const run of waiters) run();
   }

@@ -1,5 +1,5 @@
 import Database from "better-sqlite3";
-import { createPrivateFile } from "../body/file/files.js";
+import { createPrivateFile } from "../backend/file/files.js";
 
 /**
  * Locks a file against other threads and processes, and creates it if necessary. The lock is an

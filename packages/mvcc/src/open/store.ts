@@ -9,32 +9,32 @@ import {
   type WaitingSteps,
 } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
-import type { Backups, CopyOrder } from "../jobs/backup.js";
-import { type FenceEdits, Fences } from "../body/format/fences.js";
+import type { Backups, CopyJobOptions } from "../jobs/backup.js";
+import { type PartitionEdits, Partitions } from "../backend/format/partitions.js";
 import { BlockCache } from "../cache/block-cache.js";
 import type { BlockFile } from "../cache/block-file.js";
-import { BlockGathering } from "../jobs/block-gathering.js";
-import { type Consequence, failureFault } from "../body/failures.js";
-import { DatabaseFile } from "../body/file/database-file.js";
-import { isRemoval } from "../body/file/file-identity.js";
-import type { FileGuard } from "../body/file/file-guard.js";
-import { type Body, type BodyJob, type BodyResult, type BodySize, inUseBytesOf } from "../body/jobs.js";
-import type { BodyReader } from "../body/query/reader.js";
-import type { Connection } from "../body/format/schema.js";
-import type { Runtime } from "../body/threads/runtime.js";
-import { BodyView } from "../read/body-view.js";
-import { Buckets } from "../head/buckets.js";
+import { BlockPrefetch } from "../jobs/block-prefetch.js";
+import { type FailurePolicy, errorDetailOfFailure } from "../backend/failures.js";
+import { DatabaseFile } from "../backend/file/database-file.js";
+import { isRemoval } from "../backend/file/file-identity.js";
+import type { FileGuard } from "../backend/file/file-guard.js";
+import { type Backend, type BackendJob, type BackendResult, type BackendSize, inUseBytesOf } from "../backend/jobs.js";
+import type { BackendReader } from "../backend/query/reader.js";
+import type { Connection } from "../backend/format/schema.js";
+import type { Runtime } from "../backend/threads/runtime.js";
+import { BackendView } from "../read/backend-view.js";
+import { Buckets } from "../write-buffer/buckets.js";
 import { type CompactionSettings, Compactions } from "../jobs/compaction.js";
 import { Flusher, type FlushSettings } from "../jobs/flusher.js";
 import { FormatUpgrade } from "../jobs/format-upgrade.js";
-import { NewsDesk } from "../mirror/news-desk.js";
+import { ChangeFeed } from "../read-replica/change-feed.js";
 import { HashLock } from "../jobs/hash-lock.js";
 import { Scans } from "../jobs/scans.js";
-import { Head } from "../head/head.js";
-import type { HeadLayer, LayerState } from "../head/head-layer.js";
+import { WriteBuffer } from "../write-buffer/write-buffer.js";
+import type { Memtable, MemtableState } from "../write-buffer/memtable.js";
 import { readHistory } from "../read/history.js";
 import { IndexSearch } from "../read/history-search.js";
-import { type KeyRange, latin1FromBytes, textSpanOf } from "../record/key-range.js";
+import { type KeyRange, latin1FromBytes, latin1SpanOf } from "../record/key-range.js";
 import type {
   Attachment,
   Backup,
@@ -68,34 +68,34 @@ import type {
   WriteOptions,
   Written,
 } from "../mvcc.js";
-import { isPassing, MvccError } from "../mvcc-error.js";
+import { isTransient, MvccError } from "../mvcc-error.js";
 import { LiveBackups } from "../jobs/live-backups.js";
 import type { FileOwner } from "../owner/file-owner.js";
 import { checkReadable, type ReadBounds, readRange } from "../read/range.js";
 import { PinnedHistory } from "../read/pinned-history.js";
 import { PinnedRevision, type RevisionHost } from "../read/pinned-revision.js";
-import { unboundedMemory } from "../read/read-pace.js";
+import { defaultReadMemory } from "../read/read-budget.js";
 import { type SnapshotHost, StoreSnapshot, type TracedRange } from "../read/snapshot.js";
 import { Cursor } from "../read/range-cursor.js";
 import type { ReadPool } from "../read/read-pool.js";
 import { ReadView } from "../read/read-view.js";
 import { RecentKeys } from "../cache/recent-keys.js";
-import { RecordMemory } from "../record/record-memory.js";
+import { RecordArena } from "../record/record-arena.js";
 import { Scheduler } from "../jobs/scheduler.js";
 import type { TransactionSpan } from "../jobs/request-spans.js";
 import type { MvccTelemetry } from "../jobs/telemetry.js";
 import { Defragmentations } from "../jobs/defragmentations.js";
-import { SizeSurveys } from "../jobs/size-surveys.js";
+import { UnusedSpaceMeasurements } from "../jobs/unused-space-measurements.js";
 import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 import { type Deletions, deletesMany, findDeletions } from "../write/find-deletions.js";
-import type { LargeHost } from "../write/large-transaction.js";
+import type { LargeTransactionHost } from "../write/large-transaction.js";
 import { LargeWrites } from "../write/large-writes.js";
-import { HeadTransaction, type TransactionHost, type TransactionOutcome } from "../write/write-transaction.js";
+import { BufferedTransaction, type TransactionHost, type TransactionOutcome } from "../write/write-transaction.js";
 
 /** The dependencies of a `Store`. */
-export type StoreParts = Readonly<{
-  body: Body;
-  reader: BodyReader;
+export type StoreDependencies = Readonly<{
+  backend: Backend;
+  reader: BackendReader;
   readPool: ReadPool;
   /** Opens another connection for the reader. */
   connect: () => Connection;
@@ -125,7 +125,7 @@ export type StoreParts = Readonly<{
 type SnapshotOptions = Parameters<Mvcc["openSnapshot"]>[0];
 
 /** A write buffer above this size indicates a heavy write load. */
-const writingBytes = 1024 * 1024;
+const heavyWriteBytes = 1024 * 1024;
 
 /**
  * The store for one database file. It connects the write buffer, the SQLite backend and the background jobs.
@@ -135,107 +135,110 @@ const writingBytes = 1024 * 1024;
  * on one SQLite snapshot, and moves to the next only when a job's result arrives. The key partitions, the caches and
  * the write buffer are updated at the same moment, so a read sees each change exactly once.
  */
-export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, TransactionHost, LargeHost, SnapshotHost {
-  readonly head: Head;
+export class Store
+  implements Omit<Mvcc, "install" | "news" | "replicaLocation">, TransactionHost, LargeTransactionHost, SnapshotHost
+{
+  readonly writeBuffer: WriteBuffer;
   readonly view: ReadView;
   readonly readPool: ReadPool;
   readonly recent: RecentKeys;
-  readonly memory = new RecordMemory();
+  readonly memory = new RecordArena();
   readonly slab = new ByteSlab();
-  readonly #parts: StoreParts;
-  readonly #fences: Fences;
+  readonly #parts: StoreDependencies;
+  readonly #partitions: Partitions;
   readonly #blocks: BlockCache;
-  readonly #gathering: BlockGathering;
+  readonly #blockPrefetch: BlockPrefetch;
   readonly #flusher: Flusher;
   readonly #scheduler: Scheduler;
   readonly #telemetry: MvccTelemetry;
   #transactionSpan: TransactionSpan | undefined;
   readonly #largeWrites: LargeWrites;
-  readonly #live: LiveBackups;
+  readonly #liveBackups: LiveBackups;
   readonly #compactions: Compactions;
-  readonly #surveys: SizeSurveys;
+  readonly #spaceMeasurements: UnusedSpaceMeasurements;
   readonly #defragmentations: Defragmentations;
   readonly #scans: Scans;
   readonly #upgrade: FormatUpgrade;
   readonly #buckets: Buckets;
-  readonly #news: NewsDesk;
+  readonly #changeFeed: ChangeFeed;
   #file: DatabaseFile;
   #oldFileFreed: Promise<void> | undefined;
   #revision: Revision;
   #compacted: Revision | undefined;
   #applied: EntryId;
-  #lastSeq: number;
-  #size: BodySize;
-  #transaction: HeadTransaction | undefined;
+  #lastRowId: number;
+  #size: BackendSize;
+  #transaction: BufferedTransaction | undefined;
   #failure: Error | undefined;
   #isClosed = false;
   #isFindingDeletions = false;
   /** The kinds of jobs whose last attempt failed temporarily, with their errors. */
-  readonly #failing = new Map<BodyJob["kind"], MvccError>();
+  readonly #failingJobs = new Map<BackendJob["kind"], MvccError>();
 
-  constructor(parts: StoreParts) {
+  constructor(parts: StoreDependencies) {
     this.#parts = parts;
     this.readPool = parts.readPool;
     this.#file = new DatabaseFile(parts.path, parts.runtime.files);
-    const { state, fences, buckets, size } = parts.body.opened;
-    this.#fences = new Fences(fences);
+    const { state, partitions, buckets, size } = parts.backend.opened;
+    this.#partitions = new Partitions(partitions);
     this.#revision = state.revision as Revision;
     this.#compacted = state.compactedPlusOne === 0 ? undefined : ((state.compactedPlusOne - 1) as Revision);
     this.#applied = { index: state.appliedIndex as LogIndex, term: state.appliedTerm as Term };
-    this.#lastSeq = state.lastSeq;
-    this.head = new Head(this.#layerState(), { flushBytes: parts.settings.flushBytes, source: this });
-    this.#news = new NewsDesk(this.head);
+    this.#lastRowId = state.lastRowId;
+    this.writeBuffer = new WriteBuffer(this.#memtableState(), { flushBytes: parts.settings.flushBytes, source: this });
+    this.#changeFeed = new ChangeFeed(this.writeBuffer);
     this.#size = size;
     this.#buckets = new Buckets(buckets);
     this.#blocks = new BlockCache(
       {
-        fences: this.#fences,
+        partitions: this.#partitions,
         reader: parts.reader,
         file: parts.blockFile,
-        want: parts.blockFile === undefined ? undefined : (at) => this.#wantBlock(at),
+        requestPrefetch:
+          parts.blockFile === undefined ? undefined : (partitionIndex) => this.#requestBlockPrefetch(partitionIndex),
       },
-      { bytesMax: parts.settings.blockBytesMax, lastSeq: this.#lastSeq },
+      { bytesMax: parts.settings.blockBytesMax, lastRowId: this.#lastRowId },
     );
-    this.#gathering = new BlockGathering({
+    this.#blockPrefetch = new BlockPrefetch({
       blocks: this.#blocks,
-      isWriting: () => this.head.bytes > writingBytes,
+      isWriting: () => this.writeBuffer.bytes > heavyWriteBytes,
       wakeAfter: (delayMs, run) => this.#scheduler.after(delayMs, run),
     });
     this.recent = new RecentKeys(parts.settings.recentBytesMax);
-    const bodyParts = {
+    const backendParts = {
       reader: parts.reader,
-      fences: this.#fences,
+      partitions: this.#partitions,
       blocks: this.#blocks,
-      counts: this.head.counts,
+      counts: this.writeBuffer.counts,
     };
-    const body = new BodyView(bodyParts, { revision: this.#revision, lastSeq: this.#lastSeq });
-    this.view = new ReadView({ head: this.head, recent: this.recent, body });
+    const backend = new BackendView(backendParts, { revision: this.#revision, lastRowId: this.#lastRowId });
+    this.view = new ReadView({ writeBuffer: this.writeBuffer, recent: this.recent, backend });
     this.#setSize(size);
     this.#telemetry = parts.telemetry;
-    this.#telemetry.showSize(size);
+    this.#telemetry.recordSize(size);
     const listener = {
-      flushed: (layers: readonly HeadLayer[], result: BodyResult) => this.#takeFlushed(layers, result),
-      maintained: (workMs: number) => this.#scheduler.restAfter(workMs),
+      flushed: (memtables: readonly Memtable[], result: BackendResult) => this.#onFlushed(memtables, result),
+      maintained: (workMs: number) => this.#scheduler.pauseAfter(workMs),
     };
     const { settings, ports } = parts;
     this.#flusher = new Flusher(
       {
-        head: this.head,
+        writeBuffer: this.writeBuffer,
         settings,
         clock: ports.clock,
         listener,
         telemetry: this.#telemetry,
-        wake: () => this.#scheduler.pump(),
-        isCopying: () => parts.backups.isCopying || this.#live.isHolding,
-        isFileHeld: () => this.#live.isHolding,
+        wake: () => this.#scheduler.dispatch(),
+        isCopying: () => parts.backups.isCopying || this.#liveBackups.isHolding,
+        isFileHeld: () => this.#liveBackups.isHolding,
       },
       state,
       parts.isSynced,
     );
     const urgent = () => this.#flusher.nextWork();
-    this.#scheduler = new Scheduler(parts.body, ports, urgent, {
-      changed: (result, kind) => this.#takeChanged(result, kind),
-      failed: (kind, consequence, cause) => this.#takeFailed(kind, consequence, cause),
+    this.#scheduler = new Scheduler(parts.backend, ports, urgent, {
+      changed: (result, kind) => this.#onJobDone(result, kind),
+      failed: (kind, policy, cause) => this.#onJobFailed(kind, policy, cause),
       // If the caller deleted the files before it closed the store, it does not need the last checkpoint.
       fatal: (cause) =>
         this.#isClosed && isRemoval(cause)
@@ -248,12 +251,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const isAwaited = (revision: number): boolean =>
       this.#compactions.isAwaited(revision) || this.#defragmentations.awaits(revision);
     owner.attach({
-      usedBytes: () => (this.#size.pages - this.#size.freePages) * this.#size.pageBytes + this.#size.extremeBytes,
-      fileBytes: () => this.size().totalBytes + this.head.bytes,
-      wake: () => this.#scheduler.pump(),
+      usedBytes: () => (this.#size.pages - this.#size.freePages) * this.#size.pageBytes + this.#size.extremeSavedBytes,
+      fileBytes: () => this.size().totalBytes + this.writeBuffer.bytes,
+      wake: () => this.#scheduler.dispatch(),
       isAwaited,
     });
-    this.#live = new LiveBackups({
+    this.#liveBackups = new LiveBackups({
       path: parts.path,
       runtime: parts.runtime,
       file: () => this.#file,
@@ -262,20 +265,21 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       scheduler: this.#scheduler,
       owner,
       checkpointBytes: settings.checkpointBytes,
-      checkFailed: (cause) => this.#reportIfCorrupt(new MvccError(failureFault(parts.path, cause), { cause }), "copy"),
+      checkFailed: (cause) =>
+        this.#reportIfCorrupt(new MvccError(errorDetailOfFailure(parts.path, cause), { cause }), "copy"),
     });
     const finished = state.finishedPlusOne === 0 ? undefined : ((state.finishedPlusOne - 1) as Revision);
     const lock = new HashLock();
     const shared = { scheduler: this.#scheduler, owner, telemetry: this.#telemetry, lock };
-    this.#surveys = new SizeSurveys(this.#scheduler, () => this.#size);
+    this.#spaceMeasurements = new UnusedSpaceMeasurements(this.#scheduler, () => this.#size);
     const rewriting = {
       ...shared,
-      surveys: this.#surveys,
+      spaceMeasurements: this.#spaceMeasurements,
       path: parts.path,
       guard: parts.guard,
       size: () => this.#size,
     };
-    const finishedOne = (): void => {
+    const onFinished = (): void => {
       if (this.#compactions.finished === this.#compacted) this.#defragmentations.afterCompaction();
     };
     this.#compactions = new Compactions(
@@ -283,7 +287,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
         ...rewriting,
         settings,
         ports,
-        finishedOne,
+        onFinished,
         chargedBytes: () => this.chargedBytes(),
         isAnyAwaited: () => isAwaited(0),
       },
@@ -293,9 +297,13 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#defragmentations = new Defragmentations({ ...rewriting, compactions: this.#compactions, logger });
     this.#scans = new Scans({ ...shared, store: this, buckets: this.#buckets, compactions: this.#compactions });
     const upgrading = { owner, size: () => this.#size, bytesMax: settings.conversionBytesMax };
-    this.#upgrade = new FormatUpgrade({ ...upgrading, logger, converted: () => this.#surveys.noteRemoved() });
-    for (const task of [this.#compactions, this.#gathering, this.#upgrade]) this.#scheduler.add(task);
-    if (size.slackPages === undefined && finished !== undefined) this.#surveys.noteRemoved();
+    this.#upgrade = new FormatUpgrade({
+      ...upgrading,
+      logger,
+      converted: () => this.#spaceMeasurements.onRowsRemoved(),
+    });
+    for (const task of [this.#compactions, this.#blockPrefetch, this.#upgrade]) this.#scheduler.add(task);
+    if (size.unusedPages === undefined && finished !== undefined) this.#spaceMeasurements.onRowsRemoved();
   }
 
   get owner(): FileOwner {
@@ -342,17 +350,17 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return { current: this.#revision, compacted: this.#compacted };
   }
 
-  get lastSeq(): number {
-    return this.#lastSeq;
+  get lastRowId(): number {
+    return this.#lastRowId;
   }
 
-  begin(entry: EntryId, link?: SpanContext): HeadTransaction {
+  begin(entry: EntryId, link?: SpanContext): BufferedTransaction {
     this.#checkNext(entry);
     if (link !== undefined) {
-      this.head.active.link(link);
+      this.writeBuffer.active.link(link);
       this.#transactionSpan = this.#telemetry.requests?.transaction(entry, link);
     }
-    this.#transaction = new HeadTransaction(this, entry);
+    this.#transaction = new BufferedTransaction(this, entry);
     return this.#transaction;
   }
 
@@ -385,16 +393,16 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     }
   }
 
-  finishLarge(outcome: TransactionOutcome, edits: readonly FenceEdits[]): void {
-    const { entry, revision, lastSeq } = outcome;
-    for (const part of edits) this.#takeFenceEdits(part, lastSeq);
-    this.#news.forgetFlushes();
-    this.recent.clear(lastSeq);
-    this.head.counts.restart(revision);
-    this.view.body.revision = this.#revision = revision;
-    this.view.body.lastSeq = this.#lastSeq = lastSeq;
+  finishLargeTransaction(outcome: TransactionOutcome, edits: readonly PartitionEdits[]): void {
+    const { entry, revision, lastRowId } = outcome;
+    for (const part of edits) this.#applyPartitionEdits(part, lastRowId);
+    this.#changeFeed.forgetFlushes();
+    this.recent.clear(lastRowId);
+    this.writeBuffer.counts.restart(revision);
+    this.view.backend.revision = this.#revision = revision;
+    this.view.backend.lastRowId = this.#lastRowId = lastRowId;
     for (const change of outcome.bucketChanges) this.#buckets.apply(change, entry.index);
-    this.#flusher.noteWritten(entry, lastSeq);
+    this.#flusher.onWrittenDirectly(entry, lastRowId);
     this.#setApplied(entry);
   }
 
@@ -417,15 +425,15 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     if (outcome === undefined) return;
     const { changes, bucketChanges } = outcome;
     this.#revision = outcome.revision;
-    this.#lastSeq = outcome.lastSeq;
+    this.#lastRowId = outcome.lastRowId;
     if (outcome.compact !== undefined) {
       this.#compacted = outcome.compact;
-      this.head.active.compactions.push({ ...this.#compactions.request(outcome.compact), parent });
-      this.#flusher.noteCompaction(outcome.entry.index);
+      this.writeBuffer.active.compactions.push({ ...this.#compactions.request(outcome.compact), parent });
+      this.#flusher.onCompactionApplied(outcome.entry.index);
     }
     for (const change of bucketChanges) {
       this.#buckets.apply(change, outcome.entry.index);
-      this.head.active.changeBucket(change);
+      this.writeBuffer.active.changeBucket(change);
     }
     let puts = 0;
     for (const change of changes) if (change.kind === "put") puts++;
@@ -448,7 +456,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     return new Cursor(this.openSnapshot({ oldest: query.revision }), query.range, () => this.#checkReplaced());
   }
 
-  openSnapshot({ oldest = this.#revision, memory = unboundedMemory }: SnapshotOptions = {}): Snapshot {
+  openSnapshot({ oldest = this.#revision, memory = defaultReadMemory }: SnapshotOptions = {}): Snapshot {
     const { bounds } = this;
     checkReadable(oldest, bounds);
     return new StoreSnapshot(
@@ -478,9 +486,9 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   #revisionHost(): RevisionHost {
-    const { view, head } = this;
+    const { view, writeBuffer } = this;
     const pin = (oldest: Revision) => this.#parts.owner.hold({ kind: "reader", revision: oldest });
-    return { view, head, reader: this.#parts.reader, source: this, pin, check: () => this.#checkReplaced() };
+    return { view, writeBuffer, reader: this.#parts.reader, source: this, pin, check: () => this.#checkReplaced() };
   }
 
   leasedKeys(lease: LeaseId, from?: Uint8Array): Iterable<Uint8Array> {
@@ -488,7 +496,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   keyVolume(selection: KeyRange | LeaseId): KeyVolume {
-    return typeof selection === "bigint" ? this.view.leaseVolume(selection) : this.view.volume(textSpanOf(selection));
+    return typeof selection === "bigint" ? this.view.leaseVolume(selection) : this.view.volume(latin1SpanOf(selection));
   }
 
   count(range: KeyRange, revision?: Revision): number {
@@ -504,7 +512,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
       this.#checkReplaced();
       return this.bounds;
     };
-    return new IndexSearch({ ...this.#revisionHost(), bounds }, textSpanOf(range), from, limits);
+    return new IndexSearch({ ...this.#revisionHost(), bounds }, latin1SpanOf(range), from, limits);
   }
 
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined {
@@ -514,9 +522,16 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   /** @param file the generation of this database file. */
   news(seen: MirrorState, file: number): Uint8Array[] {
-    const { averageRecordBytes, lastSeq: flushedSeq } = this.view.body;
-    const [revision, compacted, lastSeq] = [this.#revision, this.#compacted, this.#lastSeq];
-    return this.#news.newsSince(seen, { file, revision, compacted, lastSeq, flushedSeq, averageRecordBytes });
+    const { averageRecordBytes, lastRowId: flushedRowId } = this.view.backend;
+    const [revision, compacted, lastRowId] = [this.#revision, this.#compacted, this.#lastRowId];
+    return this.#changeFeed.updateSince(seen, {
+      file,
+      revision,
+      compacted,
+      lastRowId,
+      flushedRowId,
+      averageRecordBytes,
+    });
   }
 
   hashKv(revision: Revision | undefined, parent?: SpanContext): Promise<HashKvResult> {
@@ -529,7 +544,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   async whenCompacted(): Promise<void> {
     const compacted = this.#compacted;
-    if (compacted === this.#compactions.finished) return this.#surveys.whenIdle();
+    if (compacted === this.#compactions.finished) return this.#spaceMeasurements.whenIdle();
     await this.flush();
     await this.#compactions.whenFinished(compacted);
   }
@@ -544,15 +559,15 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   chargedBytes(): number {
     const { totalBytes, inUseBytes } = this.size();
-    return Math.max(totalBytes, inUseBytes + this.#size.extremeBytes);
+    return Math.max(totalBytes, inUseBytes + this.#size.extremeSavedBytes);
   }
 
   keyCount(): number {
     return this.count({ kind: "span", start: new Uint8Array(0), end: undefined });
   }
 
-  headBytes(): number {
-    return this.head.bytes;
+  writeBufferBytes(): number {
+    return this.writeBuffer.bytes;
   }
 
   isHeadFull(): boolean {
@@ -560,7 +575,9 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   isDiskFull(): boolean {
-    return this.#failing.size > 0 && [...this.#failing.values()].some(({ fault }) => fault.code === "mvcc/no-space");
+    return (
+      this.#failingJobs.size > 0 && [...this.#failingJobs.values()].some(({ fault }) => fault.code === "mvcc/no-space")
+    );
   }
 
   onHeadDrained(run: () => void): void {
@@ -577,7 +594,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   bucketUnchangedSince(name: string): LogIndex {
-    return this.#buckets.changedAt(name) ?? (this.#parts.body.opened.state.appliedIndex as LogIndex);
+    return this.#buckets.changedAt(name) ?? (this.#parts.backend.opened.state.appliedIndex as LogIndex);
   }
 
   flush(): Promise<void> {
@@ -591,7 +608,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   #request(begin: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const done = begin();
-    this.#scheduler.pump();
+    this.#scheduler.dispatch();
     return done;
   }
 
@@ -599,16 +616,16 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     await this.flush();
     const { mayWait, purpose = mayWait === true ? "client" : "peer", client } = options ?? {};
     return this.#backups.make({
-      ...this.#order(signal, client),
+      ...this.#copyOptions(signal, client),
       purpose,
-      bytes: this.size().inUseBytes + this.head.bytes,
+      bytes: this.size().inUseBytes + this.writeBuffer.bytes,
     });
   }
 
   async liveBackup(): Promise<LiveBackup | undefined> {
     await this.flush();
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#live.open(this.#size);
+    return this.#liveBackups.open(this.#size);
   }
 
   /**
@@ -616,8 +633,11 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
    * and its failure reports a corrupt database.
    * @param options `isVerifiedFirst`: no byte may leave before the verification has ended.
    */
-  async forPeer(signal: AbortSignal, { isVerifiedFirst }: { isVerifiedFirst: boolean }): Promise<Backup | LiveBackup> {
-    const live = this.#live.forgetUnfinished() ? undefined : await this.liveBackup();
+  async backupForPeer(
+    signal: AbortSignal,
+    { isVerifiedFirst }: { isVerifiedFirst: boolean },
+  ): Promise<Backup | LiveBackup> {
+    const live = this.#liveBackups.takeLastUnfinished() ? undefined : await this.liveBackup();
     try {
       if (isVerifiedFirst) await live?.verified;
       if (live !== undefined) return live;
@@ -628,22 +648,22 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   checkSpaceForPeer(): Promise<void> {
-    return this.owner.checkSpaceForPeer(this.size().inUseBytes + this.head.bytes);
+    return this.owner.checkSpaceForPeer(this.size().inUseBytes + this.writeBuffer.bytes);
   }
 
   /** The member is about to stop, and its last checkpoint must not wait for a transfer. */
   releaseFile(): void {
-    void this.#live.close(new MvccError({ code: "mvcc/closed" }));
+    void this.#liveBackups.close(new MvccError({ code: "mvcc/closed" }));
   }
 
   async copy(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
     await this.flush();
-    return this.#backups.copy(program, this.#order(signal, client));
+    return this.#backups.copy(program, this.#copyOptions(signal, client));
   }
 
   async stream(program: CopyProgram, signal?: AbortSignal, client?: string): Promise<StoreCopy> {
     await this.flush();
-    return this.#backups.stream(program, this.#order(signal, client));
+    return this.#backups.stream(program, this.#copyOptions(signal, client));
   }
 
   async scrub(options: ScrubOptions = {}): Promise<ScrubResult> {
@@ -653,10 +673,10 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   async usage(query: UsageQuery, options: UsageOptions = {}): Promise<UsageReport> {
     await this.flush().catch((error: unknown) => {
       // On a full disk, the report describes what has reached the file.
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
     });
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#scans.usage(query, this.view.body.revision, options);
+    return this.#scans.usage(query, this.view.backend.revision, options);
   }
 
   upgradeFormat(): Promise<void> {
@@ -674,7 +694,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   /** @see MvccOptions.preloadBytes */
   preload(bytesMax: number): void {
     void this.#file.preload({ fileBytes: this.size().totalBytes, bytesMax });
-    this.readPool.notePreload(this.#file.preloading);
+    this.readPool.setPreload(this.#file.preloading);
   }
 
   evictCaches(): void {
@@ -691,17 +711,17 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   releasePages(): void {
     if (this.#failure !== undefined) return;
-    this.head.releaseMemory();
+    this.writeBuffer.releaseMemory();
     this.recent.shrink();
     this.#parts.reader.releasePages();
-    this.#scheduler.add({ nextJob: () => ({ kind: "release-pages" }), take: () => true, fail: () => {} });
+    this.#scheduler.add({ nextJob: () => ({ kind: "release-pages" }), handleResult: () => true, fail: () => {} });
   }
 
   /** Stops all writing after a fatal error, and rejects all waiting operations. */
   fail(error: Error): void {
     this.#failure = error;
     this.#scheduler.fail(error);
-    void this.#endWork(error);
+    void this.#stopWork(error);
     this.owner.attach(undefined);
   }
 
@@ -713,16 +733,21 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     assert(this.#transaction === undefined, "no transaction is open when the store is replaced");
     if (this.#failure !== undefined) throw this.#failure;
     this.#failure = error;
-    await this.#endWork(error);
-    await this.#parts.body.close();
+    await this.#stopWork(error);
+    await this.#parts.backend.close();
   }
 
-  #endWork(error: Error): Promise<unknown> {
+  #stopWork(error: Error): Promise<unknown> {
     this.#largeWrites.fail(error);
     this.#flusher.fail(error);
     this.#scheduler.failTasks(error);
     const isIdle = this.#scheduler.stop();
-    return Promise.all([isIdle, this.#parts.backups.stop(error), this.readPool.close(), this.#live.close(error)]);
+    return Promise.all([
+      isIdle,
+      this.#parts.backups.stop(error),
+      this.readPool.close(),
+      this.#liveBackups.close(error),
+    ]);
   }
 
   /** Closes the file after `retire`. @returns the callbacks that still wait for the write buffer to drain. */
@@ -740,12 +765,12 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     const closed = new MvccError({ code: "mvcc/closed" });
     this.#largeWrites.fail(closed);
     // The read transactions of backups would block the last checkpoint.
-    const isReleased = Promise.all([this.#live.close(closed), this.#parts.backups.stop(closed)]);
+    const isReleased = Promise.all([this.#liveBackups.close(closed), this.#parts.backups.stop(closed)]);
     try {
       if (this.#failure === undefined) await this.checkpoint();
     } catch (error) {
       // Changes that cannot be written now are in the caller's log, which is replayed at the next start.
-      if (!isPassing(error) && (error as MvccError).fault?.code !== "mvcc/closed") throw error;
+      if (!isTransient(error) && (error as MvccError).fault?.code !== "mvcc/closed") throw error;
     }
     this.#failure ??= closed;
     this.#flusher.stop();
@@ -757,7 +782,7 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     // A writer that closes last checkpoints and removes SQLite's log. After a failed sync, only that log has the
     // pages that an incomplete checkpoint has copied, and a second sync would report success.
     if (this.#failure === closed) this.#parts.reader.close();
-    await this.#parts.body.close();
+    await this.#parts.backend.close();
     this.#parts.reader.close();
     await this.#file.close();
   }
@@ -769,23 +794,23 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   }
 
   /** The size estimate assumes a format like etcd's, which is not compressed and leaves part of each page empty. */
-  #order(signal: AbortSignal | undefined, client: string | undefined): CopyOrder {
-    const bytes = 1.25 * (this.uncompressedBytes() + this.head.bytes);
-    return { purpose: "client", client, bytes, signal, whenQuiet: () => this.#scheduler.afterRunningJob() };
+  #copyOptions(signal: AbortSignal | undefined, client: string | undefined): CopyJobOptions {
+    const bytes = 1.25 * (this.uncompressedBytes() + this.writeBuffer.bytes);
+    return { purpose: "client", client, bytes, signal, afterRunningJob: () => this.#scheduler.afterRunningJob() };
   }
 
   /** Prefetches only for a store that exceeds the block cache. Ordinary reads soon cache a smaller one. */
-  #wantBlock(at: number): void {
-    if (this.uncompressedBytes() > this.#parts.settings.blockBytesMax) this.#gathering.want(at);
+  #requestBlockPrefetch(at: number): void {
+    if (this.uncompressedBytes() > this.#parts.settings.blockBytesMax) this.#blockPrefetch.request(at);
   }
 
   /**
    * Undefined selects the faster read of the newest state. During a transaction that state is uncommitted, so readers
    * get the store's revision.
    */
-  #readRevision(asked: Revision | undefined): Revision | undefined {
-    if (this.#transaction === undefined) return asked === this.#revision ? undefined : asked;
-    return asked ?? this.#revision;
+  #readRevision(requested: Revision | undefined): Revision | undefined {
+    if (this.#transaction === undefined) return requested === this.#revision ? undefined : requested;
+    return requested ?? this.#revision;
   }
 
   #checkReplaced(): void {
@@ -802,53 +827,58 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
 
   #setApplied(entry: EntryId): void {
     this.#applied = entry;
-    this.head.active.state = this.#layerState();
-    if (this.#flusher.noteApplied()) this.#scheduler.pump();
+    this.writeBuffer.active.state = this.#memtableState();
+    if (this.#flusher.onApplied()) this.#scheduler.dispatch();
   }
 
-  #layerState(): LayerState {
-    return { applied: this.#applied, revision: this.#revision, compacted: this.#compacted, lastSeq: this.#lastSeq };
+  #memtableState(): MemtableState {
+    return { applied: this.#applied, revision: this.#revision, compacted: this.#compacted, lastRowId: this.#lastRowId };
   }
 
-  #takeFlushed(layers: readonly HeadLayer[], result: BodyResult): void {
-    assert(result.fenceEdits !== undefined, "a flush says what it did to the fences");
-    const { lastSeq, revision } = (layers[layers.length - 1] as HeadLayer).state;
-    this.#news.noteFlush({ fromSeq: this.view.body.lastSeq, lastSeq, revision, fenceEdits: result.fenceEdits });
-    this.#takeFenceEdits(result.fenceEdits, lastSeq);
-    for (const layer of layers) {
-      this.view.body.revision = layer.state.revision;
-      this.view.body.lastSeq = layer.state.lastSeq;
-      this.#compactions.start(layer.compactions);
+  #onFlushed(memtables: readonly Memtable[], result: BackendResult): void {
+    assert(result.partitionEdits !== undefined, "a flush says what it did to the fences");
+    const { lastRowId, revision } = (memtables[memtables.length - 1] as Memtable).state;
+    this.#changeFeed.recordFlush({
+      fromRowId: this.view.backend.lastRowId,
+      lastRowId,
+      revision,
+      partitionEdits: result.partitionEdits,
+    });
+    this.#applyPartitionEdits(result.partitionEdits, lastRowId);
+    for (const memtable of memtables) {
+      this.view.backend.revision = memtable.state.revision;
+      this.view.backend.lastRowId = memtable.state.lastRowId;
+      this.#compactions.start(memtable.compactions);
     }
     this.recent.trim();
   }
 
-  #takeFenceEdits(edits: FenceEdits, lastSeq: number): void {
-    this.#blocks.apply(edits, lastSeq);
-    this.#fences.apply(edits);
-    if (edits.splices.length > 0) this.#gathering.forget();
+  #applyPartitionEdits(edits: PartitionEdits, lastRowId: number): void {
+    this.#blocks.apply(edits, lastRowId);
+    this.#partitions.apply(edits);
+    if (edits.splices.length > 0) this.#blockPrefetch.clearRequests();
   }
 
   /**
    * Handles a failed job. A temporary failure is logged once per outage, and rejects the callers that wait for a flush.
    */
-  #takeFailed(kind: BodyJob["kind"], consequence: Consequence, cause: Error): MvccError {
+  #onJobFailed(kind: BackendJob["kind"], policy: FailurePolicy, cause: Error): MvccError {
     const { path, ports } = this.#parts;
-    const error = new MvccError(failureFault(path, cause), { cause });
+    const error = new MvccError(errorDetailOfFailure(path, cause), { cause });
     this.#reportIfCorrupt(error, kind);
-    if (consequence !== "again") return error;
-    if (this.#failing.size === 0) {
+    if (policy !== "again") return error;
+    if (this.#failingJobs.size === 0) {
       ports.logger.warn("the database cannot be written; trying again", { path, job: kind, error: cause.message });
     }
-    this.#failing.set(kind, error);
-    void this.#live.stop(error);
-    if (kind === "compact" && error.fault.code === "mvcc/no-space") this.#flusher.noteLogFull();
-    if (error.fault.code === "mvcc/no-space") this.#defragmentations.noteDiskFull();
-    this.#flusher.refuse(error);
+    this.#failingJobs.set(kind, error);
+    void this.#liveBackups.stop(error);
+    if (kind === "compact" && error.fault.code === "mvcc/no-space") this.#flusher.onLogFull();
+    if (error.fault.code === "mvcc/no-space") this.#defragmentations.onDiskFull();
+    this.#flusher.rejectWaiters(error);
     return error;
   }
 
-  #reportIfCorrupt(error: MvccError, job: BodyJob["kind"] | "copy"): void {
+  #reportIfCorrupt(error: MvccError, job: BackendJob["kind"] | "copy"): void {
     if (error.fault.code !== "mvcc/corrupt") return;
     const { path, ports } = this.#parts;
     if (ports.damaged !== undefined) ports.damaged(error);
@@ -858,15 +888,15 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
   /**
    * Handles a finished job. The reader moves to a new SQLite snapshot each time, so that it never blocks a checkpoint.
    */
-  #takeChanged(result: BodyResult, kind: BodyJob["kind"]): void {
-    if (this.#failing.delete(kind) && this.#failing.size === 0) {
+  #onJobDone(result: BackendResult, kind: BackendJob["kind"]): void {
+    if (this.#failingJobs.delete(kind) && this.#failingJobs.size === 0) {
       this.#parts.ports.logger.info("the database is written again", { path: this.#parts.path });
     }
     this.#setSize(result.size);
     this.#telemetry.countJob(result, kind);
-    this.#live.noteSize(result.size);
-    this.#flusher.noteSize(result.size, kind);
-    if (result.isShortOfSpace === true) this.#flusher.noteLogFull();
+    this.#liveBackups.onSizeChanged(result.size);
+    this.#flusher.onSizeChanged(result.size, kind);
+    if (result.isShortOfSpace === true) this.#flusher.onLogFull();
     if (result.rewrite?.kind === "copied") this.#file.hold();
     if (result.rewrite?.kind === "complete") this.#reconnect();
     else this.#parts.reader.refresh();
@@ -884,9 +914,9 @@ export class Store implements Omit<Mvcc, "install" | "news" | "mirrorPlace">, Tr
     this.#file = new DatabaseFile(this.#parts.path, this.#parts.runtime.files);
   }
 
-  #setSize(size: BodySize): void {
+  #setSize(size: BackendSize): void {
     this.#size = size;
     this.readPool.storeBytes = this.uncompressedBytes();
-    this.view.body.averageRecordBytes = this.uncompressedBytes() / Math.max(size.historyRows, 1);
+    this.view.backend.averageRecordBytes = this.uncompressedBytes() / Math.max(size.historyRows, 1);
   }
 }

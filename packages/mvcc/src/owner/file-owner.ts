@@ -6,7 +6,7 @@ import * as rules from "./rules.js";
 import { findShortage } from "./space.js";
 
 /** One use of the file, from its request until its release. */
-export type Claim = rules.Use &
+export type FileUse = rules.UseDescriptor &
   Readonly<{
     /** For the log and for `diagnose`. */
     client?: string | undefined;
@@ -19,11 +19,11 @@ export type Claim = rules.Use &
      * be called repeatedly.
      */
     cancel?(error: Error): void;
-    press?(pressure: "spill" | "end"): void;
+    applyPressure?(pressure: "spill" | "end"): void;
   }>;
 
 /** A grace period, during which lagging watchers may still read the history that one compaction removes. */
-export type Grace = Readonly<{
+export type GracePeriod = Readonly<{
   /** @returns a predicate that tells whether a watcher with this lag may continue now. */
   decide(): (lag: rules.Lag) => boolean;
   /** Names the client that causes the delay, for the log and for `diagnose`. */
@@ -36,7 +36,7 @@ export type Grace = Readonly<{
  * meanwhile.
  */
 type Delayed = Readonly<{ ms: number; bytes: number }>;
-type Request = { since: Delayed; blockers: readonly Claim[]; blockedAtMs: number; logged?: Pick<Claim, "client"> };
+type Request = { since: Delayed; blockers: readonly FileUse[]; blockedAtMs: number; logged?: Pick<FileUse, "client"> };
 
 /** A client that has delayed maintenance. `atMs` is when it last did. */
 type SlowClient = Readonly<{ client: string; delayMs: number; atMs: number }>;
@@ -64,18 +64,18 @@ export class FileOwner {
   slowClient: SlowClient | undefined;
   readonly #options: Options;
   readonly #ports: Ports;
-  readonly #holders = new Set<Claim>();
-  readonly #queue = new Map<Claim, Request>();
-  readonly #cancelled = new WeakSet<Claim>();
+  readonly #holders = new Set<FileUse>();
+  readonly #queue = new Map<FileUse, Request>();
+  readonly #cancelled = new WeakSet<FileUse>();
   #store: OwnedStore | undefined;
   #change = Promise.withResolvers<void>();
   #timer: Timer | undefined;
   #isMeasuring = false;
   #delayed: Delayed = { ms: 0, bytes: 0 };
   /** A baseline for `#delayed`. Delay that accrued before it no longer counts. */
-  #forgiven = this.#delayed;
+  #delayBaseline = this.#delayed;
   /** The time and the used bytes at the last count, while maintenance is being delayed. */
-  #counted: Delayed | undefined;
+  #lastSample: Delayed | undefined;
 
   constructor(options: Options, ports: Ports) {
     this.#options = options;
@@ -86,16 +86,16 @@ export class FileOwner {
    * Switches to another store after the previous one has stopped. Of that store's uses, only temporary files remain.
    */
   attach(store: OwnedStore | undefined): void {
-    for (const claim of this.claims) {
-      if (!rules.isTemporaryFile(claim) && !this.#holders.delete(claim)) this.#queue.delete(claim);
+    for (const fileUse of this.fileUses) {
+      if (!rules.isTemporaryFile(fileUse) && !this.#holders.delete(fileUse)) this.#queue.delete(fileUse);
     }
     this.#store = store;
     this.#timer?.cancel();
-    this.#timer = this.#counted = undefined;
-    this.#watch();
+    this.#timer = this.#lastSample = undefined;
+    this.#updateDelay();
   }
 
-  get claims(): Claim[] {
+  get fileUses(): FileUse[] {
     return [...this.#holders, ...this.#queue.keys()];
   }
 
@@ -109,20 +109,20 @@ export class FileOwner {
    * Registers a holder without a conflict check: a reader, or a rewrite that `mayRun` has allowed. @returns the
    * function that releases it.
    */
-  hold(claim: Claim): () => void {
-    this.#holders.add(claim);
-    return () => this.release(claim);
+  hold(fileUse: FileUse): () => void {
+    this.#holders.add(fileUse);
+    return () => this.release(fileUse);
   }
 
   /**
    * Starts the grace period of a compaction that is being applied. Its hold has no `purpose`, so that a paused watcher
    * does not use up the delay that other clients' snapshots and responses may cause.
    */
-  beginGrace(revision: number): Grace {
+  beginGracePeriod(revision: number): GracePeriod {
     const [{ clock }, { quotaBytes = Infinity }] = [this.#ports, this.#options];
     const usedBytes = (): number => this.#store?.usedBytes() ?? 0;
     const [beganMs, beganBytes] = [clock.monotonicMs(), usedBytes()];
-    const claim: Claim = { kind: "reader", revision: revision - 1 };
+    const fileUse: FileUse = { kind: "reader", revision: revision - 1 };
     return {
       decide: () => {
         const removal = {
@@ -131,58 +131,58 @@ export class FileOwner {
           isAwaited: this.#store?.isAwaited(revision) === true,
           usedQuotaShare: usedBytes() / quotaBytes,
         };
-        return (lag) => rules.hasGrace(lag, removal);
+        return (lag) => rules.isWithinGracePeriod(lag, removal);
       },
-      attribute: (client) => void Object.assign(claim, { client }),
-      release: this.hold(claim),
+      attribute: (client) => void Object.assign(fileUse, { client }),
+      release: this.hold(fileUse),
     };
   }
 
   /** Sliced work calls this before each slice. The request keeps its position in the queue until it is released. */
-  mayRun(claim: Claim): boolean {
-    return this.#decide(claim, undefined).action === "start";
+  mayRun(fileUse: FileUse): boolean {
+    return this.#decide(fileUse, undefined).action === "start";
   }
 
   /** Resolves when the use is granted. @throws MvccError "mvcc/no-space" if it is rejected; the signal's reason. */
-  async acquire(claim: Claim, signal: AbortSignal): Promise<void> {
+  async acquire(fileUse: FileUse, signal: AbortSignal): Promise<void> {
     signal.addEventListener("abort", this.#notify);
     try {
       for (let freedBytes = 0; ; ) {
         signal.throwIfAborted();
         let { promise: changed } = this.#change;
-        let decision = this.#decide(claim, undefined);
-        if (decision.action === "start" && rules.isTemporaryFile(claim)) {
+        let decision = this.#decide(fileUse, undefined);
+        if (decision.action === "start" && rules.isTemporaryFile(fileUse)) {
           // The measurement may not show the space of removed files yet.
           const freeBytes = Math.max(freedBytes, (await this.#ports.measureFreeBytes()) ?? Infinity);
           signal.throwIfAborted();
           changed = this.#change.promise;
-          decision = this.#decide(claim, freeBytes);
+          decision = this.#decide(fileUse, freeBytes);
           if (decision.action === "cancel")
             freedBytes ||= freeBytes + rules.bytesOf(decision.others.filter((one) => one.isWritten));
         }
         if (decision.action === "refuse") throw this.#noSpace(decision.reason);
-        if (decision.action === "start") return void this.#holders.add(claim);
+        if (decision.action === "start") return void this.#holders.add(fileUse);
         await changed;
       }
     } finally {
       signal.removeEventListener("abort", this.#notify);
-      this.#queue.delete(claim);
+      this.#queue.delete(fileUse);
       this.#notify();
-      this.#watch();
+      this.#updateDelay();
     }
   }
 
   /** Marks a holder's temporary file as complete, so that it holds only disk space from now on. */
-  written(claim: Claim, bytes = claim.bytes): void {
-    Object.assign(claim, { isWritten: true, bytes });
+  written(fileUse: FileUse, bytes = fileUse.bytes): void {
+    Object.assign(fileUse, { isWritten: true, bytes });
     this.#notify();
     this.#store?.wake();
   }
 
   /** Calling it again does nothing. */
-  release(claim: Claim): void {
-    if (!this.#holders.delete(claim) && !this.#queue.delete(claim)) return;
-    if (claim.kind !== "reader") this.#notify();
+  release(fileUse: FileUse): void {
+    if (!this.#holders.delete(fileUse) && !this.#queue.delete(fileUse)) return;
+    if (fileUse.kind !== "reader") this.#notify();
     this.#store?.wake();
   }
 
@@ -202,21 +202,21 @@ export class FileOwner {
     if (shortage !== undefined) throw this.#noSpace(shortage);
   }
 
-  #decide(claim: Claim, freeBytes: number | undefined): rules.Decision<Claim> {
-    const request = this.#queue.get(claim) ?? { since: claim.since ?? this.#delayed, blockers: [], blockedAtMs: 0 };
-    this.#queue.set(claim, request);
+  #decide(fileUse: FileUse, freeBytes: number | undefined): rules.Decision<FileUse> {
+    const request = this.#queue.get(fileUse) ?? { since: fileUse.since ?? this.#delayed, blockers: [], blockedAtMs: 0 };
+    this.#queue.set(fileUse, request);
     const queue = Array.from(this.#queue, ([use, { since, blockers }]) => ({
       use,
       isBlocked: blockers.length > 0,
       delay: this.#delaySince(since),
     }));
     const { copyThreads: threadsMax } = this.#options;
-    const decision = rules.decide(claim, { holders: [...this.#holders], queue, freeBytes, threadsMax });
+    const decision = rules.decide(fileUse, { holders: [...this.#holders], queue, freeBytes, threadsMax });
     if (request.blockers.length === 0) request.blockedAtMs = this.#ports.clock.monotonicMs();
-    else if (decision.action === "start" && claim.kind === "defragmentation") this.#notify();
+    else if (decision.action === "start" && fileUse.kind === "defragmentation") this.#notify();
     request.blockers = decision.others;
     if (decision.action === "cancel") for (const other of decision.others) this.#cancel(other, decision.reason);
-    this.#watch();
+    this.#updateDelay();
     return decision;
   }
 
@@ -226,45 +226,52 @@ export class FileOwner {
   };
 
   /** Counts the delay up to now, and keeps the reviews going while they are needed. */
-  #watch(): void {
+  #updateDelay(): void {
     if (this.#store === undefined) return;
-    const [last, now] = [this.#counted, { ms: this.#ports.clock.monotonicMs(), bytes: this.#store.usedBytes() }];
+    const [last, now] = [this.#lastSample, { ms: this.#ports.clock.monotonicMs(), bytes: this.#store.usedBytes() }];
     const { ms, bytes } = this.#delayed;
     if (last !== undefined)
       this.#delayed = { ms: ms + now.ms - last.ms, bytes: bytes + Math.max(0, now.bytes - last.bytes) };
     const waits = this.#waits();
-    const isDelaying = waits.some((one) => rules.isMaintenance(one.claim) && one.blockers.some((use) => use.purpose));
-    this.#counted = isDelaying ? now : undefined;
+    const isDelaying = waits.some((one) => rules.isMaintenance(one.fileUse) && one.blockers.some((use) => use.purpose));
+    this.#lastSample = isDelaying ? now : undefined;
     if (waits.length > 0 || this.#usesSpace()) this.#timer ??= this.#ports.clock.after(reviewMs, () => this.#review());
   }
 
   #review(): void {
     this.#timer = undefined;
     this.#store?.wake();
-    this.#watch();
+    this.#updateDelay();
     const atMs = this.#ports.clock.monotonicMs();
-    for (const { claim, request, blockers } of this.#waits()) {
-      const [isMaintenance, waitedMs] = [rules.isMaintenance(claim), atMs - request.blockedAtMs];
+    for (const { fileUse, request, blockers } of this.#waits()) {
+      const [isMaintenance, waitedMs] = [rules.isMaintenance(fileUse), atMs - request.blockedAtMs];
       const delay = isMaintenance ? this.#delaySince(request.since) : { ms: waitedMs, growth: 0 };
-      const isAwaited = claim.kind === "compaction" && this.#store?.isAwaited(claim.revision ?? 0) === true;
-      const pressureOn = (one: Claim) =>
+      const isAwaited = fileUse.kind === "compaction" && this.#store?.isAwaited(fileUse.revision ?? 0) === true;
+      const pressureOn = (one: FileUse) =>
         rules.blocksRemoval(one.stalledMs?.() ?? 0, isAwaited) ? "end" : rules.pressureOn(one, delay);
-      const pressed = blockers.filter((one) => one.press && pressureOn(one));
+      const pressed = blockers.filter((one) => one.applyPressure && pressureOn(one));
       if (waitedMs < rules.spillAfterMs && pressed.length === 0) continue;
-      const holder = [...pressed, ...blockers].find(({ client }) => client !== undefined) ?? (blockers[0] as Claim);
+      const holder = [...pressed, ...blockers].find(({ client }) => client !== undefined) ?? (blockers[0] as FileUse);
       const { client, purpose } = holder;
       if (client !== undefined && isMaintenance) this.slowClient = { client, delayMs: waitedMs, atMs };
       if (request.logged === undefined || (client !== undefined && client !== request.logged.client)) {
-        const fields = { waiter: claim.kind, holder: holder.kind, purpose, client, waited: formatGoDuration(waitedMs) };
+        const fields = {
+          waiter: fileUse.kind,
+          holder: holder.kind,
+          purpose,
+          client,
+          waited: formatGoDuration(waitedMs),
+        };
         this.#ports.logger[client === undefined ? "info" : "warn"](
-          `a ${claim.kind} waits for the database file`,
+          `a ${fileUse.kind} waits for the database file`,
           fields,
         );
         request.logged = { client };
       }
-      for (const one of pressed) if (this.#holders.has(one)) one.press?.(pressureOn(one) ?? "spill");
+      for (const one of pressed) if (this.#holders.has(one)) one.applyPressure?.(pressureOn(one) ?? "spill");
       // Maintenance that cannot finish, as on a full disk, must not hold up every later snapshot.
-      if (claim.purpose && rules.isMaintenance(holder) && waitedMs >= rules.turnMsMax) this.#forgiven = this.#delayed;
+      if (fileUse.purpose && rules.isMaintenance(holder) && waitedMs >= rules.maintenancePriorityMsMax)
+        this.#delayBaseline = this.#delayed;
     }
     this.#notify();
     if (!this.#isMeasuring && this.#usesSpace()) void this.#reviewSpace();
@@ -282,34 +289,35 @@ export class FileOwner {
     return [...this.#holders].some((one) => one.kind === "live" || rules.isTemporaryFile(one));
   }
 
-  #waits(): { claim: Claim; request: Request; blockers: Claim[] }[] {
-    const isThere = (one: Claim): boolean => this.#queue.has(one) || (this.#holders.has(one) && !one.isWritten);
-    const all = Array.from(this.#queue, ([claim, request]) => ({
-      claim,
+  #waits(): { fileUse: FileUse; request: Request; blockers: FileUse[] }[] {
+    const isActive = (one: FileUse): boolean => this.#queue.has(one) || (this.#holders.has(one) && !one.isWritten);
+    const all = Array.from(this.#queue, ([fileUse, request]) => ({
+      fileUse,
       request,
-      blockers: request.blockers.filter(isThere),
+      blockers: request.blockers.filter(isActive),
     }));
     return all.filter(({ blockers }) => blockers.length > 0);
   }
 
   #delaySince(since: Delayed): rules.Delay {
-    const added = (part: keyof Delayed): number => this.#delayed[part] - Math.max(since[part], this.#forgiven[part]);
+    const added = (part: keyof Delayed): number =>
+      this.#delayed[part] - Math.max(since[part], this.#delayBaseline[part]);
     const bytesMax = rules.growthBytesMax(this.#store?.usedBytes() ?? 0, this.#options.quotaBytes ?? Infinity);
     return { ms: added("ms"), growth: added("bytes") / bytesMax };
   }
 
-  #cancel(claim: Claim, cause: string): void {
-    const { kind, purpose, client } = claim;
+  #cancel(fileUse: FileUse, cause: string): void {
+    const { kind, purpose, client } = fileUse;
     const error =
       cause === rules.noThreadReason
         ? withCode("mvcc/copy-cancelled", new Error(`another member needs a copy of the database, and ${cause}`))
         : this.#noSpace(`the copy was given up to free its space, because ${cause}`);
-    if (!this.#cancelled.has(claim) && kind !== "compaction-rewrite") {
+    if (!this.#cancelled.has(fileUse) && kind !== "compaction-rewrite") {
       const what = error instanceof MvccError ? "a copy of the database to free its space" : `a ${kind} for a peer`;
       this.#ports.logger.warn(`gave up ${what}`, { kind, purpose, client, cause });
     }
-    this.#cancelled.add(claim);
-    claim.cancel?.(error);
+    this.#cancelled.add(fileUse);
+    fileUse.cancel?.(error);
   }
 
   #noSpace(reason: string): MvccError {

@@ -2,9 +2,9 @@
 // They give priority to a peer's copy, on which a quorum may depend, and bound how long clients can delay maintenance.
 // These functions are pure, and `FileOwner` carries out their decisions.
 import type { CopyPurpose } from "../mvcc.js";
-import { findShortage, floorBytes } from "./space.js";
+import { findShortage, freeBytesMin } from "./space.js";
 
-export type Kind =
+export type UseKind =
   /** Reads the history at `revision`. */
   | "reader"
   /**
@@ -25,8 +25,8 @@ export type Kind =
   | "rewrite"
   | "compaction-rewrite";
 
-export type Use = Readonly<{
-  kind: Kind;
+export type UseDescriptor = Readonly<{
+  kind: UseKind;
   /** Absent for the member's own work. */
   purpose?: CopyPurpose;
   revision?: number;
@@ -44,7 +44,7 @@ export type Use = Readonly<{
  */
 export type Delay = Readonly<{ ms: number; growth: number }>;
 
-export type Situation<U> = Readonly<{
+export type LockState<U> = Readonly<{
   holders: readonly U[];
   /** The waiting requests, in order. `isBlocked` means that the last decision on the request was to wait. */
   queue: readonly Readonly<{ use: U; isBlocked: boolean; delay: Delay }>[];
@@ -66,30 +66,30 @@ export const spillAfterMs = 2000;
 const heldMsMin = 30_000;
 /** After this delay, new copies for clients wait for the delayed work, but at most for `turnMsMax`. */
 const starvedMs = 60_000;
-export const turnMsMax = 300_000;
+export const maintenancePriorityMsMax = 300_000;
 /** No further spill file is begun beyond either of these. */
 const spillsMax = 256;
 const spilledBytesMax = 2 * 1024 * 1024 * 1024;
 
-const threadKinds: readonly Kind[] = ["scrub", "copy", "stream", "live"];
+const threadKinds: readonly UseKind[] = ["scrub", "copy", "stream", "live"];
 export const noThreadReason = "the memory limit allows no further copy or scrub";
 
 const copies = (conflict: Conflict) => ({ copy: conflict, stream: conflict, live: conflict });
-const dispensable = { "compaction-rewrite": "cancel" } as const;
+const cancelsCompactionRewrite = { "compaction-rewrite": "cancel" } as const;
 
 /** The conflict matrix, as `conflicts[request][holder]`. All other pairs run concurrently. */
-const conflicts: Readonly<Partial<Record<Kind, Partial<Record<Kind, Conflict>>>>> = {
-  scrub: dispensable,
-  stream: dispensable,
-  copy: { ...dispensable, copy: "wait" },
-  live: { ...dispensable, live: "refuse" },
+const conflicts: Readonly<Partial<Record<UseKind, Partial<Record<UseKind, Conflict>>>>> = {
+  scrub: cancelsCompactionRewrite,
+  stream: cancelsCompactionRewrite,
+  copy: { ...cancelsCompactionRewrite, copy: "wait" },
+  live: { ...cancelsCompactionRewrite, live: "refuse" },
   compaction: { ...copies("wait"), rewrite: "wait", reader: "wait" },
   conversion: { ...copies("wait"), rewrite: "wait", "compaction-rewrite": "wait" },
-  defragmentation: { ...copies("wait"), scrub: "wait", ...dispensable },
+  defragmentation: { ...copies("wait"), scrub: "wait", ...cancelsCompactionRewrite },
   "compaction-rewrite": { ...copies("refuse"), scrub: "refuse", rewrite: "refuse", "compaction-rewrite": "refuse" },
 };
 
-export function decide<U extends Use>(request: U, situation: Situation<U>): Decision<U> {
+export function decide<U extends UseDescriptor>(request: U, situation: LockState<U>): Decision<U> {
   const holding = (conflict: Conflict) => situation.holders.filter((one) => conflictOf(request, one) === conflict);
   const decisions: Decision<U>[] = [
     { action: "refuse", others: holding("refuse"), reason: "the file is in use" },
@@ -101,7 +101,7 @@ export function decide<U extends Use>(request: U, situation: Situation<U>): Deci
   return decisions.find(({ others }) => others.length > 0) ?? decideSpace(request, situation);
 }
 
-function conflictOf(request: Use, holder: Use): Conflict | undefined {
+function conflictOf(request: UseDescriptor, holder: UseDescriptor): Conflict | undefined {
   if (holder.isWritten === true) return undefined;
   if (holder.kind === "reader" && (holder.revision ?? 0) >= (request.revision ?? 0)) return undefined;
   // A quorum may depend on a peer's copy.
@@ -109,12 +109,12 @@ function conflictOf(request: Use, holder: Use): Conflict | undefined {
   return conflicts[request.kind]?.[holder.kind];
 }
 
-function requestsAhead<U extends Use>(request: U, { holders, queue }: Situation<U>): U[] {
+function requestsAhead<U extends UseDescriptor>(request: U, { holders, queue }: LockState<U>): U[] {
   const isClientCopy = request.purpose === "client" && (request.kind === "copy" || request.kind === "stream");
-  const place = queue.findIndex(({ use }) => use === request);
+  const position = queue.findIndex(({ use }) => use === request);
   const ahead = queue.filter(({ use, isBlocked, delay }, at) => {
     if (use.kind === "copy" && request.kind === "copy") {
-      return (use.purpose === "peer") === (request.purpose === "peer") ? at < place : use.purpose === "peer";
+      return (use.purpose === "peer") === (request.purpose === "peer") ? at < position : use.purpose === "peer";
     }
     // A stream of consecutive or overlapping readers must not starve maintenance.
     const isNext = use.kind === "defragmentation" && isBlocked && !holders.some((one) => conflictOf(use, one));
@@ -125,20 +125,23 @@ function requestsAhead<U extends Use>(request: U, { holders, queue }: Situation<
   return ahead.map(({ use }) => use);
 }
 
-export function hasSpareThread(holders: readonly Use[], threadsMax = Infinity): boolean {
+export function hasSpareThread(holders: readonly UseDescriptor[], threadsMax = Infinity): boolean {
   return holders.filter(takesThread).length < threadsMax;
 }
 
-function decideThread<U extends Use>(request: U, { holders, queue, threadsMax }: Situation<U>): Decision<U> {
+function decideThread<U extends UseDescriptor>(request: U, { holders, queue, threadsMax }: LockState<U>): Decision<U> {
   const waitingPeers = queue.flatMap(({ use }) => (use.purpose === "peer" && request.purpose !== "peer" ? [use] : []));
   const users = [...holders, ...waitingPeers].filter(takesThread);
   const others = takesThread(request) && !hasSpareThread(users, threadsMax) ? users : [];
-  const yielding = others.findLast(({ purpose }) => request.purpose === "peer" && purpose !== "peer");
-  return { action: yielding ? "cancel" : "wait", others: yielding ? [yielding] : others, reason: noThreadReason };
+  const preempted = others.findLast(({ purpose }) => request.purpose === "peer" && purpose !== "peer");
+  return { action: preempted ? "cancel" : "wait", others: preempted ? [preempted] : others, reason: noThreadReason };
 }
 
 /** A rewrite applies `reserveFor` in the store thread instead, before each slice. */
-function decideSpace<U extends Use>(request: U, { holders, freeBytes = Infinity }: Situation<U>): Decision<U> {
+function decideSpace<U extends UseDescriptor>(
+  request: U,
+  { holders, freeBytes = Infinity }: LockState<U>,
+): Decision<U> {
   const { kind, purpose, bytes = 0 } = request;
   const start = { action: "start", others: [], reason: "nothing is in the way" } as const;
   if (kind !== "copy" && kind !== "spill") return start;
@@ -146,8 +149,8 @@ function decideSpace<U extends Use>(request: U, { holders, freeBytes = Infinity 
   if (kind === "spill" && (spills.length >= spillsMax || bytesOf(spills) >= spilledBytesMax)) {
     return { action: "refuse", others: spills, reason: "there are too many spill files" };
   }
-  const promisedBytes = bytesOf(holders.filter((one) => isTemporaryFile(one) && one.isWritten !== true));
-  const shortage = findShortage(kind, bytes, freeBytes - promisedBytes);
+  const reservedBytes = bytesOf(holders.filter((one) => isTemporaryFile(one) && one.isWritten !== true));
+  const shortage = findShortage(kind, bytes, freeBytes - reservedBytes);
   if (shortage === undefined) return start;
   const others = holders.filter((one) => purpose === "peer" && one.purpose !== "peer" && takesSpace(one));
   return others.length > 0 && findShortage(kind, bytes, freeBytes + bytesOf(others)) === undefined
@@ -159,11 +162,15 @@ function decideSpace<U extends Use>(request: U, { holders, freeBytes = Infinity 
  * Selects the holder to cancel when the disk is nearly full, because of low estimates or other writers. A peer's copy
  * goes last.
  */
-export function findEvicted<U extends Use>(holders: readonly U[], freeBytes: number, fileBytes: number): U | undefined {
+export function findEvicted<U extends UseDescriptor>(
+  holders: readonly U[],
+  freeBytes: number,
+  fileBytes: number,
+): U | undefined {
   const short = holders.filter(({ kind, bytes = 0 }) => {
-    if (kind !== "live") return (kind === "copy" || kind === "spill") && freeBytes < floorBytes[kind];
+    if (kind !== "live") return (kind === "copy" || kind === "spill") && freeBytes < freeBytesMin[kind];
     // New pages pile up in SQLite's log, and the next checkpoint needs their space again. As much is left for further writes.
-    return fileBytes > bytes && freeBytes < floorBytes.copy + 2 * (fileBytes - bytes);
+    return fileBytes > bytes && freeBytes < freeBytesMin.copy + 2 * (fileBytes - bytes);
   });
   return (
     short.findLast(({ kind }) => kind !== "copy") ?? short.findLast(({ purpose }) => purpose !== "peer") ?? short.at(-1)
@@ -173,7 +180,7 @@ export function findEvicted<U extends Use>(holders: readonly U[], freeBytes: num
 /**
  * The demand on a holder whose slow client has caused this delay. "end" takes effect only if the holder cannot spill.
  */
-export function pressureOn({ bytes = 0 }: Use, { ms, growth }: Delay): "spill" | "end" | undefined {
+export function pressureOn({ bytes = 0 }: UseDescriptor, { ms, growth }: Delay): "spill" | "end" | undefined {
   if (ms >= heldMsMax(bytes) || growth >= 1) return "end";
   return ms >= spillAfterMs || growth >= 0.5 ? "spill" : undefined;
 }
@@ -193,7 +200,7 @@ const shortGrace = { totalMs: 10_000, stalledMs: 3000 };
 const longGrace = { totalMs: 60_000, stalledMs: 60_000, revisionsMax: 128 };
 
 /** Whether a watcher may go on delaying the removal of compacted rows. */
-export function hasGrace({ revisions, stalledMs }: Lag, removal: PendingRemoval): boolean {
+export function isWithinGracePeriod({ revisions, stalledMs }: Lag, removal: PendingRemoval): boolean {
   const isUrgent = removal.isAwaited || removal.growth >= 0.5 || removal.usedQuotaShare >= 0.9;
   const grace = isUrgent || revisions > longGrace.revisionsMax ? shortGrace : longGrace;
   return removal.ms < grace.totalMs && stalledMs < grace.stalledMs;
@@ -215,9 +222,10 @@ export function growthBytesMax(usedBytes: number, quotaBytes: number): number {
   return Math.max(2 ** 20, Math.min(Math.max(2 ** 26, usedBytes / 4), (quotaBytes - usedBytes) / 2));
 }
 
-const takesThread = (use: Use): boolean => threadKinds.includes(use.kind) && !use.isWritten && !use.isVerified;
+const takesThread = (use: UseDescriptor): boolean =>
+  threadKinds.includes(use.kind) && !use.isWritten && !use.isVerified;
 /** Clients may delay such work only within the bounds of `pressureOn`. */
-export const isMaintenance = ({ kind, purpose }: Use): boolean => purpose === undefined && kind !== "scrub";
-export const isTemporaryFile = ({ kind }: Use): boolean => kind === "copy" || kind === "spill";
-export const takesSpace = ({ kind }: Use): boolean => kind in floorBytes;
-export const bytesOf = (uses: readonly Use[]): number => uses.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+export const isMaintenance = ({ kind, purpose }: UseDescriptor): boolean => purpose === undefined && kind !== "scrub";
+export const isTemporaryFile = ({ kind }: UseDescriptor): boolean => kind === "copy" || kind === "spill";
+export const takesSpace = ({ kind }: UseDescriptor): boolean => kind in freeBytesMin;
+export const bytesOf = (uses: readonly UseDescriptor[]): number => uses.reduce((sum, { bytes = 0 }) => sum + bytes, 0);

@@ -6,7 +6,7 @@ const mebibyte = 1024 * 1024;
  * The free space that each kind of temporary file must leave. A more dispensable file leaves more, so it is given up
  * earlier.
  */
-export const floorBytes = {
+export const freeBytesMin = {
   /** Twice the amount below which a member refuses writes. */
   copy: 16 * mebibyte,
   rewrite: 16 * mebibyte,
@@ -16,10 +16,10 @@ export const floorBytes = {
 } as const;
 
 /** The free space that must remain beside a new file. A larger one takes longer, so it leaves more for the writes meanwhile. */
-export function reserveFor(kind: keyof typeof floorBytes, bytes: number): number {
+export function reserveFor(kind: keyof typeof freeBytesMin, bytes: number): number {
   // An almost empty database must be able to give its space back on a full disk.
   if (kind === "rewrite" && bytes < mebibyte) return mebibyte;
-  return floorBytes[kind] + Math.ceil(Math.min(bytes / 8, 128 * mebibyte));
+  return freeBytesMin[kind] + Math.ceil(Math.min(bytes / 8, 128 * mebibyte));
 }
 
 /** The free space that a copy of the database needs, whether it is made or received. */

@@ -1,7 +1,7 @@
 import { assert, type Revision, type Steps } from "@quorate/common";
-import type { SignpostPosition } from "../body/query/index-edges.js";
+import type { SparseIndexPosition } from "../backend/query/index-boundary-checks.js";
 import type { HistoryBatch, HistoryLimits, HistorySearch, HistorySearchLimits } from "../mvcc.js";
-import { bytesFromLatin1, isEmptySpan, spanAfter, type TextSpan } from "../record/key-range.js";
+import { bytesFromLatin1, isEmptySpan, spanAfter, type Latin1Span } from "../record/key-range.js";
 import { changesAt, collectBatch, type HistorySource } from "./history.js";
 
 /** A row costs one more unit of work for each this many bytes, because its checksum is stored after its record. */
@@ -24,18 +24,18 @@ export class IndexSearch implements HistorySearch {
   work = 0;
   end: Revision;
   readonly #store: SearchHost;
-  readonly #span: TextSpan;
+  readonly #span: Latin1Span;
   readonly #from: Revision;
   readonly #limits: HistorySearchLimits;
   readonly #steps: Steps<boolean>;
   #state: ReturnType<HistorySearch["step"]> = "searching";
   /** Changes from `#firstSeq` on and before `#endSeq` are wanted. The end moves down when there are too many. */
-  #firstSeq = 0;
-  #endSeq = 0;
-  #seqs: number[] = [];
+  #firstRowId = 0;
+  #endRowId = 0;
+  #rowIds: number[] = [];
   #stepRows = 0;
 
-  constructor(store: SearchHost, span: TextSpan, from: Revision, limits: HistorySearchLimits) {
+  constructor(store: SearchHost, span: Latin1Span, from: Revision, limits: HistorySearchLimits) {
     this.#store = store;
     this.#span = span;
     this.#from = from;
@@ -58,44 +58,44 @@ export class IndexSearch implements HistorySearch {
 
   read(from: Revision, limits: Omit<HistoryLimits, "range">): HistoryBatch {
     assert(this.step() === "found" && from >= this.#from && from < this.end, "a search is read where it has looked");
-    const firstSeq = from === this.#from ? this.#firstSeq : this.#store.view.seqOf(from);
-    const seqs = this.#seqs.filter((seq) => seq >= firstSeq);
-    return collectBatch(changesAt(this.#store, seqs, this.#span), (this.end - 1) as Revision, limits);
+    const firstRowId = from === this.#from ? this.#firstRowId : this.#store.view.rowIdOf(from);
+    const rowIds = this.#rowIds.filter((rowId) => rowId >= firstRowId);
+    return collectBatch(changesAt(this.#store, rowIds, this.#span), (this.end - 1) as Revision, limits);
   }
 
   get #workMax(): number {
-    return this.#limits.workMax(this.#endSeq - this.#firstSeq);
+    return this.#limits.workMax(this.#endRowId - this.#firstRowId);
   }
 
   /** @returns false when the span has too many keys. */
   *#search(): Steps<boolean> {
-    const { head, view } = this.#store;
+    const { writeBuffer, view } = this.#store;
     if (isEmptySpan(this.#span)) return true;
-    this.#firstSeq = this.#store.view.seqOf(this.#from);
-    this.#endSeq = this.#store.view.seqOf(this.end);
-    if (this.#workMax <= 0 || view.body.count(this.#span) > this.#workMax) return false;
-    yield* head.order();
+    this.#firstRowId = this.#store.view.rowIdOf(this.#from);
+    this.#endRowId = this.#store.view.rowIdOf(this.end);
+    if (this.#workMax <= 0 || view.backend.count(this.#span) > this.#workMax) return false;
+    yield* writeBuffer.indexBacklog();
     for (let rest = this.#searchBuffer(this.#span); rest !== undefined; rest = this.#searchBuffer(rest)) yield;
-    if (this.#firstSeq <= view.body.lastSeq) {
+    if (this.#firstRowId <= view.backend.lastRowId) {
       yield* this.#searchLatest();
-      yield* this.#searchSignposts();
+      yield* this.#searchSparseIndex();
     }
-    this.#keepFirst();
+    this.#sortAndTruncate();
     return true;
   }
 
   /** @returns what is left of the span. */
-  #searchBuffer(span: TextSpan): TextSpan | undefined {
-    const { head } = this.#store;
-    for (const { keyLatin1 } of head.walk(span, undefined)) {
+  #searchBuffer(span: Latin1Span): Latin1Span | undefined {
+    const { writeBuffer } = this.#store;
+    for (const { keyLatin1 } of writeBuffer.walk(span, undefined)) {
       let versions = 0;
-      for (const layer of head.layers) {
-        const seqs: number[] = [];
-        for (let at = layer.newest(keyLatin1); at !== undefined && at.seq >= this.#firstSeq; at = at.older) {
-          if (at.seq < this.#endSeq) seqs.push(at.seq);
+      for (const memtable of writeBuffer.memtables) {
+        const rowIds: number[] = [];
+        for (let at = memtable.newest(keyLatin1); at !== undefined && at.rowId >= this.#firstRowId; at = at.older) {
+          if (at.rowId < this.#endRowId) rowIds.push(at.rowId);
         }
-        for (const seq of seqs.reverse()) this.#add(seq);
-        versions += seqs.length;
+        for (const rowId of rowIds.reverse()) this.#add(rowId);
+        versions += rowIds.length;
       }
       if (this.#spend(1 + versions / bufferedVersionsPerRow, 0)) return spanAfter(span, keyLatin1);
     }
@@ -103,34 +103,34 @@ export class IndexSearch implements HistorySearch {
   }
 
   *#searchLatest(): Steps<void> {
-    const { body } = this.#store.view;
-    for (let rest: TextSpan | undefined = this.#span; rest !== undefined; ) {
-      const keys = body.keys(rest, this.#limits.stepRows);
+    const { backend } = this.#store.view;
+    for (let rest: Latin1Span | undefined = this.#span; rest !== undefined; ) {
+      const keys = backend.keys(rest, this.#limits.stepRows);
       const updated: number[] = [];
       rest = undefined;
-      for (const { key, seq, version } of keys) {
-        if (version === 1) this.#add(seq);
-        else updated.push(seq);
+      for (const { key, rowId, version } of keys) {
+        if (version === 1) this.#add(rowId);
+        else updated.push(rowId);
         if (!this.#spend(1, key.length)) continue;
         rest = spanAfter(this.#span, key);
         break;
       }
-      for (const seq of updated) yield* this.#followLinks(seq);
+      for (const rowId of updated) yield* this.#followLinks(rowId);
       if (rest !== undefined) yield;
     }
   }
 
-  *#searchSignposts(): Steps<void> {
+  *#searchSparseIndex(): Steps<void> {
     const { start, end } = this.#span;
     const endKey = end === undefined ? undefined : bytesFromLatin1(end);
-    for (let after: SignpostPosition = { key: bytesFromLatin1(start), revision: this.#from, seq: 0 }; ; ) {
-      const signpost = this.#store.reader.nextSignpost(after, endKey);
-      if (signpost === undefined) return;
-      const { key, revision, seq } = signpost;
-      if (revision < this.#from) after = { key, revision: this.#from, seq: 0 };
+    for (let after: SparseIndexPosition = { key: bytesFromLatin1(start), revision: this.#from, rowId: 0 }; ; ) {
+      const sparseIndexEntry = this.#store.reader.nextSparseIndexEntry(after, endKey);
+      if (sparseIndexEntry === undefined) return;
+      const { key, revision, rowId } = sparseIndexEntry;
+      if (revision < this.#from) after = { key, revision: this.#from, rowId: 0 };
       else {
-        yield* this.#followLinks(seq);
-        after = seq < this.#endSeq ? signpost : { key, revision: Number.MAX_SAFE_INTEGER, seq: 0 };
+        yield* this.#followLinks(rowId);
+        after = rowId < this.#endRowId ? sparseIndexEntry : { key, revision: Number.MAX_SAFE_INTEGER, rowId: 0 };
       }
       if (this.#spend(1, key.length)) yield;
     }
@@ -139,13 +139,13 @@ export class IndexSearch implements HistorySearch {
   /** Adds a row and the older rows of its key, back to the previous one with a sparse index entry. */
   *#followLinks(newest: number): Steps<void> {
     const { reader, view } = this.#store;
-    for (let seq = newest; seq >= this.#firstSeq; ) {
-      const row = reader.row(seq);
-      if (row === undefined) throw reader.lostRows(seq - 1);
-      if (row.hasSignpost && seq !== newest) return;
-      this.#add(seq);
-      seq = row.previous;
-      if (this.#spend(1, view.body.averageRecordBytes)) yield;
+    for (let rowId = newest; rowId >= this.#firstRowId; ) {
+      const row = reader.row(rowId);
+      if (row === undefined) throw reader.missingRowsError(rowId - 1);
+      if (row.hasSparseIndexEntry && rowId !== newest) return;
+      this.#add(rowId);
+      rowId = row.previous;
+      if (this.#spend(1, view.backend.averageRecordBytes)) yield;
     }
   }
 
@@ -156,28 +156,28 @@ export class IndexSearch implements HistorySearch {
     return this.#stepRows >= this.#limits.stepRows;
   }
 
-  #add(seq: number): void {
-    if (seq < this.#firstSeq || seq >= this.#endSeq) return;
-    if (this.#seqs.push(seq) > 2 * this.#limits.changesMax) this.#keepFirst();
+  #add(rowId: number): void {
+    if (rowId < this.#firstRowId || rowId >= this.#endRowId) return;
+    if (this.#rowIds.push(rowId) > 2 * this.#limits.changesMax) this.#sortAndTruncate();
   }
 
   /**
    * Sorts and deduplicates the row IDs. If there are more than `changesMax`, the search ends before the first excess
    * one.
    */
-  #keepFirst(): void {
-    const { head, reader } = this.#store;
-    const sorted = new Float64Array(this.#seqs).sort();
-    this.#seqs = [];
-    for (const seq of sorted) {
-      if (seq === this.#seqs.at(-1)) continue;
-      if (this.#seqs.length < this.#limits.changesMax) {
-        this.#seqs.push(seq);
+  #sortAndTruncate(): void {
+    const { writeBuffer, reader } = this.#store;
+    const sorted = new Float64Array(this.#rowIds).sort();
+    this.#rowIds = [];
+    for (const rowId of sorted) {
+      if (rowId === this.#rowIds.at(-1)) continue;
+      if (this.#rowIds.length < this.#limits.changesMax) {
+        this.#rowIds.push(rowId);
         continue;
       }
-      const row = head.change(seq) ?? reader.row(seq);
-      if (row === undefined) throw reader.lostRows(seq - 1);
-      this.#endSeq = seq;
+      const row = writeBuffer.change(rowId) ?? reader.row(rowId);
+      if (row === undefined) throw reader.missingRowsError(rowId - 1);
+      this.#endRowId = rowId;
       this.end = row.revision as Revision;
       return;
     }

@@ -1,11 +1,11 @@
 import type { Revision } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
-import { isProbableBug } from "../body/verify/corruption.js";
-import type { BodyReader, HistoryRow } from "../body/query/reader.js";
-import type { DecodeOptions } from "../body/format/record-decoder.js";
-import type { Head } from "../head/head.js";
-import { type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";
-import { spanHas, type TextSpan, textSpanOf } from "../record/key-range.js";
+import { isProbableBug } from "../backend/verify/corruption.js";
+import type { BackendReader, HistoryRow } from "../backend/query/reader.js";
+import type { DecodeOptions } from "../backend/format/record-decoder.js";
+import type { WriteBuffer } from "../write-buffer/write-buffer.js";
+import { type PreviousRecordSource, versionOverheadBytes } from "../write-buffer/memtable.js";
+import { spanContains, type Latin1Span, latin1SpanOf } from "../record/key-range.js";
 import type { Change, HistoryBatch, HistoryLimits } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import type { ReadBounds } from "./range.js";
@@ -13,8 +13,8 @@ import type { ReadView } from "./read-view.js";
 import { encodeDeletion, isBlank, keyLatin1Of, keyOf, modRevisionOf, valueBytesOf } from "../record/record.js";
 
 /** The maximum number of rows, and the approximate bytes, in one read of the backend's history. */
-const pieceRowsMax = 256;
-const pieceBytes = 256 * 1024;
+const chunkRowsMax = 256;
+const chunkBytes = 256 * 1024;
 /**
  * The rows that one call examines, including those of other keys: a few milliseconds. A revision is never split, so it
  * may be more.
@@ -24,16 +24,16 @@ const rowsMax = 10_000;
 /** What a history read needs. */
 export type HistorySource = Readonly<{
   view: ReadView;
-  reader: BodyReader;
-  head: Head;
+  reader: BackendReader;
+  writeBuffer: WriteBuffer;
   bounds: ReadBounds;
-  source: PreviousRecords;
+  source: PreviousRecordSource;
 }>;
 
 type RowSource = Omit<HistorySource, "bounds">;
 
 /** A change with its row ID, and that of the row which it supersedes. */
-export type StoredChange = Change & Readonly<{ seq: number; previousSeq: number }>;
+export type StoredChange = Change & Readonly<{ rowId: number; previousRowId: number }>;
 
 /** A change that was read from the backend. */
 class PastChange implements Change {
@@ -42,8 +42,8 @@ class PastChange implements Change {
   readonly keyLatin1: string;
   readonly revision: Revision;
   readonly sub: number;
-  readonly seq: number;
-  readonly previousSeq: number;
+  readonly rowId: number;
+  readonly previousRowId: number;
   readonly record: Uint8Array;
   readonly #store: RowSource;
 
@@ -54,8 +54,8 @@ class PastChange implements Change {
     this.keyLatin1 = keyLatin1Of(record);
     this.revision = row.main as Revision;
     this.sub = row.sub;
-    this.seq = row.seq;
-    this.previousSeq = row.previous;
+    this.rowId = row.rowId;
+    this.previousRowId = row.previous;
     this.record = record;
     this.#store = store;
   }
@@ -66,8 +66,8 @@ class PastChange implements Change {
 
   get previous(): Uint8Array | undefined {
     const { source, reader } = this.#store;
-    if (this.previousSeq > 0 && this.revision > (source.compactedRevision ?? 0)) {
-      const superseded = reader.recordOf(this.key, this.previousSeq);
+    if (this.previousRowId > 0 && this.revision > (source.compactedRevision ?? 0)) {
+      const superseded = reader.recordOf(this.key, this.previousRowId);
       // Otherwise the key has changed twice in this revision.
       if (modRevisionOf(superseded) < this.revision) return superseded;
     }
@@ -90,7 +90,7 @@ class UndecodableChange extends PastChange {
   }
 }
 
-const weightOf = (change: Change): number => (change instanceof UndecodableChange ? 0 : change.record.length);
+const recordBytesOf = (change: Change): number => (change instanceof UndecodableChange ? 0 : change.record.length);
 
 /**
  * Reads the changes of whole revisions from `from` on, first from the backend and then from the write buffer. It stops
@@ -107,11 +107,11 @@ export function readHistory(store: HistorySource, from: Revision, limits: Histor
 
 /** Takes whole revisions up to `last` from ascending changes, within the limits. */
 export function collectBatch(changes: Iterable<Change>, last: Revision, limits: HistoryLimits): HistoryBatch {
-  const span = limits.range === undefined ? undefined : textSpanOf(limits.range);
+  const span = limits.range === undefined ? undefined : latin1SpanOf(limits.range);
   const batch = new BatchBuilder(limits);
   for (const change of changes) {
-    if (change.revision > last || !batch.look(change)) break;
-    if (span === undefined || spanHas(span, change.keyLatin1)) batch.add(change);
+    if (change.revision > last || !batch.admit(change)) break;
+    if (span === undefined || spanContains(span, change.keyLatin1)) batch.add(change);
   }
   return batch.finish(last);
 }
@@ -125,8 +125,8 @@ class BatchBuilder {
   #rows = 0;
   /** Memory that the changes of the last revision take, those of other keys included. */
   #revisionBytes = 0;
-  #looked: Revision | undefined;
-  #added: Revision | undefined;
+  #examinedRevision: Revision | undefined;
+  #addedRevision: Revision | undefined;
   #next: Revision | undefined;
 
   constructor(limits: HistoryLimits) {
@@ -137,11 +137,11 @@ class BatchBuilder {
    * Counts a change of any key against the limits. @returns false if a limit is reached, which excludes the change's
    * revision.
    */
-  look(change: Change): boolean {
+  admit(change: Change): boolean {
     const { revision } = change;
     this.#rows++;
-    if (revision === this.#looked) {
-      this.#revisionBytes += weightOf(change) + versionOverheadBytes;
+    if (revision === this.#examinedRevision) {
+      this.#revisionBytes += recordBytesOf(change) + versionOverheadBytes;
       if (this.#revisionBytes <= (this.#limits.revisionBytesMax ?? Number.POSITIVE_INFINITY)) return true;
       while (this.#changes.at(-1)?.revision === revision) this.#changes.pop();
       this.#next = revision;
@@ -153,19 +153,19 @@ class BatchBuilder {
       this.#rows > (this.#limits.rowsMax ?? rowsMax) ||
       this.#revisions >= this.#limits.revisionsMax ||
       this.#bytes >= this.#limits.bytesMax;
-    if (isFull && this.#looked !== undefined) {
+    if (isFull && this.#examinedRevision !== undefined) {
       this.#next = revision;
       return false;
     }
-    this.#looked = revision;
+    this.#examinedRevision = revision;
     return true;
   }
 
   add(change: Change): void {
-    if (change.revision !== this.#added) this.#revisions++;
-    this.#added = change.revision;
+    if (change.revision !== this.#addedRevision) this.#revisions++;
+    this.#addedRevision = change.revision;
     this.#changes.push(change);
-    this.#bytes += weightOf(change);
+    this.#bytes += recordBytesOf(change);
   }
 
   finish(current: Revision): HistoryBatch {
@@ -175,67 +175,67 @@ class BatchBuilder {
 
 /** Changes from a revision on, in order. */
 function* changesFrom(store: HistorySource, from: Revision): Generator<Change> {
-  const { body } = store.view;
-  if (from <= body.revision) yield* bodyChanges(store, body.seqOf(from), body.lastSeq);
-  yield* store.head.changesFrom(from);
+  const { backend } = store.view;
+  if (from <= backend.revision) yield* backendChanges(store, backend.rowIdOf(from), backend.lastRowId);
+  yield* store.writeBuffer.changesFrom(from);
 }
 
 /** The backend's changes with row IDs from `firstSeq` to `last`. */
-export function* bodyChanges(store: RowSource, firstSeq: number, last: number): Generator<StoredChange> {
+export function* backendChanges(store: RowSource, firstRowId: number, last: number): Generator<StoredChange> {
   const slab = new ByteSlab();
-  const lastSeq = Math.min(last, store.view.body.lastSeq);
+  const lastRowId = Math.min(last, store.view.backend.lastRowId);
   // Compaction leaves gaps in the row IDs only up to its revision. A later gap means that rows were lost.
-  let keptSeq: number | undefined;
-  for (let seq = firstSeq; seq <= lastSeq; ) {
-    const limit = Math.min(pieceRowsOf(store), lastSeq + 1 - seq);
-    const { rows, hasValues } = readPiece((options) => store.reader.history(seq, limit, options));
-    if (rows.length === 0 && keptSeq !== undefined) throw store.reader.lostRows(keptSeq);
+  let keptRowId: number | undefined;
+  for (let rowId = firstRowId; rowId <= lastRowId; ) {
+    const limit = Math.min(chunkRowsOf(store), lastRowId + 1 - rowId);
+    const { rows, hasValues } = readChunk((options) => store.reader.history(rowId, limit, options));
+    if (rows.length === 0 && keptRowId !== undefined) throw store.reader.missingRowsError(keptRowId);
     if (rows.length === 0) return;
     for (const row of rows) {
-      if (keptSeq !== undefined && row.seq !== keptSeq + 1) throw store.reader.lostRows(keptSeq);
-      keptSeq = row.main > (store.source.compactedRevision ?? 0) ? row.seq : undefined;
+      if (keptRowId !== undefined && row.rowId !== keptRowId + 1) throw store.reader.missingRowsError(keptRowId);
+      keptRowId = row.main > (store.source.compactedRevision ?? 0) ? row.rowId : undefined;
       if (!isBlank(row.record)) yield changeOf(store, row, { hasValues, slab });
     }
-    seq = (rows[rows.length - 1] as HistoryRow).seq + 1;
+    rowId = (rows[rows.length - 1] as HistoryRow).rowId + 1;
   }
 }
 
 /** The changes with these ascending row IDs, which an index search has found for `span`. */
-export function* changesAt(store: RowSource, seqs: readonly number[], span: TextSpan): Generator<Change> {
+export function* changesAt(store: RowSource, rowIds: readonly number[], span: Latin1Span): Generator<Change> {
   const slab = new ByteSlab();
-  const flushed = seqs.filter((seq) => seq <= store.view.body.lastSeq);
-  const pieceRows = pieceRowsOf(store);
-  for (let at = 0; at < flushed.length; at += pieceRows) {
-    const { rows, hasValues } = readPiece((options) =>
-      store.reader.historyAt(flushed.slice(at, at + pieceRows), options),
+  const flushed = rowIds.filter((rowId) => rowId <= store.view.backend.lastRowId);
+  const chunkRows = chunkRowsOf(store);
+  for (let at = 0; at < flushed.length; at += chunkRows) {
+    const { rows, hasValues } = readChunk((options) =>
+      store.reader.historyAt(flushed.slice(at, at + chunkRows), options),
     );
     for (const row of rows) {
       const change = changeOf(store, row, { hasValues, slab });
-      if (!spanHas(span, change.keyLatin1)) store.reader.verifyInSpan(change.record, span);
+      if (!spanContains(span, change.keyLatin1)) store.reader.verifyInSpan(change.record, span);
       yield change;
     }
   }
-  for (const seq of seqs.slice(flushed.length)) yield store.head.change(seq) as Change;
+  for (const rowId of rowIds.slice(flushed.length)) yield store.writeBuffer.change(rowId) as Change;
 }
 
-function changeOf(store: RowSource, row: HistoryRow, piece: { hasValues: boolean; slab: ByteSlab }): StoredChange {
+function changeOf(store: RowSource, row: HistoryRow, chunk: { hasValues: boolean; slab: ByteSlab }): StoredChange {
   let stored: Uint8Array;
   try {
-    stored = piece.hasValues ? store.reader.whole(row.record) : store.reader.record(row.seq);
+    stored = chunk.hasValues ? store.reader.resolvePlaceholder(row.record) : store.reader.record(row.rowId);
   } catch (error) {
     if (!isProbableBug(error)) throw error;
-    return new UndecodableChange(row, store.reader.record(row.seq, { lengthsOnly: true }), store, error);
+    return new UndecodableChange(row, store.reader.record(row.rowId, { lengthsOnly: true }), store, error);
   }
-  const record = row.isDeletion ? encodeDeletion(piece.slab, keyOf(stored), row.main as Revision) : stored;
+  const record = row.isDeletion ? encodeDeletion(chunk.slab, keyOf(stored), row.main as Revision) : stored;
   return new PastChange(row, record, store);
 }
 
-function pieceRowsOf({ view }: RowSource): number {
-  return Math.min(pieceRowsMax, Math.ceil(pieceBytes / view.body.averageRecordBytes));
+function chunkRowsOf({ view }: RowSource): number {
+  return Math.min(chunkRowsMax, Math.ceil(chunkBytes / view.backend.averageRecordBytes));
 }
 
 /** If one value does not decode, the whole chunk is read again without values. */
-function readPiece(read: (options?: DecodeOptions) => HistoryRow[]): { rows: HistoryRow[]; hasValues: boolean } {
+function readChunk(read: (options?: DecodeOptions) => HistoryRow[]): { rows: HistoryRow[]; hasValues: boolean } {
   try {
     return { rows: read(), hasValues: true };
   } catch (error) {

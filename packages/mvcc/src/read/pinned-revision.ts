@@ -1,7 +1,7 @@
 import type { Revision } from "@quorate/common";
-import type { Head } from "../head/head.js";
+import type { WriteBuffer } from "../write-buffer/write-buffer.js";
 import type { Change, RevisionReader } from "../mvcc.js";
-import { bodyChanges, type HistorySource, type StoredChange } from "./history.js";
+import { backendChanges, type HistorySource, type StoredChange } from "./history.js";
 
 /** Reads the changes of one revision by their row IDs, which remain valid across a flush. */
 export class PinnedRevision implements RevisionReader {
@@ -9,23 +9,26 @@ export class PinnedRevision implements RevisionReader {
   readonly close: () => void;
   readonly #store: RevisionHost;
   readonly #revision: Revision;
-  readonly #firstSeq: number;
+  readonly #firstRowId: number;
 
   constructor(store: RevisionHost, revision: Revision, hasPrevious: boolean) {
     this.#store = store;
     this.#revision = revision;
     this.hasPrevious = hasPrevious;
     this.close = store.pin((revision - 1) as Revision);
-    this.#firstSeq = store.view.seqOf(revision);
+    this.#firstRowId = store.view.rowIdOf(revision);
   }
 
-  *changes(first: number, last: number): Generator<Change & { seq: number }> {
+  *changes(first: number, last: number): Generator<Change & { rowId: number }> {
     const store = this.#store;
     store.check();
-    const from = Math.max(first, this.#firstSeq);
-    const changes = from <= store.view.body.lastSeq ? bodyChanges(store, from, last) : headChanges(store.head, from);
+    const from = Math.max(first, this.#firstRowId);
+    const changes =
+      from <= store.view.backend.lastRowId
+        ? backendChanges(store, from, last)
+        : bufferedChanges(store.writeBuffer, from);
     for (const change of changes) {
-      if (change.seq > last || change.revision !== this.#revision) return;
+      if (change.rowId > last || change.revision !== this.#revision) return;
       yield new PinnedChange(change, () => this.#previousOf(change));
     }
   }
@@ -34,11 +37,11 @@ export class PinnedRevision implements RevisionReader {
     return new PinnedRevision(this.#store, this.#revision, this.hasPrevious);
   }
 
-  #previousOf({ key, keyLatin1, previousSeq }: StoredChange): Uint8Array | undefined {
+  #previousOf({ key, keyLatin1, previousRowId }: StoredChange): Uint8Array | undefined {
     const { view } = this.#store;
     if (!this.hasPrevious) return undefined;
     // The row that a change supersedes is its previous value, unless the key has changed twice in the revision.
-    if (previousSeq > 0 && previousSeq < this.#firstSeq) return view.recordOf({ seq: previousSeq });
+    if (previousRowId > 0 && previousRowId < this.#firstRowId) return view.recordOf({ rowId: previousRowId });
     return view.recordAt(key, keyLatin1, (this.#revision - 1) as Revision);
   }
 }
@@ -54,7 +57,7 @@ export class PinnedChange implements Change {
   readonly keyLatin1: string;
   readonly revision: Revision;
   readonly sub: number;
-  readonly seq: number;
+  readonly rowId: number;
   readonly #change: Change;
   readonly #previous: () => Uint8Array | undefined;
 
@@ -64,7 +67,7 @@ export class PinnedChange implements Change {
     this.keyLatin1 = change.keyLatin1;
     this.revision = change.revision;
     this.sub = change.sub;
-    this.seq = change.seq;
+    this.rowId = change.rowId;
     this.#change = change;
     this.#previous = previous;
   }
@@ -78,6 +81,7 @@ export class PinnedChange implements Change {
   }
 }
 
-function* headChanges(head: Head, firstSeq: number): Generator<StoredChange> {
-  for (let change = head.change(firstSeq); change !== undefined; change = head.change(change.seq + 1)) yield change;
+function* bufferedChanges(writeBuffer: WriteBuffer, firstRowId: number): Generator<StoredChange> {
+  for (let change = writeBuffer.change(firstRowId); change !== undefined; change = writeBuffer.change(change.rowId + 1))
+    yield change;
 }

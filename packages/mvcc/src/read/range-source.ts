@@ -1,9 +1,9 @@
 import type { Revision, Steps } from "@quorate/common";
-import type { TakeRecords, ValueDemand } from "../mvcc.js";
-import { isEmptySpan, type TextSpan } from "../record/key-range.js";
-import type { WalkOptions } from "./body-view.js";
-import { PieceScan } from "./piece-scan.js";
-import type { ReadPace } from "./read-pace.js";
+import type { RecordConsumer, ValueDelivery } from "../mvcc.js";
+import { isEmptySpan, type Latin1Span } from "../record/key-range.js";
+import type { WalkOptions } from "./backend-view.js";
+import { ChunkScan } from "./chunk-scan.js";
+import type { ReadBudget } from "./read-budget.js";
 import { type Batch, batchLookupsMax, overshootMax, type ReadView } from "./read-view.js";
 import type { ReadPool } from "./read-pool.js";
 
@@ -20,11 +20,11 @@ const longScanSteps = 4;
 const sampledRows = 4;
 
 /** `keysOnly`: records come without values. `limit`: no more records are wanted. */
-export type ScanOptions = ValueDemand & Readonly<{ keysOnly: boolean; limit: number }>;
+export type ScanOptions = ValueDelivery & Readonly<{ keysOnly: boolean; limit: number }>;
 
 /** One state of the keys, which does not change while it is read in steps. */
 export interface RangeSource {
-  readonly pace: ReadPace;
+  readonly pace: ReadBudget;
   /** The average size of a record in the whole store. */
   readonly recordBytes: number;
   get(key: Uint8Array): Uint8Array | undefined;
@@ -32,10 +32,10 @@ export interface RangeSource {
    * Hands the records of a span to `take` in key order, until that returns false.
    * @returns how many it has handed over.
    */
-  scan(span: TextSpan, options: ScanOptions, take: TakeRecords): Steps<number>;
-  count(span: TextSpan): Steps<number>;
+  scan(span: Latin1Span, options: ScanOptions, take: RecordConsumer): Steps<number>;
+  count(span: Latin1Span): Steps<number>;
   /** A key that is probably a few hundred keys before `end`, or "". */
-  keyWellBefore(end: string | undefined): string;
+  approximateKeyBefore(end: string | undefined): string;
 }
 
 /**
@@ -46,14 +46,14 @@ export type CurrentRevision = () => Revision | undefined;
 
 /** The store at one revision. Every batch is a read of its own, so the store may change between steps. */
 export class RevisionSource implements RangeSource {
-  readonly pace: ReadPace;
+  readonly pace: ReadBudget;
   /** Reduced after a batch that hit the lookup limit, so that the next batch does not fetch rows that it cannot use. */
   #rowsMax = batchRowsMax;
   readonly #view: ReadView;
   readonly #revision: CurrentRevision;
   readonly #pool: ReadPool | undefined;
 
-  constructor(view: ReadView, revision: CurrentRevision, pace: ReadPace, pool?: ReadPool) {
+  constructor(view: ReadView, revision: CurrentRevision, pace: ReadBudget, pool?: ReadPool) {
     this.#pool = pool;
     this.#view = view;
     this.#revision = revision;
@@ -61,30 +61,30 @@ export class RevisionSource implements RangeSource {
   }
 
   get recordBytes(): number {
-    return this.#view.body.averageRecordBytes;
+    return this.#view.backend.averageRecordBytes;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    const { effort } = this.#view.body;
-    const { lookups, scannedRows } = effort;
+    const { queryCounts } = this.#view.backend;
+    const { lookups, scannedRows } = queryCounts;
     const record = this.#view.get(key, this.#revision());
-    this.pace.spendQueries(effort.lookups - lookups, effort.scannedRows - scannedRows);
+    this.pace.spendQueries(queryCounts.lookups - lookups, queryCounts.scannedRows - scannedRows);
     this.pace.spend(1, record?.length ?? 0);
     return record;
   }
 
-  *scan(span: TextSpan, options: ScanOptions, take: TakeRecords): Steps<number> {
+  *scan(span: Latin1Span, options: ScanOptions, take: RecordConsumer): Steps<number> {
     const { keysOnly, limit, needsValues = always, pieces: sink } = options;
     let { expect } = options;
     const [view, pace, pool] = [this.#view, this.pace, keysOnly ? undefined : this.#pool];
     let rest = isEmptySpan(span) ? undefined : span;
-    const preparation = this.#view.preparation();
-    if (preparation !== undefined) yield* preparation;
+    const indexingSteps = this.#view.indexingSteps();
+    if (indexingSteps !== undefined) yield* indexingSteps;
     let taken = 0;
     let { recordBytes } = this;
     let skippedRows = 0;
     // A function of its own, so that no batch stays referenced while the generator is suspended.
-    const readBatch = (from: TextSpan, rowsMax: number): TextSpan | undefined => {
+    const readBatch = (from: Latin1Span, rowsMax: number): Latin1Span | undefined => {
       // Read beyond the limit only to make up for keys that did not exist at the revision.
       const wanted = limit - taken;
       const rows = Math.min(wanted + skippedRows, rowsMax);
@@ -101,23 +101,23 @@ export class RevisionSource implements RangeSource {
       if (pace.isStepOver()) yield;
       rest = readBatch(rest, isFirst && sink && pool && isLong(limit) ? sampledRows : batchRowsMax);
       if (rest === undefined || recordBytes < largeRecordBytes || (expect ?? sink) === undefined) continue;
-      const rows = Math.min(limit - taken, view.body.estimateCount(rest));
+      const rows = Math.min(limit - taken, view.backend.estimateCount(rest));
       // A few large records say little about the others.
       expect?.(Math.min(recordBytes, this.recordBytes) * rows);
       expect = undefined;
       if (sink === undefined || pool === undefined || !isLong(rows)) continue;
       const wanted = { limit: limit - taken, expectedRows: rows, recordBytes, sink, needsValues };
-      const scan: PieceScan = new PieceScan({ view, pace, pool, revision: this.#revision }, rest, wanted);
+      const scan: ChunkScan = new ChunkScan({ view, pace, pool, revision: this.#revision }, rest, wanted);
       taken += yield* scan.run();
       ({ rest, recordBytes } = scan);
     }
     return taken;
   }
 
-  *count(span: TextSpan): Steps<number> {
+  *count(span: Latin1Span): Steps<number> {
     if (isEmptySpan(span)) return 0;
-    const preparation = this.#view.preparation();
-    if (preparation !== undefined) yield* preparation;
+    const indexingSteps = this.#view.indexingSteps();
+    if (indexingSteps !== undefined) yield* indexingSteps;
     const view = this.#view;
     const revision = this.#revision();
     this.pace.spend(rowsOfCount, 0);
@@ -126,7 +126,7 @@ export class RevisionSource implements RangeSource {
     // Walking the keys and correcting the current count from the history are both exact, and either may be much faster.
     // They run alternately with equal shares of work, and the first to finish wins.
     const byHistory = view.countByHistory(span, revision as Revision);
-    let rest: TextSpan | undefined = span;
+    let rest: Latin1Span | undefined = span;
     let [walked, credit] = [0, 0];
     while (rest !== undefined) {
       if (this.pace.isStepOver()) yield;
@@ -146,23 +146,23 @@ export class RevisionSource implements RangeSource {
     return walked;
   }
 
-  keyWellBefore(end: string | undefined): string {
-    return this.#view.body.keyWellBefore(end);
+  approximateKeyBefore(end: string | undefined): string {
+    return this.#view.backend.approximateKeyBefore(end);
   }
 
-  #batch(span: TextSpan, wanted: WalkOptions & { recordBytes: number }): Batch {
+  #batch(span: Latin1Span, wanted: WalkOptions & { recordBytes: number }): Batch {
     const { recordBytes, keysOnly } = wanted;
     const bytes = this.pace.memory.stepBytes();
     const overshoot = recordBytes >= largeRecordBytes && !keysOnly ? 1 : overshootMax;
     const rows = Math.min(wanted.rows, this.#rowsMax, Math.ceil((bytes * overshoot) / recordBytes));
-    const { effort } = this.#view.body;
-    const { lookups, scannedRows } = effort;
+    const { queryCounts } = this.#view.backend;
+    const { lookups, scannedRows } = queryCounts;
     const batch = this.#view.batch(span, this.#revision(), { rows, bytes, keysOnly });
     this.pace.spend(batch.rows, batch.bytes);
-    this.pace.spendQueries(effort.lookups - lookups, effort.scannedRows - scannedRows);
+    this.pace.spendQueries(queryCounts.lookups - lookups, queryCounts.scannedRows - scannedRows);
     this.#rowsMax = Math.min(
       batchRowsMax,
-      effort.lookups - lookups < batchLookupsMax ? 2 * this.#rowsMax : batch.rows + 1,
+      queryCounts.lookups - lookups < batchLookupsMax ? 2 * this.#rowsMax : batch.rows + 1,
     );
     return batch;
   }

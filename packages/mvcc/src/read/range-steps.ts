@@ -6,14 +6,14 @@ import {
   isEmptySpan,
   latin1FromBytes,
   spanAfter,
-  spanHas,
-  type TextSpan,
-  textSpanOf,
+  spanContains,
+  type Latin1Span,
+  latin1SpanOf,
 } from "../record/key-range.js";
 import { keyLatin1Of, keyOf, parseRecord } from "../record/record.js";
-import { hasFilters, isInKeyOrder, passes, recordsNeeded, stripped } from "./arrange.js";
+import { hasFilters, isInKeyOrder, matchesFilters, recordsNeeded, keysOnlyRecord } from "./filter-and-sort.js";
 import type { RangeSource } from "./range-source.js";
-import { type Rank, type Selected, Selection, selectedBytes } from "./selection.js";
+import { type Rank, type Selected, TopKSelection, selectedBytes } from "./top-k-selection.js";
 
 /** Where records are larger than this, filters and sorts scan only keys, and fetch the values that they return. */
 const scannedRecordBytesMax = 2048;
@@ -37,7 +37,7 @@ export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit)
     emit(records);
     return { count, more };
   }
-  const span = textSpanOf(range);
+  const span = latin1SpanOf(range);
   if (query.countOnly === true) return { count: yield* source.count(span), more: false };
   const limit = query.limit ?? Number.POSITIVE_INFINITY;
   if (isInKeyOrder(query) && !hasFilters(query)) {
@@ -59,20 +59,20 @@ export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit)
     const count = taken < limit ? taken : yield* source.count(span);
     return { count, more: count > limit };
   }
-  const matches = yield* new ArrangedRead(source, query, emit).read(span, limit);
+  const matches = yield* new FilteredOrSortedRead(source, query, emit).read(span, limit);
   return { count: yield* source.count(span), more: matches > limit };
 }
 
 /** The result of a query for a single key. */
 export function readOneKey(record: Uint8Array | undefined, query: RangeQuery): RangeTotals & { records: Uint8Array[] } {
   if (record === undefined) return { count: 0, more: false, records: [] };
-  const matches = query.countOnly !== true && (!hasFilters(query) || passes(parseRecord(record), query));
+  const matches = query.countOnly !== true && (!hasFilters(query) || matchesFilters(parseRecord(record), query));
   if (!matches || query.limit === 0) return { count: 1, more: matches, records: [] };
-  return { count: 1, more: false, records: [query.keysOnly === true ? stripped(record) : record] };
+  return { count: 1, more: false, records: [query.keysOnly === true ? keysOnlyRecord(record) : record] };
 }
 
 /** A range that is filtered, or not in key order. Its methods return the number of matches, or more than `limit` if there are more. */
-class ArrangedRead {
+class FilteredOrSortedRead {
   readonly #source: RangeSource;
   readonly #query: RangeQuery;
   readonly #emit: Emit;
@@ -88,15 +88,15 @@ class ArrangedRead {
       query.sort?.target !== "value" && (query.keysOnly === true || source.recordBytes > scannedRecordBytesMax);
   }
 
-  read(span: TextSpan, limit: number): Steps<number> {
+  read(span: Latin1Span, limit: number): Steps<number> {
     const { sort } = this.#query;
     if (sort === undefined || isInKeyOrder(this.#query)) return this.#filtered(span, limit);
     return sort.target === "key" ? this.#descending(span, limit, sort) : this.#sorted(span, limit, sort);
   }
 
-  *#filtered(span: TextSpan, limit: number): Steps<number> {
+  *#filtered(span: Latin1Span, limit: number): Steps<number> {
     let matches = 0;
-    let rest: TextSpan | undefined = span;
+    let rest: Latin1Span | undefined = span;
     while (rest !== undefined) {
       // Values that have to be fetched may take several steps, so the scan stops at each batch of matches.
       const unfetched: string[] = [];
@@ -120,11 +120,11 @@ class ArrangedRead {
   }
 
   /** Sorts a few hundred keys at a time, from the end of the span. */
-  *#descending(span: TextSpan, limit: number, sort: RangeSort): Steps<number> {
+  *#descending(span: Latin1Span, limit: number, sort: RangeSort): Steps<number> {
     let matches = 0;
     for (let { end } = span; matches <= limit && !isEmptySpan({ start: span.start, end }); ) {
-      const before = this.#source.keyWellBefore(end);
-      const start = spanHas(span, before) ? before : span.start;
+      const before = this.#source.approximateKeyBefore(end);
+      const start = spanContains(span, before) ? before : span.start;
       matches += yield* this.#sorted({ start, end }, limit - matches, sort);
       end = start;
     }
@@ -132,14 +132,14 @@ class ArrangedRead {
   }
 
   /** Scans the span once for each part of the result that fits into memory. */
-  *#sorted(span: TextSpan, limit: number, sort: RangeSort): Steps<number> {
+  *#sorted(span: Latin1Span, limit: number, sort: RangeSort): Steps<number> {
     const { pace } = this.#source;
     const options = { keysOnly: this.#scansKeysOnly, limit: recordsNeeded(this.#query) };
     let after: Rank | undefined;
     for (let emitted = 0; ; ) {
       const bytes = pace.memory.reserveSort();
       try {
-        const selection = new Selection(sort, { after, count: limit - emitted, bytes });
+        const selection = new TopKSelection(sort, { after, count: limit - emitted, bytes });
         let [position, matches, matchBytes] = [0, 0, 0];
         yield* this.#source.scan(span, options, (records) => {
           for (const record of records) {
@@ -176,7 +176,7 @@ class ArrangedRead {
   }
 
   #matches(record: Uint8Array): boolean {
-    if (!this.#isFiltered || passes(parseRecord(record), this.#query)) return true;
+    if (!this.#isFiltered || matchesFilters(parseRecord(record), this.#query)) return true;
     free(record);
     return false;
   }
@@ -186,13 +186,13 @@ class ArrangedRead {
     const { pace } = this.#source;
     while (reversed.length > 0) {
       if (pace.isStepOver()) yield;
-      this.#emit([this.#completed(bytesFromLatin1(reversed.pop() as string))]);
+      this.#emit([this.#toResultRecord(bytesFromLatin1(reversed.pop() as string))]);
     }
   }
 
-  #completed(record: Uint8Array): Uint8Array {
+  #toResultRecord(record: Uint8Array): Uint8Array {
     this.#source.pace.spend(1, record.length);
     if (this.#fetchesValues) return this.#source.get(keyOf(record)) as Uint8Array;
-    return this.#query.keysOnly === true && !this.#scansKeysOnly ? stripped(record) : record;
+    return this.#query.keysOnly === true && !this.#scansKeysOnly ? keysOnlyRecord(record) : record;
   }
 }

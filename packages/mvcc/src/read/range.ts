@@ -3,9 +3,9 @@ import type { RangeQuery, RangeResult } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { RevisionSource } from "./range-source.js";
 import { readInSteps, readOneKey } from "./range-steps.js";
-import { ReadPace, unboundedMemory } from "./read-pace.js";
+import { ReadBudget, defaultReadMemory } from "./read-budget.js";
 import type { ReadView } from "./read-view.js";
-import { textSpanOf } from "../record/key-range.js";
+import { latin1SpanOf } from "../record/key-range.js";
 
 /** The newest and oldest revisions that can be read. */
 export type ReadBounds = Readonly<{ current: Revision; compacted: Revision | undefined }>;
@@ -36,14 +36,14 @@ export function readRange(
     const { count, more, records } = readOneKey(view.get(range.key, revision), query);
     return { revision: storeRevision, count, more, records };
   }
-  const source = new RevisionSource(view, () => revision, new ReadPace(unboundedMemory));
+  const source = new RevisionSource(view, () => revision, new ReadBudget(defaultReadMemory));
   const records: Uint8Array[] = [];
   let bytes = 0;
-  let isCut = false;
+  let isTruncated = false;
   const steps = readInSteps(source, query, (found) => {
     for (const record of found) {
-      isCut ||= bytes >= bytesMax;
-      if (isCut) return;
+      isTruncated ||= bytes >= bytesMax;
+      if (isTruncated) return;
       records.push(record);
       bytes += record.length;
     }
@@ -51,9 +51,9 @@ export function readRange(
   for (;;) {
     const step = steps.next();
     if (step.done === true) {
-      return { revision: storeRevision, count: step.value.count, more: step.value.more || isCut, records };
+      return { revision: storeRevision, count: step.value.count, more: step.value.more || isTruncated, records };
     }
-    if (isCut)
-      return { revision: storeRevision, count: runSteps(source.count(textSpanOf(range))), more: true, records };
+    if (isTruncated)
+      return { revision: storeRevision, count: runSteps(source.count(latin1SpanOf(range))), more: true, records };
   }
 }

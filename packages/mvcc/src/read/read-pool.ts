@@ -1,25 +1,25 @@
 import type { Clock, Timer, Wait } from "@quorate/common";
-import type { Preloading } from "../body/file/database-file.js";
-import type { Piece, PieceRequest } from "../body/query/piece-reader.js";
-import type { FromReader, ReadThread } from "../body/threads/read-thread.js";
-import type { BodyReader } from "../body/query/reader.js";
+import type { Preloading } from "../backend/file/database-file.js";
+import type { Chunk, ChunkRequest } from "../backend/query/chunk-reader.js";
+import type { FromReader, ReadThread } from "../backend/threads/read-thread.js";
+import type { BackendReader } from "../backend/query/reader.js";
 import { latin1FromBytes } from "../record/key-range.js";
 
 /** A read that may be running in a thread. */
-export interface PendingPiece {
+export interface PendingChunk {
   /** Undefined once there is nothing to wait for. */
   readonly wait: Wait | undefined;
   /** Returns the thread's result, or reads in the calling thread if there is none. @throws as `PieceReader.read`. */
-  take(): Piece;
+  take(): Chunk;
   drop(): void;
 }
 
 type Threads = Readonly<{ startThread(): ReadThread; hasSpareThread(): boolean }>;
-type Parts = Threads & Readonly<{ reader: BodyReader; blocksRead(): number; clock: Clock }>;
+type Parts = Threads & Readonly<{ reader: BackendReader; diskBlocksRead(): number; clock: Clock }>;
 type Limits = Readonly<{ bytes: number; threads: number; cores: number; fromBytes: number }>;
 
 /** The memory reserved for a read. `piece` is its result, which arrived at `readAtMs`. */
-type Slot = { bytes: number; piece: Piece | undefined; readAtMs: number | undefined };
+type Slot = { bytes: number; chunk: Chunk | undefined; readAtMs: number | undefined };
 
 /** A result that has not been taken for this long belongs to a paused client, and gives way to other reads. */
 const staleMs = 500;
@@ -31,7 +31,7 @@ const restartMs = 5000;
 const cachedThreadsMax = 2;
 /** A thread that is blocked for longer for each record, several times in a row, is waiting for the disk. */
 const slowRecordMs = 0.1;
-const slowPiecesMin = 8;
+const slowChunksMin = 8;
 /** In the calling thread, a single chunk that waits this long for the disk marks the disk as slow. */
 const slowInlineMs = 4;
 /** The disk counts as slow for this long afterwards, and while a preload has more than this left. */
@@ -44,7 +44,7 @@ const prefetchesMax = 16;
  * accumulates up to `msMax`, and takes effect from `fromMs`.
  */
 const competing = { share: 1 / 4, fromMs: 250, msMax: 3000 };
-const largePieces = { stepBytesMin: 128 * 1024, steps: 4, share: 1 / 16 } as const;
+const largeChunks = { stepBytesMin: 128 * 1024, steps: 4, share: 1 / 16 } as const;
 /** A disk reads about this much sequentially in the time of one random read of a large record. */
 const recordCostBytes = 256 * 1024;
 
@@ -61,7 +61,7 @@ export class ReadPool {
   readonly #slots = new Set<Slot>();
   #bytes = 0;
   #preloading: Preloading | undefined;
-  #slowPieces = 0;
+  #slowChunks = 0;
   #slowUntilMs = Number.NEGATIVE_INFINITY;
   /** Prefetches have their own thread, because they would come too late if they queued behind the chunks of a range. */
   #prefetcher: ReadThread | undefined;
@@ -79,21 +79,21 @@ export class ReadPool {
 
   /** Reading ahead may use half of the memory. The rest is for chunks that are needed now. */
   get mayReadAhead(): boolean {
-    return !this.isInline && this.#makeRoom(this.#limits.bytes / 2);
+    return !this.isInline && this.#evictStaleUntil(this.#limits.bytes / 2);
   }
 
   /**
    * The size of a chunk. Each costs two messages and a step, so it is several steps large, unless small steps show that
    * memory is short.
    */
-  pieceBytes(stepBytes: number): number {
-    if (stepBytes < largePieces.stepBytesMin || this.isInline) return stepBytes;
-    return Math.max(stepBytes, Math.min(largePieces.steps * stepBytes, largePieces.share * this.#limits.bytes));
+  chunkBytes(stepBytes: number): number {
+    if (stepBytes < largeChunks.stepBytesMin || this.isInline) return stepBytes;
+    return Math.max(stepBytes, Math.min(largeChunks.steps * stepBytes, largeChunks.share * this.#limits.bytes));
   }
 
-  notePreload(preloading: Preloading | undefined): void {
+  setPreload(preloading: Preloading | undefined): void {
     this.#preloading = preloading;
-    void preloading?.ended.then(() => this.notePreload(undefined));
+    void preloading?.ended.then(() => this.setPreload(undefined));
   }
 
   /**
@@ -107,19 +107,19 @@ export class ReadPool {
   }
 
   /** @param bytes an estimate of the result's size. */
-  read(request: PieceRequest, bytes: number): PendingPiece {
-    const slot: Slot = { bytes, piece: undefined, readAtMs: undefined };
-    const thread = this.#makeRoom(this.#limits.bytes) ? this.#chooseThread() : undefined;
+  read(request: ChunkRequest, bytes: number): PendingChunk {
+    const slot: Slot = { bytes, chunk: undefined, readAtMs: undefined };
+    const thread = this.#evictStaleUntil(this.#limits.bytes) ? this.#chooseThread() : undefined;
     let isRunning = thread !== undefined;
     let isDropped = false;
     let resume: (() => void) | undefined;
     if (thread !== undefined) {
       this.#slots.add(slot);
       this.#bytes += bytes;
-      thread.read(request, (answer) => {
+      thread.read(request, (response) => {
         isRunning = false;
         if (isDropped) return this.#free(slot);
-        this.#keep(slot, answer);
+        this.#storeResult(slot, response);
         resume?.();
       });
     }
@@ -136,9 +136,9 @@ export class ReadPool {
         return isRunning ? wait : undefined;
       },
       take: () => {
-        const { piece } = slot;
+        const { chunk } = slot;
         drop();
-        return piece ?? this.#readInline(request);
+        return chunk ?? this.#readInline(request);
       },
       drop,
     };
@@ -147,18 +147,18 @@ export class ReadPool {
   /** @see Mvcc.prefetch */
   prefetch(keys: Iterable<Uint8Array>): void {
     if (this.#preloading === undefined && this.#idleTimer === undefined) return;
-    const isCold = (this.#preloading?.restBytes ?? 0) > slowPreloadBytes || this.#needsOverlap;
+    const isCold = (this.#preloading?.restBytes ?? 0) > slowPreloadBytes || this.#isDiskSlow;
     if (!isCold || this.#isClosed || this.#limits.threads < 2 || (this.#prefetcher?.pending ?? 0) >= prefetchesMax)
       return;
     const first: string[] = [];
     for (const key of keys) if (first.push(latin1FromBytes(key)) === prefetchesMax) break;
     if (first.length === 0) return;
-    this.#noteUse();
+    this.#markUsed();
     this.#dropDeadThreads();
     this.#prefetcher ??= this.#tryStartThread();
-    this.#prefetcher?.read({ kind: "latest", keys: first }, (answer) => {
+    this.#prefetcher?.read({ kind: "latest", keys: first }, (response) => {
       const nowMs = this.#parts.clock.monotonicMs();
-      const untilMs = Math.max(nowMs, this.#competingUntilMs) + (answer?.blockedMs ?? 0) / competing.share;
+      const untilMs = Math.max(nowMs, this.#competingUntilMs) + (response?.blockedMs ?? 0) / competing.share;
       this.#competingUntilMs = Math.min(untilMs, nowMs + competing.msMax);
     });
   }
@@ -185,15 +185,15 @@ export class ReadPool {
     await this.#ended;
   }
 
-  #keep(slot: Slot, answer: FromReader): void {
-    if (answer === undefined) return this.#free(slot);
-    const { piece, blockedMs } = answer;
-    const bytes = piece.bytes?.length ?? slot.bytes;
+  #storeResult(slot: Slot, response: FromReader): void {
+    if (response === undefined) return this.#free(slot);
+    const { chunk, blockedMs } = response;
+    const bytes = chunk.bytes?.length ?? slot.bytes;
     this.#bytes += bytes - slot.bytes;
-    Object.assign(slot, { bytes, piece, readAtMs: this.#parts.clock.monotonicMs() });
-    if (piece.lengths.length === 0) return;
-    this.#slowPieces = blockedMs > slowRecordMs * piece.lengths.length ? this.#slowPieces + 1 : 0;
-    if (this.#slowPieces >= slowPiecesMin) this.#slowUntilMs = this.#parts.clock.monotonicMs() + slowMs;
+    Object.assign(slot, { bytes, chunk, readAtMs: this.#parts.clock.monotonicMs() });
+    if (chunk.lengths.length === 0) return;
+    this.#slowChunks = blockedMs > slowRecordMs * chunk.lengths.length ? this.#slowChunks + 1 : 0;
+    if (this.#slowChunks >= slowChunksMin) this.#slowUntilMs = this.#parts.clock.monotonicMs() + slowMs;
   }
 
   /** Starting a thread costs more CPU time and memory than reading all of a small store, while that is cached. */
@@ -202,25 +202,25 @@ export class ReadPool {
     return (this.storeBytes < this.#limits.fromBytes && !isCold) || !this.#parts.hasSpareThread();
   }
 
-  #readInline(request: PieceRequest): Piece {
-    const { reader, clock, blocksRead } = this.#parts;
-    const [startMs, blocks] = [clock.monotonicMs(), blocksRead()];
-    const piece = reader.piece(request);
+  #readInline(request: ChunkRequest): Chunk {
+    const { reader, clock, diskBlocksRead } = this.#parts;
+    const [startMs, blocks] = [clock.monotonicMs(), diskBlocksRead()];
+    const chunk = reader.readChunk(request);
     const endMs = clock.monotonicMs();
-    if (endMs - startMs > slowInlineMs && blocksRead() > blocks) this.#slowUntilMs = endMs + slowMs;
-    return piece;
+    if (endMs - startMs > slowInlineMs && diskBlocksRead() > blocks) this.#slowUntilMs = endMs + slowMs;
+    return chunk;
   }
 
-  get #needsOverlap(): boolean {
+  get #isDiskSlow(): boolean {
     return this.storeBytes >= this.#limits.fromBytes && this.#parts.clock.monotonicMs() < this.#slowUntilMs;
   }
 
   #free(slot: Slot): void {
     if (this.#slots.delete(slot)) this.#bytes -= slot.bytes;
-    slot.piece = undefined;
+    slot.chunk = undefined;
   }
 
-  #makeRoom(bytesMax: number): boolean {
+  #evictStaleUntil(bytesMax: number): boolean {
     if (this.#bytes < bytesMax) return true;
     const nowMs = this.#parts.clock.monotonicMs();
     for (const slot of this.#slots) if (nowMs - (slot.readAtMs ?? nowMs) >= staleMs) this.#free(slot);
@@ -229,7 +229,7 @@ export class ReadPool {
 
   #chooseThread(): ReadThread | undefined {
     if (this.#isClosed || this.isInline) return undefined;
-    this.#noteUse();
+    this.#markUsed();
     this.#dropDeadThreads();
     const threads = this.#threads;
     // Apply reads one page at a time. Next to several reader threads it would get too small a share of the volume's
@@ -238,7 +238,7 @@ export class ReadPool {
     if (areWritesCompeting && threads.length > 0) return threads[0];
     const [best] = threads.toSorted((a, b) => a.pending - b.pending);
     const usualThreads = this.storeBytes < this.#limits.fromBytes ? 1 : Math.min(cachedThreadsMax, this.#limits.cores);
-    const isUseful = threads.length < usualThreads || this.#needsOverlap;
+    const isUseful = threads.length < usualThreads || this.#isDiskSlow;
     if (best?.pending === 0 || !isUseful || threads.length >= this.#limits.threads) return best;
     const started = this.#tryStartThread();
     if (started !== undefined) threads.push(started);
@@ -262,7 +262,7 @@ export class ReadPool {
     }
   }
 
-  #noteUse(): void {
+  #markUsed(): void {
     this.#wasUsed = true;
     this.#idleTimer ??= this.#endWhenIdle();
   }

@@ -1,9 +1,9 @@
 import { free, type LeaseId, type Revision, type Steps } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
-import type { BodyView, Walked, WalkOptions } from "./body-view.js";
-import { type Located, mergeByKey } from "./located.js";
-import type { Head } from "../head/head.js";
-import type { HeadVersion } from "../head/head-layer.js";
+import type { BackendView, RecordOrAbsentKey, WalkOptions } from "./backend-view.js";
+import { type KeyLocation, mergeByKey } from "./record-location.js";
+import type { WriteBuffer } from "../write-buffer/write-buffer.js";
+import type { BufferedVersion } from "../write-buffer/memtable.js";
 import type { KeyVolume } from "../mvcc.js";
 import type { RecentKeys } from "../cache/recent-keys.js";
 import {
@@ -11,16 +11,16 @@ import {
   isEmptySpan,
   latin1FromBytes,
   spanAfter,
-  spanHas,
-  type TextSpan,
+  spanContains,
+  type Latin1Span,
 } from "../record/key-range.js";
-import { encodeKeyRecord, type FoundKey, keyLatin1Of, keyOf } from "../record/record.js";
+import { encodeKeyRecord, type KeyState, keyLatin1Of, keyOf } from "../record/record.js";
 
 /** The first records of a span. */
 export type Batch = Readonly<{
   records: Uint8Array[];
   /** The part of the span that was not looked at; undefined when there is none. */
-  rest: TextSpan | undefined;
+  rest: Latin1Span | undefined;
   /** Keys that were looked at, and bytes that were read for them. */
   rows: number;
   bytes: number;
@@ -44,44 +44,44 @@ const firstKeyRows = 16;
  * Point reads of the newest state try the cache of recently written keys first.
  */
 export class ReadView {
-  readonly #head: Head;
+  readonly #writeBuffer: WriteBuffer;
   readonly #recent: RecentKeys;
   readonly #slab = new ByteSlab();
-  readonly body: BodyView;
+  readonly backend: BackendView;
 
-  constructor(parts: { head: Head; recent: RecentKeys; body: BodyView }) {
-    this.#head = parts.head;
+  constructor(parts: { writeBuffer: WriteBuffer; recent: RecentKeys; backend: BackendView }) {
+    this.#writeBuffer = parts.writeBuffer;
     this.#recent = parts.recent;
-    this.body = parts.body;
+    this.backend = parts.backend;
   }
 
   /** Steps to take before a span is read, if there are any. @see Head.order */
-  preparation(): Steps<void> | undefined {
-    return this.#head.hasBacklog ? this.#head.order() : undefined;
+  indexingSteps(): Steps<void> | undefined {
+    return this.#writeBuffer.hasIndexBacklog ? this.#writeBuffer.indexBacklog() : undefined;
   }
 
   /** The newest state of a key; undefined when it does not exist. */
-  find(key: Uint8Array): FoundKey | undefined {
-    const found = this.#recent.find(key) ?? this.#newestInHead(key) ?? this.body.find(key);
+  find(key: Uint8Array): KeyState | undefined {
+    const found = this.#recent.find(key) ?? this.#newestInWriteBuffer(key) ?? this.backend.find(key);
     return found?.version === 0 ? undefined : found;
   }
 
   /** The row ID of the first change at or after a revision, or the next one to be assigned. */
-  seqOf(revision: Revision): number {
-    if (revision <= this.body.revision) return this.body.seqOf(revision);
-    return this.#head.changesFrom(revision).next().value?.seq ?? this.#head.active.state.lastSeq + 1;
+  rowIdOf(revision: Revision): number {
+    if (revision <= this.backend.revision) return this.backend.rowIdOf(revision);
+    return this.#writeBuffer.changesFrom(revision).next().value?.seq ?? this.#writeBuffer.active.state.lastRowId + 1;
   }
 
   /** The record of a key that was found just now. */
-  recordOf(found: Pick<FoundKey, "seq" | "record">): Uint8Array {
-    return found.record ?? this.#head.change(found.seq)?.record ?? this.body.record(found.seq);
+  recordOf(found: Pick<KeyState, "rowId" | "record">): Uint8Array {
+    return found.record ?? this.#writeBuffer.change(found.rowId)?.record ?? this.backend.record(found.rowId);
   }
 
   /** The record of a key as of a revision that is still kept. */
   recordAt(key: Uint8Array, keyLatin1: string, revision: Revision): Uint8Array | undefined {
-    const version = this.#head.at(keyLatin1, revision);
+    const version = this.#writeBuffer.at(keyLatin1, revision);
     if (version !== undefined) return version.kind === "put" ? version.record : undefined;
-    return this.body.recordAt(key, revision);
+    return this.backend.recordAt(key, revision);
   }
 
   /** The record of a key. `revision` undefined: the newest, the writes of an open transaction included. */
@@ -90,38 +90,38 @@ export class ReadView {
     const recent = this.#recent.record(key);
     if (typeof recent === "object") return recent;
     if (recent === 0) return undefined;
-    const version = recent === undefined ? this.#newestInHead(key) : this.#head.change(recent);
-    if (version === undefined) return this.body.latestOf(key);
+    const version = recent === undefined ? this.#newestInWriteBuffer(key) : this.#writeBuffer.change(recent);
+    if (version === undefined) return this.backend.latestOf(key);
     return version.version === 0 ? undefined : version.record;
   }
 
   /** The first records of a span that is not empty. It looks at one key at least, if there is one. */
-  batch(span: TextSpan, revision: Revision | undefined, bounds: BatchBounds): Batch {
-    const { body } = this;
+  batch(span: Latin1Span, revision: Revision | undefined, bounds: BatchBounds): Batch {
+    const { backend } = this;
     const records: Uint8Array[] = [];
-    const isPlain = !bounds.keysOnly && (revision === undefined || revision >= body.revision);
+    const isPlain = !bounds.keysOnly && (revision === undefined || revision >= backend.revision);
     let [rows, bytes] = [0, 0];
-    const lookupsMax = body.effort.lookups + batchLookupsMax;
-    let last: Walked | undefined;
-    if (isPlain && this.#head.isEmptyIn(span)) {
+    const lookupsMax = backend.queryCounts.lookups + batchLookupsMax;
+    let last: RecordOrAbsentKey | undefined;
+    if (isPlain && this.#writeBuffer.isEmptyIn(span)) {
       // Fast path for the common case, which avoids a generator step for each record.
-      body.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes });
+      backend.first(records, span, { limit: bounds.rows, bytesMax: bounds.bytes });
       for (; rows < records.length && bytes < bounds.bytes * overshootMax; rows++) {
         last = records[rows] as Uint8Array;
         bytes += last.length;
       }
       records.length = rows;
     } else {
-      const readBefore = body.recordBytesRead;
+      const readBefore = backend.recordBytesRead;
       for (last of this.#walk(span, revision, bounds)) {
         if (typeof last !== "string") records.push(last);
-        bytes = Math.max(bytes + last.length, body.recordBytesRead - readBefore);
+        bytes = Math.max(bytes + last.length, backend.recordBytesRead - readBefore);
         // Stop before advancing the iterator, because the next record may cost another read.
-        if (++rows >= bounds.rows || bytes >= bounds.bytes || body.effort.lookups >= lookupsMax) break;
+        if (++rows >= bounds.rows || bytes >= bounds.bytes || backend.queryCounts.lookups >= lookupsMax) break;
       }
     }
-    const isCut = rows >= bounds.rows || bytes >= bounds.bytes || body.effort.lookups >= lookupsMax;
-    const rest = isCut && last !== undefined ? spanAfter(span, keyOfWalked(last)) : undefined;
+    const isTruncated = rows >= bounds.rows || bytes >= bounds.bytes || backend.queryCounts.lookups >= lookupsMax;
+    const rest = isTruncated && last !== undefined ? spanAfter(span, keyOfWalkItem(last)) : undefined;
     return { records, rest, rows, bytes };
   }
 
@@ -129,18 +129,18 @@ export class ReadView {
    * The keys of a span in order as of a revision, with the locations of their records. `rows` hints how many are
    * needed.
    */
-  locate(span: TextSpan, revision: Revision | undefined, rows: number): Iterable<Located> {
-    return mergeByKey(this.#locateInHead(span, revision), this.body.locate(span, revision, rows));
+  locate(span: Latin1Span, revision: Revision | undefined, rows: number): Iterable<KeyLocation> {
+    return mergeByKey(this.#locateInWriteBuffer(span, revision), this.backend.locate(span, revision, rows));
   }
 
-  *#locateInHead(span: TextSpan, revision: Revision | undefined): Generator<Located> {
-    for (const version of this.#head.walk(span, revision)) {
+  *#locateInWriteBuffer(span: Latin1Span, revision: Revision | undefined): Generator<KeyLocation> {
+    for (const version of this.#writeBuffer.walk(span, revision)) {
       yield { key: version.keyLatin1, record: version.kind === "put" ? version.record : undefined };
     }
   }
 
   /** The keys that exist in a span now, in order. */
-  *keys(span: TextSpan): Generator<Uint8Array> {
+  *keys(span: Latin1Span): Generator<Uint8Array> {
     if (isEmptySpan(span)) return;
     for (const found of this.#walk(span, undefined, { rows: firstKeyRows, keysOnly: true })) {
       if (typeof found !== "string") yield keyOf(found);
@@ -149,27 +149,27 @@ export class ReadView {
 
   /** The keys from `from` on that are attached to a lease now, in order. */
   *leasedKeys(lease: LeaseId, from: string): Generator<Uint8Array> {
-    const head = this.#head.leasedKeys(lease, from);
-    const body = this.body.leasedKeys(lease, from, firstKeyRows);
-    let [inHead, inBody] = [head.next().value, body.next().value?.key];
+    const writeBuffer = this.#writeBuffer.leasedKeys(lease, from);
+    const backend = this.backend.leasedKeys(lease, from, firstKeyRows);
+    let [inBuffer, inBackend] = [writeBuffer.next().value, backend.next().value?.key];
     for (;;) {
-      const text = inHead === undefined || (inBody !== undefined && inBody < inHead) ? inBody : inHead;
+      const text = inBuffer === undefined || (inBackend !== undefined && inBackend < inBuffer) ? inBackend : inBuffer;
       if (text === undefined) return;
       const key = bytesFromLatin1(text);
       // A later change may have deleted the key, or moved it to another lease.
-      const newest = this.#recent.find(key) ?? this.#newestInHead(key);
+      const newest = this.#recent.find(key) ?? this.#newestInWriteBuffer(key);
       if (newest === undefined || newest.lease === lease) yield key;
-      if (inHead === text) inHead = head.next().value;
-      if (inBody === text) inBody = body.next().value?.key;
+      if (inBuffer === text) inBuffer = writeBuffer.next().value;
+      if (inBackend === text) inBackend = backend.next().value?.key;
     }
   }
 
   /** @see Mvcc.keyVolume */
-  volume(span: TextSpan): KeyVolume {
+  volume(span: Latin1Span): KeyVolume {
     if (isEmptySpan(span)) return { keys: 0, bytes: 0 };
-    let { keys, bytes } = this.body.volume(span);
-    for (const { kind, createRevision, keyBytes } of this.#head.walk(span, undefined)) {
-      if (kind !== "put" || createRevision <= this.body.revision) continue;
+    let { keys, bytes } = this.backend.volume(span);
+    for (const { kind, createRevision, keyBytes } of this.#writeBuffer.walk(span, undefined)) {
+      if (kind !== "put" || createRevision <= this.backend.revision) continue;
       keys++;
       bytes += keyBytes;
     }
@@ -178,8 +178,8 @@ export class ReadView {
 
   /** @see Mvcc.keyVolume */
   leaseVolume(lease: LeaseId): KeyVolume {
-    let { keys, bytes } = this.body.leaseVolume(lease);
-    for (const key of this.#head.leasedKeys(lease, "")) {
+    let { keys, bytes } = this.backend.leaseVolume(lease);
+    for (const key of this.#writeBuffer.leasedKeys(lease, "")) {
       keys++;
       bytes += key.length;
     }
@@ -187,26 +187,27 @@ export class ReadView {
   }
 
   /** The keys of a span in order, as of a revision. */
-  *#walk(span: TextSpan, revision: Revision | undefined, options: WalkOptions): Generator<Walked> {
-    const head = this.#head.walk(span, revision);
-    let next = head.next();
-    for (const found of this.body.walk(span, revision, options)) {
+  *#walk(span: Latin1Span, revision: Revision | undefined, options: WalkOptions): Generator<RecordOrAbsentKey> {
+    const writeBuffer = this.#writeBuffer.walk(span, revision);
+    let next = writeBuffer.next();
+    for (const found of this.backend.walk(span, revision, options)) {
       if (next.done === true) {
         yield found;
         continue;
       }
-      const key = keyOfWalked(found);
-      for (; !next.done && next.value.keyLatin1 < key; next = head.next()) yield this.#walked(next.value, options);
+      const key = keyOfWalkItem(found);
+      for (; !next.done && next.value.keyLatin1 < key; next = writeBuffer.next())
+        yield this.#walkItemOf(next.value, options);
       if (!next.done && next.value.keyLatin1 === key) {
         if (typeof found !== "string") free(found);
-        yield this.#walked(next.value, options);
-        next = head.next();
+        yield this.#walkItemOf(next.value, options);
+        next = writeBuffer.next();
       } else yield found;
     }
-    for (; !next.done; next = head.next()) yield this.#walked(next.value, options);
+    for (; !next.done; next = writeBuffer.next()) yield this.#walkItemOf(next.value, options);
   }
 
-  #walked(version: HeadVersion, { keysOnly }: WalkOptions): Walked {
+  #walkItemOf(version: BufferedVersion, { keysOnly }: WalkOptions): RecordOrAbsentKey {
     if (version.kind === "delete") return version.keyLatin1;
     if (!keysOnly) return version.record;
     const { createRevision, revision: modRevision, lease } = version;
@@ -214,13 +215,13 @@ export class ReadView {
   }
 
   /** The current number of keys in a span, including an open transaction's writes. Scans at most two key partitions. */
-  count(span: TextSpan): number {
-    return this.body.count(span) + this.#head.countChange(span);
+  count(span: Latin1Span): number {
+    return this.backend.count(span) + this.#writeBuffer.countDelta(span);
   }
 
   /** The number of keys in a span as of a revision, or undefined if the `CountLog` no longer covers it. */
-  countRecent(span: TextSpan, revision: Revision): number | undefined {
-    const { counts } = this.#head;
+  countRecent(span: Latin1Span, revision: Revision): number | undefined {
+    const { counts } = this.#writeBuffer;
     return counts.covers(revision) ? this.count(span) - counts.changeAfter(span, revision) : undefined;
   }
 
@@ -228,31 +229,33 @@ export class ReadView {
    * Keys in a span as of a revision: the count now, corrected by the history since. It yields the
    * bytes that it has read, and may be continued after the store has changed.
    */
-  *countByHistory(span: TextSpan, revision: Revision): Generator<number, number> {
-    const { body } = this;
+  *countByHistory(span: Latin1Span, revision: Revision): Generator<number, number> {
+    const { backend } = this;
     const flushed =
-      revision <= body.revision ? body.count(span) : this.count(span) - this.#headChangeSince(span, revision);
-    return flushed - (yield* body.changeSince(span, body.seqOf((revision + 1) as Revision), body.lastSeq));
+      revision <= backend.revision ? backend.count(span) : this.count(span) - this.#bufferedChangeSince(span, revision);
+    return flushed - (yield* backend.changeSince(span, backend.rowIdOf((revision + 1) as Revision), backend.lastRowId));
   }
 
   /**
    * The newest buffered version of a key that `RecentKeys` lacks. Usually that cache covers the whole buffer, which
    * saves the lookup.
    */
-  #newestInHead(key: Uint8Array): HeadVersion | undefined {
-    return this.#recent.knowsAllSince(this.body.lastSeq) ? undefined : this.#head.newest(latin1FromBytes(key));
+  #newestInWriteBuffer(key: Uint8Array): BufferedVersion | undefined {
+    return this.#recent.coversAllSince(this.backend.lastRowId)
+      ? undefined
+      : this.#writeBuffer.newest(latin1FromBytes(key));
   }
 
-  #headChangeSince(span: TextSpan, revision: Revision): number {
+  #bufferedChangeSince(span: Latin1Span, revision: Revision): number {
     let change = 0;
-    for (const version of this.#head.changesFrom((revision + 1) as Revision)) {
-      const { countChange } = version;
-      if (countChange !== 0 && spanHas(span, version.keyLatin1)) change += countChange;
+    for (const version of this.#writeBuffer.changesFrom((revision + 1) as Revision)) {
+      const { countDelta } = version;
+      if (countDelta !== 0 && spanContains(span, version.keyLatin1)) change += countDelta;
     }
     return change;
   }
 }
 
-function keyOfWalked(found: Walked): string {
+function keyOfWalkItem(found: RecordOrAbsentKey): string {
   return typeof found === "string" ? found : keyLatin1Of(found);
 }

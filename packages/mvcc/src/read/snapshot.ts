@@ -7,15 +7,15 @@ import type {
   RangeTotals,
   ReadMemory,
   Snapshot,
-  TakeRecords,
+  RecordConsumer,
 } from "../mvcc.js";
-import { type KeyRange, textSpanOf } from "../record/key-range.js";
+import { type KeyRange, latin1SpanOf } from "../record/key-range.js";
 import { metaOf, parseRecord } from "../record/record.js";
-import { DraftSource } from "./draft-source.js";
+import { OverlaySource } from "./overlay-source.js";
 import { checkReadable, type ReadBounds } from "./range.js";
 import { type RangeSource, RevisionSource } from "./range-source.js";
 import { readInSteps } from "./range-steps.js";
-import { ReadPace } from "./read-pace.js";
+import { ReadBudget } from "./read-budget.js";
 import type { ReadPool } from "./read-pool.js";
 import type { ReadView } from "./read-view.js";
 
@@ -32,7 +32,7 @@ export interface SnapshotHost {
 /** A range that has not begun, and the revision that it reads. */
 export type TracedRange = Readonly<{
   revision: Revision;
-  read(note: (records: number) => void): Steps<RangeTotals>;
+  read(countRecords: (records: number) => void): Steps<RangeTotals>;
 }>;
 
 /** @see Snapshot. */
@@ -41,10 +41,10 @@ export class StoreSnapshot implements Snapshot {
   readonly compactedRevision: Revision | undefined;
   readonly oldestRevision: Revision;
   readonly #host: SnapshotHost;
-  readonly #pace: ReadPace;
+  readonly #pace: ReadBudget;
   readonly #base: RangeSource;
   readonly #release: () => void;
-  #draft: DraftSource | undefined;
+  #overlay: OverlaySource | undefined;
   /** The source of reads without a revision: `#base`, `#draft`, or the next revision after `skipWrites`. */
   #source: RangeSource;
 
@@ -60,7 +60,7 @@ export class StoreSnapshot implements Snapshot {
     this.compactedRevision = bounds.compacted;
     this.oldestRevision = pin.oldest;
     this.#release = pin.release;
-    this.#pace = new ReadPace(memory);
+    this.#pace = new ReadBudget(memory);
     this.#base = this.#sourceAt(bounds.current);
     this.#source = this.#base;
   }
@@ -83,15 +83,15 @@ export class StoreSnapshot implements Snapshot {
     return record === undefined ? undefined : parseRecord(record);
   }
 
-  *scan(range: KeyRange, { keysOnly }: { keysOnly: boolean }, take: TakeRecords): Steps<void> {
-    yield* this.#source.scan(textSpanOf(range), { keysOnly, limit: Number.POSITIVE_INFINITY }, take);
+  *scan(range: KeyRange, { keysOnly }: { keysOnly: boolean }, take: RecordConsumer): Steps<void> {
+    yield* this.#source.scan(latin1SpanOf(range), { keysOnly, limit: Number.POSITIVE_INFINITY }, take);
   }
 
   range(query: RangeQuery, emit: (records: readonly Uint8Array[]) => void, parent?: SpanContext): Steps<RangeTotals> {
     if (parent !== undefined) {
-      const read: TracedRange["read"] = (note) =>
-        this.range({ ...query, pieces: query.pieces && counting(query.pieces, note) }, (records) => {
-          note(records.length);
+      const read: TracedRange["read"] = (countRecords) =>
+        this.range({ ...query, pieces: query.pieces && counting(query.pieces, countRecords) }, (records) => {
+          countRecords(records.length);
           emit(records);
         });
       return this.#host.traced({ revision: query.revision ?? this.revision, read }, query, parent);
@@ -104,30 +104,30 @@ export class StoreSnapshot implements Snapshot {
   }
 
   put(put: KeyPut): void {
-    this.#drafted().put(put);
+    this.#useOverlay().put(put);
   }
 
   deleteRange(range: KeyRange): void {
-    this.#drafted().delete(textSpanOf(range));
+    this.#useOverlay().delete(latin1SpanOf(range));
   }
 
-  skipWrites(): void {
+  readNextRevision(): void {
     this.#source = this.#sourceAt((this.revision + 1) as Revision);
   }
 
-  forgetWrites(): void {
+  discardWrites(): void {
     this.#source = this.#base;
-    this.#draft = undefined;
+    this.#overlay = undefined;
   }
 
   close(): void {
     this.#release();
   }
 
-  #drafted(): DraftSource {
-    this.#draft ??= new DraftSource(this.#base, (this.revision + 1) as Revision);
-    this.#source = this.#draft;
-    return this.#draft;
+  #useOverlay(): OverlaySource {
+    this.#overlay ??= new OverlaySource(this.#base, (this.revision + 1) as Revision);
+    this.#source = this.#overlay;
+    return this.#overlay;
   }
 
   #sourceAt(revision: Revision): RangeSource {
@@ -135,12 +135,12 @@ export class StoreSnapshot implements Snapshot {
   }
 }
 
-function counting(sink: PieceSink, note: (records: number) => void): PieceSink {
+function counting(sink: PieceSink, countRecords: (records: number) => void): PieceSink {
   return {
     waitFor: (wait) => sink.waitFor(wait),
-    take: (piece) => {
-      note(piece.count);
-      sink.take(piece);
+    take: (chunk) => {
+      countRecords(chunk.count);
+      sink.take(chunk);
     },
   };
 }

@@ -36,7 +36,7 @@ export function recordStarts(bytes: Uint8Array): number[] {
 export class Block {
   readonly #bytes: Uint8Array;
   readonly #starts: Uint32Array;
-  readonly #isLent: boolean;
+  readonly #isBorrowed: boolean;
 
   /**
    * @param starts the result of `recordStarts`, if it is already known.
@@ -45,11 +45,11 @@ export class Block {
   constructor(
     bytes: Uint8Array,
     starts: Uint32Array = Uint32Array.from(recordStarts(bytes)),
-    options = { isLent: false },
+    options = { isBorrowed: false },
   ) {
     this.#bytes = bytes;
     this.#starts = starts;
-    this.#isLent = options.isLent;
+    this.#isBorrowed = options.isBorrowed;
   }
 
   /** The constructor arguments that recreate this block. */
@@ -62,22 +62,22 @@ export class Block {
   }
 
   /** The approximate memory use in bytes. */
-  get weight(): number {
+  get memoryBytes(): number {
     return this.#bytes.length + this.#starts.byteLength + 300;
   }
 
   /** True if the block has placeholders, which hold the row ID of a large record instead of the record. */
-  get hasStandIns(): boolean {
-    for (let place = 0; place < this.length; place++) {
-      if (this.#bytes[(this.#starts[place] as number) + 1] === 0) return true;
+  get hasPlaceholders(): boolean {
+    for (let index = 0; index < this.length; index++) {
+      if (this.#bytes[(this.#starts[index] as number) + 1] === 0) return true;
     }
     return false;
   }
 
-  record(place: number): Uint8Array {
-    const start = this.#starts[place] as number;
-    const end = this.#starts[place + 1] as number;
-    if (this.#isLent) return copyOf(this.#bytes.subarray(start, end));
+  record(index: number): Uint8Array {
+    const start = this.#starts[index] as number;
+    const end = this.#starts[index + 1] as number;
+    if (this.#isBorrowed) return copyOf(this.#bytes.subarray(start, end));
     return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + start, end - start);
   }
 
@@ -88,7 +88,7 @@ export class Block {
     const records: Uint8Array[] = [];
     if (from >= end) return records;
     const first = starts[from] as number;
-    const wanted = this.#isLent ? copyOf(this.#bytes.subarray(first, starts[end])) : this.#bytes.subarray(first);
+    const wanted = this.#isBorrowed ? copyOf(this.#bytes.subarray(first, starts[end])) : this.#bytes.subarray(first);
     const { buffer, byteOffset } = wanted;
     for (let i = from; i < end; i++) {
       const start = starts[i] as number;
@@ -101,28 +101,28 @@ export class Block {
    * Merges newer records into a copy of this block. They replace the records with the same keys.
    * @returns the new block, and how many records were replaced.
    */
-  with(newer: Block): { block: Block; replaced: number } {
-    const places: number[] = [];
+  merge(newer: Block): { block: Block; replaced: number } {
+    const indexes: number[] = [];
     let replaced = 0;
     let size = this.#bytes.length + newer.#bytes.length;
     for (let i = 0; i < newer.length; i++) {
       const key = keyLatin1Of(newer.record(i));
-      const place = this.lowerBound(key);
-      places.push(place);
-      if (!this.#hasAt(place, key)) continue;
-      places[i] = ~place;
-      size -= this.#sizeAt(place);
+      const index = this.lowerBound(key);
+      indexes.push(index);
+      if (!this.#hasAt(index, key)) continue;
+      indexes[i] = ~index;
+      size -= this.#sizeAt(index);
       replaced++;
     }
     const bytes = new Uint8Array(Buffer.allocUnsafeSlow(size).buffer);
     const starts = new Uint32Array(this.length + newer.length - replaced + 1);
     const target = { bytes, starts, at: 0, count: 0 };
     let from = 0;
-    for (const [i, mark] of places.entries()) {
-      const place = mark < 0 ? ~mark : mark;
-      this.#copy(from, place, target);
+    for (const [i, encodedIndex] of indexes.entries()) {
+      const index = encodedIndex < 0 ? ~encodedIndex : encodedIndex;
+      this.#copy(from, index, target);
       newer.#copy(i, i + 1, target);
-      from = mark < 0 ? place + 1 : place;
+      from = encodedIndex < 0 ? index + 1 : index;
     }
     this.#copy(from, this.length, target);
     starts[target.count] = target.at;
@@ -155,16 +155,16 @@ export class Block {
 
   /** The record of a key. */
   find(key: string): Uint8Array | undefined {
-    const place = this.lowerBound(key);
-    return this.#hasAt(place, key) ? this.record(place) : undefined;
+    const index = this.lowerBound(key);
+    return this.#hasAt(index, key) ? this.record(index) : undefined;
   }
 
-  #hasAt(place: number, key: string): boolean {
-    return place < this.length && this.#compare(place, key, 0) === 0;
+  #hasAt(index: number, key: string): boolean {
+    return index < this.length && this.#compare(index, key, 0) === 0;
   }
 
-  #sizeAt(place: number): number {
-    return (this.#starts[place + 1] as number) - (this.#starts[place] as number);
+  #sizeAt(index: number): number {
+    return (this.#starts[index + 1] as number) - (this.#starts[index] as number);
   }
 
   /** Appends the records in [from, to) to a block that is being made. */
@@ -181,16 +181,16 @@ export class Block {
    * Compares a record's key with `key`, whose first `from` bytes are known to be equal.
    * @returns 0 for equal keys, else one more than the length of their common prefix, negative when the record comes first.
    */
-  #compare(place: number, key: string, from: number): number {
+  #compare(index: number, key: string, from: number): number {
     const bytes = this.#bytes;
-    const record = this.#starts[place] as number;
+    const record = this.#starts[index] as number;
     const lengthByte = bytes[record + 1] as number;
     let at = record + 2;
     let length = lengthByte;
     if (lengthByte >= 128) {
-      const whole = this.record(place);
-      at = record + keyStartOf(whole);
-      length = record + keyEndOf(whole) - at;
+      const fullRecord = this.record(index);
+      at = record + keyStartOf(fullRecord);
+      length = record + keyEndOf(fullRecord) - at;
     }
     const common = Math.min(length, key.length);
     for (let i = from; i < common; i++) {

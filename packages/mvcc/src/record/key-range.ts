@@ -33,10 +33,10 @@ export function bytesFromLatin1(text: string): Uint8Array {
 }
 
 /** A span in latin1 form. `end` undefined: to the end of all keys. */
-export type TextSpan = Readonly<{ start: string; end: string | undefined }>;
+export type Latin1Span = Readonly<{ start: string; end: string | undefined }>;
 
 /** The span of a range; a single key is the span that ends right after it. */
-export function textSpanOf(range: KeyRange): TextSpan {
+export function latin1SpanOf(range: KeyRange): Latin1Span {
   if (range.kind === "key") {
     const start = latin1FromBytes(range.key);
     return { start, end: `${start}\0` };
@@ -51,17 +51,17 @@ export function textSpanOf(range: KeyRange): TextSpan {
 }
 
 /** The remainder of a span after one of its keys, or undefined if it is empty. */
-export function spanAfter(span: TextSpan, key: string): TextSpan | undefined {
+export function spanAfter(span: Latin1Span, key: string): Latin1Span | undefined {
   const rest = { start: `${key}\0`, end: span.end };
   return isEmptySpan(rest) ? undefined : rest;
 }
 
 /** True when the key lies in the span. */
-export function spanHas(span: TextSpan, key: string): boolean {
+export function spanContains(span: Latin1Span, key: string): boolean {
   return key >= span.start && (span.end === undefined || key < span.end);
 }
 
 /** True when no key can lie in the span. */
-export function isEmptySpan(span: TextSpan): boolean {
+export function isEmptySpan(span: Latin1Span): boolean {
   return span.end !== undefined && span.end <= span.start;
 }

@@ -5,7 +5,7 @@ const valueBytesMin = 65_536;
  * True if the write buffer may reference a value until its flush instead of copying it. The value must be long, and
  * fill at least half of its buffer, because the reference keeps the whole buffer alive.
  */
-export function mayStay(value: Uint8Array): boolean {
+export function canReferenceValue(value: Uint8Array): boolean {
   return value.length >= valueBytesMin && value.length * 2 >= value.buffer.byteLength;
 }
 
@@ -14,29 +14,29 @@ export class LongRecord {
   /** The length of the whole record. */
   readonly length: number;
   readonly valueBytes: number;
-  #pieces: readonly Uint8Array[];
+  #parts: readonly Uint8Array[];
 
-  constructor(front: Uint8Array, value: Uint8Array, end: Uint8Array) {
-    this.length = front.length + value.length + end.length;
+  constructor(prefix: Uint8Array, value: Uint8Array, suffix: Uint8Array) {
+    this.length = prefix.length + value.length + suffix.length;
     this.valueBytes = value.length;
-    this.#pieces = [front, value, end];
+    this.#parts = [prefix, value, suffix];
   }
 
   /** The record in one buffer, which is created on first use. */
-  get whole(): Uint8Array {
-    const [first] = this.#pieces;
-    if (this.#pieces.length === 1 && first !== undefined) return first;
-    const whole = new Uint8Array(this.length);
-    this.copyTo(whole, 0);
-    this.#pieces = [whole];
-    return whole;
+  get contiguous(): Uint8Array {
+    const [first] = this.#parts;
+    if (this.#parts.length === 1 && first !== undefined) return first;
+    const contiguous = new Uint8Array(this.length);
+    this.copyTo(contiguous, 0);
+    this.#parts = [contiguous];
+    return contiguous;
   }
 
   copyTo(target: Uint8Array, start: number): void {
     let at = start;
-    for (const piece of this.#pieces) {
-      target.set(piece, at);
-      at += piece.length;
+    for (const part of this.#parts) {
+      target.set(part, at);
+      at += part.length;
     }
   }
 }

@@ -1,11 +1,11 @@
-import { isEmptySpan, type TextSpan } from "./key-range.js";
+import { isEmptySpan, type Latin1Span } from "./key-range.js";
 import { countBefore } from "./count-before.js";
 
 /** A span that was deleted (`put` undefined), or a single key that was put. */
-type Segment<Put> = TextSpan & Readonly<{ put: Put | undefined }>;
+type Segment<Put> = Latin1Span & Readonly<{ put: Put | undefined }>;
 
 /** A part of a span: keys that the writes have not touched, or one key that was put. */
-export type OverlayPart<Put> = Readonly<{ span: TextSpan; put: Put | undefined }>;
+export type OverlayPart<Put> = Readonly<{ span: Latin1Span; put: Put | undefined }>;
 
 /**
  * The writes of one transaction, as an overlay on the state before it. A deletion is one range tombstone however many
@@ -29,12 +29,12 @@ export class Overlay<Put> {
     this.#cover({ start: key, end: `${key}\0`, put });
   }
 
-  delete(span: TextSpan): void {
+  delete(span: Latin1Span): void {
     if (!isEmptySpan(span)) this.#cover({ ...span, put: undefined });
   }
 
   /** The parts of a span that are not deleted, in key order. Valid until the next write. */
-  *parts(span: TextSpan): Generator<OverlayPart<Put>> {
+  *parts(span: Latin1Span): Generator<OverlayPart<Put>> {
     if (isEmptySpan(span)) return;
     let { start } = span;
     for (let i = this.#firstEndingAfter(start); i < this.#segments.length; i++) {

@@ -28,7 +28,7 @@ export function isBlank(record: Uint8Array): boolean {
 }
 
 /** The numeric fields of a record. */
-export type RecordNumbers = Readonly<{
+export type RecordMetadata = Readonly<{
   createRevision: Revision;
   modRevision: Revision;
   version: number;
@@ -36,8 +36,8 @@ export type RecordNumbers = Readonly<{
 }>;
 
 /** The state of a key that exists. */
-export type FoundKey = Readonly<{
-  seq: number;
+export type KeyState = Readonly<{
+  rowId: number;
   revision: Revision;
   createRevision: Revision;
   version: number;
@@ -47,12 +47,12 @@ export type FoundKey = Readonly<{
 }>;
 
 /** The metadata of a key, as callers see it. */
-export function metaOf({ createRevision, revision, version, lease }: FoundKey): RecordNumbers {
+export function metaOf({ createRevision, revision, version, lease }: KeyState): RecordMetadata {
   return { createRevision, modRevision: revision, version, lease };
 }
 
 /** A parsed record. The offsets refer to the buffer that holds it. */
-export type ParsedRecord = RecordNumbers &
+export type ParsedRecord = RecordMetadata &
   Readonly<{ keyStart: number; keyEnd: number; valueStart: number; valueEnd: number }>;
 
 const leaseLength = (lease: bigint): number => {
@@ -71,16 +71,16 @@ function writeLease(out: Uint8Array, position: number, lease: bigint): number {
 }
 
 /** Encodes a put. Key and value are copied; the result is a view into the slab. */
-export function encodeRecord(slab: ByteSlab, key: Uint8Array, value: Uint8Array, numbers: RecordNumbers): Uint8Array {
+export function encodeRecord(slab: ByteSlab, key: Uint8Array, value: Uint8Array, numbers: RecordMetadata): Uint8Array {
   const record = slab.take(recordBytesOf(key, value, numbers));
   writeRecord(record, 0, key, value, numbers);
   return record;
 }
 
 /** Bytes that `writeRecord` writes. */
-export function recordBytesOf(key: Uint8Array, value: Uint8Array, numbers: RecordNumbers): number {
+export function recordBytesOf(key: Uint8Array, value: Uint8Array, numbers: RecordMetadata): number {
   const { lease } = numbers;
-  const length = frontLength(key, value.length, numbers) + value.length;
+  const length = prefixLength(key, value.length, numbers) + value.length;
   return lease === undefined ? length : length + 1 + leaseLength(lease);
 }
 
@@ -90,10 +90,10 @@ export function writeRecord(
   start: number,
   key: Uint8Array,
   value: Uint8Array,
-  numbers: RecordNumbers,
+  numbers: RecordMetadata,
 ): void {
   const { lease } = numbers;
-  let at = writeFront(out, start, key, value.length, numbers);
+  let at = writePrefix(out, start, key, value.length, numbers);
   if (value.length > 0) {
     out.set(value, at);
     at += value.length;
@@ -106,18 +106,18 @@ export function encodeLongRecord(
   slab: ByteSlab,
   key: Uint8Array,
   value: Uint8Array,
-  numbers: RecordNumbers,
-): { front: Uint8Array; long: LongRecord } {
-  const front = slab.take(frontLength(key, value.length, numbers));
-  writeFront(front, 0, key, value.length, numbers);
+  numbers: RecordMetadata,
+): { prefix: Uint8Array; longRecord: LongRecord } {
+  const prefix = slab.take(prefixLength(key, value.length, numbers));
+  writePrefix(prefix, 0, key, value.length, numbers);
   const { lease } = numbers;
   const end = lease === undefined ? noValue : slab.take(1 + leaseLength(lease));
   if (lease !== undefined) writeLease(end, 0, lease);
-  return { front, long: new LongRecord(front, value, end) };
+  return { prefix, longRecord: new LongRecord(prefix, value, end) };
 }
 
 /** Bytes before the value. */
-function frontLength(key: Uint8Array, valueBytes: number, numbers: RecordNumbers): number {
+function prefixLength(key: Uint8Array, valueBytes: number, numbers: RecordMetadata): number {
   const { createRevision, modRevision, version } = numbers;
   let length = keyFieldBytes(key);
   length += 3 + varintLength(createRevision) + varintLength(modRevision) + varintLength(version);
@@ -125,12 +125,12 @@ function frontLength(key: Uint8Array, valueBytes: number, numbers: RecordNumbers
 }
 
 /** Writes the fields before the value. @returns the offset after them. */
-function writeFront(
+function writePrefix(
   out: Uint8Array,
   start: number,
   key: Uint8Array,
   valueBytes: number,
-  numbers: RecordNumbers,
+  numbers: RecordMetadata,
 ): number {
   let at = writeKey(out, start, key);
   out[at++] = createTag;

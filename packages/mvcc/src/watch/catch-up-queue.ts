@@ -15,13 +15,13 @@ export class CatchUpQueue<Handle> {
 
   add(watcher: WatcherState<Handle>): void {
     this.all.add(watcher);
-    watcher.outlet.behind.add(watcher);
+    watcher.sinkState.behind.add(watcher);
     this.#addPosition(watcher);
   }
 
   delete(watcher: WatcherState<Handle>): void {
     this.all.delete(watcher);
-    watcher.outlet.behind.delete(watcher);
+    watcher.sinkState.behind.delete(watcher);
     this.#deletePosition(watcher);
   }
 
@@ -37,15 +37,15 @@ export class CatchUpQueue<Handle> {
   }
 
   /** `first`, and the watchers that are most likely to share a read with it. */
-  round(first: WatcherState<Handle>, sizeMax: number): Set<WatcherState<Handle>> {
-    const round = new Set([first]);
-    for (const candidates of [this.at(first.next), first.outlet.behind, this.all]) {
+  readGroup(first: WatcherState<Handle>, sizeMax: number): Set<WatcherState<Handle>> {
+    const readGroup = new Set([first]);
+    for (const candidates of [this.at(first.next), first.sinkState.behind, this.all]) {
       for (const watcher of candidates) {
-        if (round.size >= sizeMax) return round;
-        round.add(watcher);
+        if (readGroup.size >= sizeMax) return readGroup;
+        readGroup.add(watcher);
       }
     }
-    return round;
+    return readGroup;
   }
 
   #addPosition(watcher: WatcherState<Handle>): void {

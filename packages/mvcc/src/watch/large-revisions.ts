@@ -2,8 +2,8 @@ import type { Revision } from "@quorate/common";
 import type { Change, RevisionReader } from "../mvcc.js";
 import { WatchEvent } from "./event-list.js";
 import type { LargeBatch } from "./watch-types.js";
-import { isInterested, WatcherIndex } from "./watcher-index.js";
-import type { Measured, WatcherState } from "./watcher-state.js";
+import { containsKey, WatcherIndex } from "./watcher-index.js";
+import type { EventExtent, WatcherState } from "./watcher-state.js";
 
 /** The cost of examining a change, in bytes of work. */
 const changeBytes = 128;
@@ -11,9 +11,9 @@ const changeBytes = 128;
 const stepChanges = 1024;
 
 /** A separate index entry for a watcher, so that the hub can remove the watcher itself at any time. */
-type Entry<Handle> = Pick<WatcherState<Handle>, "interest" | "place"> & {
+type Entry<Handle> = Pick<WatcherState<Handle>, "watchedRange" | "groupPosition"> & {
   readonly watcher: WatcherState<Handle>;
-  measured: Measured | undefined;
+  measured: EventExtent | undefined;
 };
 
 /**
@@ -21,20 +21,20 @@ type Entry<Handle> = Pick<WatcherState<Handle>, "interest" | "place"> & {
  * size the sink needs in advance. This pass reads the revision once for all watchers, and measures the position and
  * size of each one's events. `MeasuredBatch` is the second pass.
  */
-export class Survey<Handle> {
+export class RevisionMeasurement<Handle> {
   readonly revision: Revision;
   readonly reader: RevisionReader;
   readonly entries: readonly Entry<Handle>[];
   readonly #index = new WatcherIndex<Entry<Handle>>();
-  #nextSeq = 0;
+  #nextRowId = 0;
 
   constructor(revision: Revision, reader: RevisionReader, watchers: Iterable<WatcherState<Handle>>) {
     this.revision = revision;
     this.reader = reader;
     this.entries = Array.from(watchers, (watcher) => ({
       watcher,
-      interest: watcher.interest,
-      place: undefined,
+      watchedRange: watcher.watchedRange,
+      groupPosition: undefined,
       measured: undefined,
     }));
     for (const entry of this.entries) this.#index.add(entry);
@@ -47,20 +47,20 @@ export class Survey<Handle> {
     const count = (encoded: number): void => {
       bytes += encoded;
     };
-    for (const change of this.reader.changes(this.#nextSeq, Number.POSITIVE_INFINITY)) {
-      const { seq } = change;
+    for (const change of this.reader.changes(this.#nextRowId, Number.POSITIVE_INFINITY)) {
+      const { rowId } = change;
       const event = new WatchEvent(change, count);
       this.#index.match(change.keyLatin1, (members) => {
         for (const entry of members) {
           if (isFiltered(entry.watcher, change)) continue;
-          entry.measured ??= { hasPrevious, firstSeq: seq, lastSeq: seq, count: 0, byteLength: 0 };
-          entry.measured.lastSeq = seq;
+          entry.measured ??= { hasPrevious, firstRowId: rowId, lastRowId: rowId, count: 0, byteLength: 0 };
+          entry.measured.lastRowId = rowId;
           entry.measured.count += 1;
           entry.measured.byteLength += event.bytes(entry.watcher.previous).length;
         }
         bytes += members.length;
       });
-      this.#nextSeq = seq + 1;
+      this.#nextRowId = rowId + 1;
       bytes += change.record.length + changeBytes;
       if (bytes >= bytesMax || ++changes === stepChanges) return false;
     }
@@ -76,33 +76,33 @@ export class MeasuredBatch<Handle> implements LargeBatch {
   readonly byteLength: number;
   readonly #reader: RevisionReader;
   readonly #watcher: WatcherState<Handle>;
-  readonly #lastSeq: number;
-  #nextSeq: number;
+  readonly #lastRowId: number;
+  #nextRowId: number;
 
   /** @param revision for the response's header. */
-  constructor(reader: RevisionReader, watcher: WatcherState<Handle>, measured: Measured, revision: Revision) {
+  constructor(reader: RevisionReader, watcher: WatcherState<Handle>, measured: EventExtent, revision: Revision) {
     this.revision = revision;
     this.firstRevision = watcher.next;
     this.count = measured.count;
     this.byteLength = measured.byteLength;
     this.#reader = reader;
     this.#watcher = watcher;
-    this.#nextSeq = measured.firstSeq;
-    this.#lastSeq = measured.lastSeq;
+    this.#nextRowId = measured.firstRowId;
+    this.#lastRowId = measured.lastRowId;
   }
 
   next(bytesMax: number): { parts: Uint8Array[]; isLast: boolean } {
     const watcher = this.#watcher;
     const parts: Uint8Array[] = [];
     let [bytes, changes] = [0, 0];
-    for (const change of this.#reader.changes(this.#nextSeq, this.#lastSeq)) {
-      if (isInterested(watcher.interest, change.keyLatin1) && !isFiltered(watcher, change)) {
+    for (const change of this.#reader.changes(this.#nextRowId, this.#lastRowId)) {
+      if (containsKey(watcher.watchedRange, change.keyLatin1) && !isFiltered(watcher, change)) {
         const part = new WatchEvent(change, () => {}).bytes(watcher.previous);
         parts.push(part);
         bytes += part.length + changeBytes;
       } else bytes += change.record.length + changeBytes;
-      this.#nextSeq = change.seq + 1;
-      if (bytes >= bytesMax || ++changes === stepChanges) return { parts, isLast: change.seq === this.#lastSeq };
+      this.#nextRowId = change.rowId + 1;
+      if (bytes >= bytesMax || ++changes === stepChanges) return { parts, isLast: change.rowId === this.#lastRowId };
     }
     return { parts, isLast: true };
   }

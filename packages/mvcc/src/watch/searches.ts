@@ -1,10 +1,10 @@
 import type { HistorySearch } from "../mvcc.js";
 import type { WatchSource } from "./watch-types.js";
-import { isSameInterest, rangeOf } from "./watcher-index.js";
+import { isSameRange, rangeOf } from "./watcher-index.js";
 import type { WatcherState } from "./watcher-state.js";
 
 /** The maximum number of searches in progress. A further search must finish in its first step, or its watcher scans. */
-const keptMax = 128;
+const inProgressMax = 128;
 /** Searches that are abandoned add at most about this share to the cost of scanning. */
 const wastedShare = 1 / 16;
 /** Starting a search costs about this share of a scan step. */
@@ -18,7 +18,7 @@ const scansMin = 8;
  */
 export class Searches<Handle> {
   readonly #rowsMax: number;
-  readonly #kept = new Map<WatcherState<Handle>, HistorySearch>();
+  readonly #inProgress = new Map<WatcherState<Handle>, HistorySearch>();
 
   /** @param rowsMax the rows in one scan step. */
   constructor(rowsMax: number) {
@@ -26,15 +26,15 @@ export class Searches<Handle> {
   }
 
   has(watcher: WatcherState<Handle>): boolean {
-    return this.#kept.has(watcher);
+    return this.#inProgress.has(watcher);
   }
 
   end(watcher: WatcherState<Handle>): void {
-    this.#kept.delete(watcher);
+    this.#inProgress.delete(watcher);
   }
 
   clear(): void {
-    this.#kept.clear();
+    this.#inProgress.clear();
   }
 
   /**
@@ -45,19 +45,20 @@ export class Searches<Handle> {
   step(
     source: WatchSource,
     first: WatcherState<Handle>,
-    round: readonly WatcherState<Handle>[],
+    readGroup: readonly WatcherState<Handle>[],
   ): HistorySearch | "searching" | "scan" {
-    const search = this.#kept.get(first) ?? this.#start(source, first, round);
+    const search = this.#inProgress.get(first) ?? this.#start(source, first, readGroup);
     if (search === undefined) return "scan";
     const state = search.step();
-    this.#kept.delete(first);
-    if (state !== "abandoned" && this.#kept.size < keptMax) this.#kept.set(first, search);
+    this.#inProgress.delete(first);
+    if (state !== "abandoned" && this.#inProgress.size < inProgressMax) this.#inProgress.set(first, search);
     if (state === "found") return search;
-    if (this.#kept.has(first)) return "searching";
+    if (this.#inProgress.has(first)) return "searching";
     const scans = Math.floor(search.work / wastedShare / this.#rowsMax);
-    for (const watcher of round) {
-      if (isSameInterest(watcher.interest, first.interest)) watcher.scansDue = Math.max(scans, scansMin);
-      else if (watcher.outlet === first.outlet) watcher.scansDue = Math.max(scans, watcher.scansDue);
+    for (const watcher of readGroup) {
+      if (isSameRange(watcher.watchedRange, first.watchedRange)) watcher.scansBeforeSearch = Math.max(scans, scansMin);
+      else if (watcher.sinkState === first.sinkState)
+        watcher.scansBeforeSearch = Math.max(scans, watcher.scansBeforeSearch);
     }
     return "scan";
   }
@@ -65,15 +66,16 @@ export class Searches<Handle> {
   #start(
     source: WatchSource,
     first: WatcherState<Handle>,
-    round: readonly WatcherState<Handle>[],
+    readGroup: readonly WatcherState<Handle>[],
   ): HistorySearch | undefined {
-    if (first.scansDue > 0 || first.next === source.compactedRevision) return undefined;
+    if (first.scansBeforeSearch > 0 || first.next === source.compactedRevision) return undefined;
     const rowsMax = this.#rowsMax;
     const ranges = new Set<string>();
-    for (const { interest } of round) ranges.add(interest.kind === "key" ? interest.key : interest.start);
+    for (const { watchedRange } of readGroup)
+      ranges.add(watchedRange.kind === "key" ? watchedRange.key : watchedRange.start);
     // Each change that a search finds is read again, so a search may cost only half of its range's share of a scan.
     const share = Math.min(wastedShare, 1 / (2 * ranges.size));
-    return source.searchHistory?.(rangeOf(first.interest), first.next, {
+    return source.searchHistory?.(rangeOf(first.watchedRange), first.next, {
       stepRows: Math.ceil(rowsMax / 4),
       changesMax: rowsMax * 4,
       workMax: (rows) => (rows <= rowsMax ? 0 : rows * share - rowsMax * startShare),

@@ -1,11 +1,11 @@
 import { assert, type Revision } from "@quorate/common";
-import { isDamage } from "../body/failures.js";
+import { isCorruptionError } from "../backend/failures.js";
 import type { Change, Committed, HistoryBatch, HistorySearch, LargeCommit, RevisionReader } from "../mvcc.js";
 import type { KeyRange } from "../record/key-range.js";
 import { CatchUpQueue } from "./catch-up-queue.js";
 import type { EventList } from "./event-list.js";
-import { gatherRevisions, newGathering } from "./gathering.js";
-import { MeasuredBatch, Survey } from "./large-revisions.js";
+import { batchRevisions, newBatchingPass } from "./batching.js";
+import { MeasuredBatch, RevisionMeasurement } from "./large-revisions.js";
 import { Retention } from "./retention.js";
 import { Searches } from "./searches.js";
 import type {
@@ -17,8 +17,8 @@ import type {
   WatchSource,
   WatchStats,
 } from "./watch-types.js";
-import { isSameInterest, rangeOf, WatcherIndex } from "./watcher-index.js";
-import { after, isLagging, type Measured, type Outlet, WatcherState } from "./watcher-state.js";
+import { isSameRange, rangeOf, WatcherIndex } from "./watcher-index.js";
+import { nextRevision, isLagging, type EventExtent, type SinkState, WatcherState } from "./watcher-state.js";
 
 /** Limits for watchers that catch up from the history. */
 export type WatchHubOptions = Readonly<{
@@ -55,23 +55,23 @@ export class WatchHub<Handle> {
   readonly #options: Required<WatchHubOptions>;
   /** The last published revision. Synced watchers have received all events up to it. */
   #published: Revision;
-  readonly #live = new WatcherIndex<WatcherState<Handle>>();
+  readonly #synced = new WatcherIndex<WatcherState<Handle>>();
   /** The watchers that are catching up, in round-robin order. */
   readonly #behind = new CatchUpQueue<Handle>();
   readonly #searches: Searches<Handle>;
   /** The watchers that wait for a large revision to be measured, by revision, and the measurement in progress. */
-  readonly #large = new Map<Revision, Set<WatcherState<Handle>>>();
-  #survey: Survey<Handle> | undefined;
+  readonly #byLargeRevision = new Map<Revision, Set<WatcherState<Handle>>>();
+  #measurement: RevisionMeasurement<Handle> | undefined;
   /** While the parts of a large transaction are announced, the synced watchers that it may affect. */
-  #concerned: Set<WatcherState<Handle>> | undefined;
-  readonly #outlets = new Map<WatchSink<Handle>, Outlet<Handle>>();
-  readonly #blockedOutlets = new Set<Outlet<Handle>>();
-  readonly #touchedOutlets: Outlet<Handle>[] = [];
+  #affected: Set<WatcherState<Handle>> | undefined;
+  readonly #sinkStates = new Map<WatchSink<Handle>, SinkState<Handle>>();
+  readonly #blockedSinks = new Set<SinkState<Handle>>();
+  readonly #sinksToFlush: SinkState<Handle>[] = [];
   #lastRetention: Retention<Handle> | undefined;
   #isBusy = false;
   #watchers = 0;
   #blocked = 0;
-  #atLarge = 0;
+  #largeWaiters = 0;
   #compacted = 0;
   #pendingEvents = 0;
   #eventsTotal = 0;
@@ -97,30 +97,30 @@ export class WatchHub<Handle> {
   /** Adds a watcher. Nothing is delivered before this returns, so the caller can confirm the creation first. */
   add(request: WatchRequest<Handle>): Watcher<Handle> {
     const { revision } = this.#source;
-    const watcher = new WatcherState(request, this.#outletOf(request.sink), revision);
+    const watcher = new WatcherState(request, this.#sinkStateOf(request.sink), revision);
     this.#watchers += 1;
-    watcher.outlet.watchers += 1;
-    this.#placeByPosition(watcher, revision);
-    if (watcher.at === "behind") watcher.sink.fellBehind?.();
+    watcher.sinkState.watchers += 1;
+    this.#attach(watcher, revision);
+    if (watcher.status === "behind") watcher.sink.fellBehind?.();
     return watcher;
   }
 
   /** Removes a watcher, which receives nothing further. Calling it again has no effect. */
   remove(watcher: Watcher<Handle>): void {
     const state = watcher as WatcherState<Handle>;
-    if (state.at === "removed") return;
-    this.#leavePlace(state);
+    if (state.status === "removed") return;
+    this.#detach(state);
     this.#setPending(state, 0);
-    state.at = "removed";
+    state.status = "removed";
     this.#watchers -= 1;
-    state.outlet.watchers -= 1;
-    if (state.outlet.watchers === 0) this.#outlets.delete(state.sink);
-    if (!this.#isBusy && this.#large.size === 0) this.#endSurvey();
+    state.sinkState.watchers -= 1;
+    if (state.sinkState.watchers === 0) this.#sinkStates.delete(state.sink);
+    if (!this.#isBusy && this.#byLargeRevision.size === 0) this.#endMeasurement();
   }
 
   /** A copy of the watcher's range, so that the caller need not keep one. */
   rangeOf(watcher: Watcher<Handle>): KeyRange {
-    return rangeOf((watcher as WatcherState<Handle>).interest);
+    return rangeOf((watcher as WatcherState<Handle>).watchedRange);
   }
 
   /**
@@ -129,14 +129,14 @@ export class WatchHub<Handle> {
    */
   isSynced(watcher: Watcher<Handle>): boolean {
     const state = watcher as WatcherState<Handle>;
-    if (state.at !== "synced" || this.#published < this.#source.revision) return false;
+    if (state.status !== "synced" || this.#published < this.#source.revision) return false;
     return !state.isStartGiven || state.startRevision <= this.#source.revision;
   }
 
   /** True if the watcher may still be owed events up to the current revision. */
   isCatchingUp(watcher: Watcher<Handle>): boolean {
     const state = watcher as WatcherState<Handle>;
-    return isLagging(state) || (state.at === "synced" && this.#published < this.#source.revision);
+    return isLagging(state) || (state.status === "synced" && this.#published < this.#source.revision);
   }
 
   /**
@@ -148,11 +148,11 @@ export class WatchHub<Handle> {
     revision: Revision,
     keeps: (watcher: Watcher<Handle>, behind: number) => boolean,
   ): HistoryRetention<Handle> | undefined {
-    const blocked = Array.from(this.#blockedOutlets, (outlet) => outlet.blocked);
+    const blocked = Array.from(this.#blockedSinks, (sinkState) => sinkState.blocked);
     const oldest = this.#source.compactedRevision ?? 0;
     // The store will reject this compaction.
     if (revision <= oldest || revision > this.#source.revision) return undefined;
-    const watchers = [this.#behind.all, ...blocked, ...this.#large.values()]
+    const watchers = [this.#behind.all, ...blocked, ...this.#byLargeRevision.values()]
       .flatMap((group) => [...group])
       .filter(({ next, retained }) => retained === undefined && next >= oldest && next <= revision)
       .filter((watcher) => keeps(watcher, revision - watcher.next));
@@ -175,7 +175,7 @@ export class WatchHub<Handle> {
   stats(): WatchStats {
     return {
       watchers: this.#watchers,
-      slowWatchers: this.#behind.size + this.#blocked + this.#atLarge,
+      slowWatchers: this.#behind.size + this.#blocked + this.#largeWaiters,
       compactedWatchers: this.#compacted,
       pendingEvents: this.#pendingEvents,
       eventsTotal: this.#eventsTotal,
@@ -190,8 +190,8 @@ export class WatchHub<Handle> {
   lag(): number {
     let oldest = this.#published + 1;
     for (const { next } of this.#behind.all) oldest = Math.min(oldest, next);
-    for (const { blocked } of this.#blockedOutlets) for (const { next } of blocked) oldest = Math.min(oldest, next);
-    for (const revision of this.#large.keys()) oldest = Math.min(oldest, revision);
+    for (const { blocked } of this.#blockedSinks) for (const { next } of blocked) oldest = Math.min(oldest, next);
+    for (const revision of this.#byLargeRevision.keys()) oldest = Math.min(oldest, revision);
     return this.#published + 1 - oldest;
   }
 
@@ -200,16 +200,16 @@ export class WatchHub<Handle> {
    * Watchers that no part affects stay synced, instead of reading the revision from the history.
    */
   announce(changes: readonly Change[]): void {
-    this.#concerned ??= new Set();
-    if (this.#live.size === 0) return;
-    for (const watcher of this.#liveWatchersOf(changes)) this.#concerned.add(watcher);
+    this.#affected ??= new Set();
+    if (this.#synced.size === 0) return;
+    for (const watcher of this.#syncedWatchersOf(changes)) this.#affected.add(watcher);
   }
 
   /** Delivers a transaction's changes to the synced watchers. Call it right after each commit, in order. */
   publish(committed: Committed | LargeCommit): void {
-    const concerned = this.#concerned;
-    this.#concerned = undefined;
-    if (!("changes" in committed)) return this.#readFromHistory(concerned ?? this.#live.members());
+    const affected = this.#affected;
+    this.#affected = undefined;
+    if (!("changes" in committed)) return this.#readFromHistory(affected ?? this.#synced.members());
     const { changes } = committed;
     if (changes.length === 0) return;
     this.#enter();
@@ -219,7 +219,8 @@ export class WatchHub<Handle> {
       while (to < changes.length && changes[to]?.revision === revision) to += 1;
       assert(revision === this.#published + 1, "every revision is published once, in order");
       this.#published = revision;
-      if (this.#live.size > 0) this.#publishRevision(to - from === changes.length ? changes : changes.slice(from, to));
+      if (this.#synced.size > 0)
+        this.#publishRevision(to - from === changes.length ? changes : changes.slice(from, to));
       from = to;
     }
     this.#exit();
@@ -233,26 +234,26 @@ export class WatchHub<Handle> {
   restore(source: WatchSource): void {
     this.#source = source;
     // Row IDs are valid only within one database file.
-    this.#endSurvey();
+    this.#endMeasurement();
     this.#searches.clear();
     for (const watcher of this.#behind.all) watcher.measured = undefined;
-    for (const { blocked } of this.#blockedOutlets) for (const watcher of blocked) watcher.measured = undefined;
-    this.#concerned = undefined;
-    this.#readFromHistory(this.#live.members());
+    for (const { blocked } of this.#blockedSinks) for (const watcher of blocked) watcher.measured = undefined;
+    this.#affected = undefined;
+    this.#readFromHistory(this.#synced.members());
   }
 
   /** The store has revisions that were not published, so these synced watchers must read them from the history. */
   #readFromHistory(synced: Iterable<WatcherState<Handle>>): void {
-    this.#fallBehind(synced, after(this.#published));
+    this.#fallBehind(synced, nextRevision(this.#published));
     this.#published = this.#source.revision;
   }
 
   #fallBehind(synced: Iterable<WatcherState<Handle>>, from: Revision): void {
     for (const watcher of synced) {
-      this.#live.remove(watcher);
+      this.#synced.remove(watcher);
       watcher.next = Math.max(watcher.next, from) as Revision;
-      this.#placeByPosition(watcher, this.#source.revision);
-      if (watcher.at === "behind") watcher.sink.fellBehind?.();
+      this.#attach(watcher, this.#source.revision);
+      if (watcher.status === "behind") watcher.sink.fellBehind?.();
     }
   }
 
@@ -265,12 +266,12 @@ export class WatchHub<Handle> {
   advance(slices = 1, bytesMax: number = this.#options.bytesMax): WatchProgress {
     if (this.#isBusy) return "more";
     this.#enter();
-    for (const outlet of this.#blockedOutlets) this.#unblock(outlet);
-    for (let i = 0; i < slices && this.#behind.size + this.#large.size > 0; i++) {
+    for (const sinkState of this.#blockedSinks) this.#unblock(sinkState);
+    for (let i = 0; i < slices && this.#behind.size + this.#byLargeRevision.size > 0; i++) {
       this.#advanceFirst(this.#behind.all, bytesMax);
-      if (this.#large.size > 0) this.#advanceSurvey(bytesMax);
+      if (this.#byLargeRevision.size > 0) this.#advanceMeasurement(bytesMax);
     }
-    if (this.#large.size === 0) this.#endSurvey();
+    if (this.#byLargeRevision.size === 0) this.#endMeasurement();
     this.#exit();
     return this.progress;
   }
@@ -287,44 +288,44 @@ export class WatchHub<Handle> {
    * `fellBehind`.
    */
   advanceSink(sink: WatchSink<Handle>, bytesMax: number = this.#options.bytesMax): WatchProgress {
-    const outlet = this.#outlets.get(sink);
-    if (outlet === undefined) return "idle";
+    const sinkState = this.#sinkStates.get(sink);
+    if (sinkState === undefined) return "idle";
     if (this.#isBusy) return "more";
     this.#enter();
-    this.#unblock(outlet);
-    this.#advanceFirst(outlet.behind, bytesMax);
-    if (outlet.atLarge > 0) this.#advanceSurvey(bytesMax);
-    if (this.#large.size === 0) this.#endSurvey();
+    this.#unblock(sinkState);
+    this.#advanceFirst(sinkState.behind, bytesMax);
+    if (sinkState.largeWaiters > 0) this.#advanceMeasurement(bytesMax);
+    if (this.#byLargeRevision.size === 0) this.#endMeasurement();
     this.#exit();
     return this.progressOf(sink);
   }
 
   /** What `advanceSink` has left to do. */
   progressOf(sink: WatchSink<Handle>): WatchProgress {
-    const outlet = this.#outlets.get(sink);
-    if (outlet === undefined) return "idle";
-    if (outlet.behind.size + outlet.atLarge > 0) return "more";
-    return outlet.blocked.size > 0 ? "waiting" : "idle";
+    const sinkState = this.#sinkStates.get(sink);
+    if (sinkState === undefined) return "idle";
+    if (sinkState.behind.size + sinkState.largeWaiters > 0) return "more";
+    return sinkState.blocked.size > 0 ? "waiting" : "idle";
   }
 
   /** What `advance` has left to do. A `publish` of a large revision leaves "more". */
   get progress(): WatchProgress {
-    if (this.#behind.size + this.#large.size > 0) return "more";
+    if (this.#behind.size + this.#byLargeRevision.size > 0) return "more";
     return this.#blocked > 0 ? "waiting" : "idle";
   }
 
   #publishRevision(changes: readonly Change[]): void {
     const { revision } = changes[0] as Change;
-    const gathering = newGathering(this.#live, revision, this.#countEncoding);
-    if (gatherRevisions(gathering, changes, this.#options) !== undefined) {
-      return this.#fallBehind(this.#liveWatchersOf(changes), revision);
+    const batching = newBatchingPass(this.#synced, revision, this.#countEncoding);
+    if (batchRevisions(batching, changes, this.#options) !== undefined) {
+      return this.#fallBehind(this.#syncedWatchersOf(changes), revision);
     }
-    for (const watcher of gathering.touched) {
+    for (const watcher of batching.touched) {
       const list = watcher.list as EventList;
       watcher.list = undefined;
-      if (watcher.at !== "synced") continue; // A sink removed it meanwhile.
+      if (watcher.status !== "synced") continue; // A sink removed it meanwhile.
       if (watcher.failure !== undefined) this.#fail([watcher], watcher.failure);
-      else if (this.#deliver(watcher, list)) watcher.next = after(revision);
+      else if (this.#deliver(watcher, list)) watcher.next = nextRevision(revision);
       else {
         this.#block(watcher, list.firstRevision, list.count);
         watcher.sink.fellBehind?.();
@@ -332,9 +333,9 @@ export class WatchHub<Handle> {
     }
   }
 
-  #liveWatchersOf(changes: readonly Change[]): WatcherState<Handle>[] {
+  #syncedWatchersOf(changes: readonly Change[]): WatcherState<Handle>[] {
     const groups = new Set<readonly WatcherState<Handle>[]>();
-    for (const { keyLatin1 } of changes) this.#live.match(keyLatin1, (members) => groups.add(members));
+    for (const { keyLatin1 } of changes) this.#synced.match(keyLatin1, (members) => groups.add(members));
     return [...groups].flat();
   }
 
@@ -342,48 +343,48 @@ export class WatchHub<Handle> {
   #advanceFirst(queue: Iterable<WatcherState<Handle>>, bytesMax: number): void {
     const first = this.#firstReader(queue);
     if (first === undefined) return;
-    const round = [...this.#behind.round(first, this.#options.watchersMax)]
+    const readGroup = [...this.#behind.readGroup(first, this.#options.watchersMax)]
       .filter((watcher) => watcher.retained === first.retained)
       .filter((watcher) => watcher === first || (!this.#searches.has(watcher) && this.#needsRead(watcher)))
-      .filter((watcher) => watcher.at === "behind");
-    if (first.at !== "behind") return; // A sink removed it meanwhile.
+      .filter((watcher) => watcher.status === "behind");
+    if (first.status !== "behind") return; // A sink removed it meanwhile.
     let search: ReturnType<Searches<Handle>["step"]>;
     try {
-      search = this.#searches.step(this.#sourceOf(first), first, round);
+      search = this.#searches.step(this.#sourceOf(first), first, readGroup);
     } catch (error) {
       return this.#fail([first], error);
     }
-    if (search === "scan") this.#scan(first, round, bytesMax);
+    if (search === "scan") this.#scan(first, readGroup, bytesMax);
     else if (search !== "searching") {
-      const peers = round.filter((watcher) => isSameInterest(watcher.interest, first.interest));
+      const peers = readGroup.filter((watcher) => isSameRange(watcher.watchedRange, first.watchedRange));
       this.#read(this.#sourceOf(first), first.next, peers, bytesMax, search);
     }
   }
 
-  #scan(first: WatcherState<Handle>, round: readonly WatcherState<Handle>[], bytesMax: number): void {
+  #scan(first: WatcherState<Handle>, readGroup: readonly WatcherState<Handle>[], bytesMax: number): void {
     const { next } = first;
     // Start a little earlier if that includes watchers just behind the first one, so that they share later reads. New
     // ones may keep arriving there, so the first watcher never waits for them twice in a row.
     const reach = first.hasWaited ? 1 : this.#options.revisionsMax;
-    const nearby = round.map((watcher) => watcher.next).filter((position) => position > next - reach);
-    this.#read(this.#sourceOf(first), Math.min(...nearby) as Revision, round, bytesMax, undefined);
+    const nearby = readGroup.map((watcher) => watcher.next).filter((position) => position > next - reach);
+    this.#read(this.#sourceOf(first), Math.min(...nearby) as Revision, readGroup, bytesMax, undefined);
     first.hasWaited = first.next === next;
     // Requeue it behind the watchers that shared the read, so that each of them gets to try a search.
-    if (first.at === "behind") this.#continueFrom(first, first.next);
+    if (first.status === "behind") this.#continueFrom(first, first.next);
   }
 
   /** Does one history read, and delivers it to every watcher in `round` whose next revision lies within it. */
   #read(
     source: WatchSource,
     from: Revision,
-    round: readonly WatcherState<Handle>[],
+    readGroup: readonly WatcherState<Handle>[],
     bytesMax: number,
     search: HistorySearch | undefined,
   ): void {
     const { revision } = this.#source;
     const { revisionsMax, revisionBytesMax, rowsMax } = this.#options;
     // Previous values double the events, and what does not fit into the batch would be read again in the next step.
-    const readBytesMax = round.some((watcher) => watcher.previous) ? Math.ceil(bytesMax / 2) : bytesMax;
+    const readBytesMax = readGroup.some((watcher) => watcher.previous) ? Math.ceil(bytesMax / 2) : bytesMax;
     const limits = { revisionsMax, bytesMax: readBytesMax, revisionBytesMax, rowsMax };
     let read: HistoryBatch;
     try {
@@ -391,93 +392,100 @@ export class WatchHub<Handle> {
     } catch (error) {
       // The other watchers may start after the corrupt record, so they do not fail.
       return this.#fail(
-        round.filter((watcher) => watcher.next === from),
+        readGroup.filter((watcher) => watcher.next === from),
         error,
       );
     }
     const index = new WatcherIndex<WatcherState<Handle>>();
-    const readers = round.filter((watcher) => watcher.next >= from && watcher.next < read.next);
+    const readers = readGroup.filter((watcher) => watcher.next >= from && watcher.next < read.next);
     for (const reader of readers) index.add(reader);
-    const gathering = newGathering(index, revision, this.#countEncoding);
-    const next = gatherRevisions(gathering, read.changes, { bytesMax, revisionBytesMax }) ?? read.next;
+    const batching = newBatchingPass(index, revision, this.#countEncoding);
+    const next = batchRevisions(batching, read.changes, { bytesMax, revisionBytesMax }) ?? read.next;
     for (const reader of readers) {
       index.remove(reader);
       const { list } = reader;
       reader.list = undefined;
       if (reader.failure !== undefined) this.#fail([reader], reader.failure);
-      if (reader.at !== "behind" || reader.next >= next) continue; // A sink may have removed it meanwhile.
-      if (reader.scansDue > 0) reader.scansDue -= 1;
+      if (reader.status !== "behind" || reader.next >= next) continue; // A sink may have removed it meanwhile.
+      if (reader.scansBeforeSearch > 0) reader.scansBeforeSearch -= 1;
       if (list !== undefined && !this.#deliver(reader, list)) this.#block(reader, list.firstRevision, list.count);
       else if (search !== undefined && next < search.end && this.#searches.has(reader)) this.#behind.move(reader, next);
       else this.#continueFrom(reader, next);
     }
-    if (next === from) this.#awaitSurvey(from);
+    if (next === from) this.#awaitMeasurement(from);
   }
 
   /** Makes all watchers whose next revision is too large for memory wait for one shared measurement of it. */
-  #awaitSurvey(revision: Revision): void {
-    const waiting = this.#large.get(revision) ?? new Set();
+  #awaitMeasurement(revision: Revision): void {
+    const waiting = this.#byLargeRevision.get(revision) ?? new Set();
     for (const watcher of this.#behind.at(revision)) {
       if (watcher.measured !== undefined) continue;
-      this.#leavePlace(watcher);
-      watcher.at = "large";
-      this.#atLarge += 1;
-      watcher.outlet.atLarge += 1;
+      this.#detach(watcher);
+      watcher.status = "large";
+      this.#largeWaiters += 1;
+      watcher.sinkState.largeWaiters += 1;
       waiting.add(watcher);
-      this.#large.set(revision, waiting);
+      this.#byLargeRevision.set(revision, waiting);
     }
   }
 
-  #advanceSurvey(bytesMax: number): void {
+  #advanceMeasurement(bytesMax: number): void {
     try {
-      this.#stepSurvey(bytesMax);
+      this.#stepMeasurement(bytesMax);
     } catch (error) {
-      const [first] = this.#large.values();
-      this.#fail([...((this.#survey === undefined ? first : this.#large.get(this.#survey.revision)) ?? [])], error);
-      this.#endSurvey();
+      const [first] = this.#byLargeRevision.values();
+      this.#fail(
+        [...((this.#measurement === undefined ? first : this.#byLargeRevision.get(this.#measurement.revision)) ?? [])],
+        error,
+      );
+      this.#endMeasurement();
     }
   }
 
   /** Ends watchers that have met corruption. @throws any other error. */
   #fail(watchers: readonly WatcherState<Handle>[], error: unknown): void {
-    if (!isDamage(error)) throw error;
+    if (!isCorruptionError(error)) throw error;
     for (const watcher of watchers) {
-      if (watcher.at === "removed") continue;
+      if (watcher.status === "removed") continue;
       if (watcher.sink.failed === undefined) throw error;
-      this.#touch(watcher.outlet);
+      this.#markForFlush(watcher.sinkState);
       this.remove(watcher);
       watcher.sink.failed(watcher, error as Error);
     }
   }
 
-  #stepSurvey(bytesMax: number): void {
-    if (this.#survey !== undefined && !this.#large.has(this.#survey.revision)) this.#endSurvey();
-    if (this.#survey === undefined) {
-      const [revision, watchers] = this.#large.entries().next().value as [Revision, Set<WatcherState<Handle>>];
+  #stepMeasurement(bytesMax: number): void {
+    if (this.#measurement !== undefined && !this.#byLargeRevision.has(this.#measurement.revision))
+      this.#endMeasurement();
+    if (this.#measurement === undefined) {
+      const [revision, watchers] = this.#byLargeRevision.entries().next().value as [
+        Revision,
+        Set<WatcherState<Handle>>,
+      ];
       const source = Array.from(watchers, (watcher) => this.#sourceOf(watcher)).reduce(withLongerHistory);
       if (revision < (source.compactedRevision ?? 0)) {
         // Their next step reports the compaction.
         for (const watcher of watchers) this.#continueFrom(watcher, revision);
         return;
       }
-      this.#survey = new Survey(revision, openRevision(source, revision), watchers);
+      this.#measurement = new RevisionMeasurement(revision, openRevision(source, revision), watchers);
     }
-    const { revision, reader, entries } = this.#survey;
-    if (!this.#survey.advance(bytesMax)) return;
+    const { revision, reader, entries } = this.#measurement;
+    if (!this.#measurement.advance(bytesMax)) return;
     for (const { watcher, measured } of entries) {
-      if (watcher.at !== "large") continue; // It was removed meanwhile.
-      if (measured === undefined) this.#continueFrom(watcher, after(revision));
+      if (watcher.status !== "large") continue; // It was removed meanwhile.
+      if (measured === undefined) this.#continueFrom(watcher, nextRevision(revision));
       else this.#deliverLarge(watcher, measured, reader.copy());
     }
-    this.#endSurvey();
+    this.#endMeasurement();
   }
 
-  #endSurvey(): void {
-    this.#survey?.reader.close();
-    this.#survey = undefined;
+  #endMeasurement(): void {
+    this.#measurement?.reader.close();
+    this.#measurement = undefined;
   }
 
-  #deliverLarge(watcher: WatcherState<Handle>, measured: Measured, reader: RevisionReader): void {
+  #deliverLarge(watcher: WatcherState<Handle>, measured: EventExtent, reader: RevisionReader): void {
     const { sink } = watcher;
     assert(sink.deliverLarge !== undefined, "a hub with `revisionBytesMax` has sinks with `deliverLarge`");
     if (!sink.deliverLarge(watcher, new MeasuredBatch(reader, watcher, measured, this.#source.revision))) {
@@ -485,15 +493,15 @@ export class WatchHub<Handle> {
       watcher.measured = measured;
       return this.#block(watcher, watcher.next, measured.count);
     }
-    this.#noteDelivered(watcher, measured.count);
-    this.#continueFrom(watcher, after(watcher.next));
+    this.#recordDelivery(watcher, measured.count);
+    this.#continueFrom(watcher, nextRevision(watcher.next));
   }
 
   /**
    * Redelivers a large revision that a full sink rejected. @returns false if a compaction has invalidated the
    * measurement.
    */
-  #deliverMeasured(watcher: WatcherState<Handle>, measured: Measured): boolean {
+  #deliverMeasured(watcher: WatcherState<Handle>, measured: EventExtent): boolean {
     const reader = openRevision(this.#sourceOf(watcher), watcher.next);
     watcher.measured = undefined;
     if (reader.hasPrevious === measured.hasPrevious) this.#deliverLarge(watcher, measured, reader);
@@ -515,16 +523,16 @@ export class WatchHub<Handle> {
    * returns false for it.
    */
   #needsRead(watcher: WatcherState<Handle>): boolean {
-    if (watcher.at !== "behind") return false;
+    if (watcher.status !== "behind") return false;
     const { compactedRevision } = this.#sourceOf(watcher);
     if (compactedRevision === undefined || watcher.next >= compactedRevision) {
       return watcher.measured === undefined || !this.#deliverMeasured(watcher, watcher.measured);
     }
-    this.#leavePlace(watcher);
+    this.#detach(watcher);
     this.#setPending(watcher, 0);
-    watcher.at = "compacted";
+    watcher.status = "compacted";
     this.#compacted += 1;
-    this.#touch(watcher.outlet);
+    this.#markForFlush(watcher.sinkState);
     watcher.sink.compacted(watcher, compactedRevision);
     return false;
   }
@@ -532,53 +540,53 @@ export class WatchHub<Handle> {
   #deliver(watcher: WatcherState<Handle>, list: EventList): boolean {
     if (!watcher.sink.deliver(watcher, list)) return false;
     this.#previousValuesTotal += list.previousValues;
-    this.#noteDelivered(watcher, list.count);
+    this.#recordDelivery(watcher, list.count);
     return true;
   }
 
-  #noteDelivered(watcher: WatcherState<Handle>, events: number): void {
-    this.#touch(watcher.outlet);
+  #recordDelivery(watcher: WatcherState<Handle>, events: number): void {
+    this.#markForFlush(watcher.sinkState);
     this.#eventsTotal += events;
     this.#setPending(watcher, 0);
   }
 
   #continueFrom(watcher: WatcherState<Handle>, next: Revision): void {
-    if (watcher.at === "removed") return; // Its sink removed it during the delivery.
+    if (watcher.status === "removed") return; // Its sink removed it during the delivery.
     // It goes to the end of the queue, so that a watcher with a long backlog does not delay the others.
-    this.#leavePlace(watcher);
+    this.#detach(watcher);
     watcher.next = next;
-    this.#placeByPosition(watcher, this.#source.revision);
+    this.#attach(watcher, this.#source.revision);
   }
 
   #block(watcher: WatcherState<Handle>, next: Revision, events: number): void {
-    if (watcher.at === "removed") return; // Its sink removed it instead of taking the events.
-    this.#leavePlace(watcher);
+    if (watcher.status === "removed") return; // Its sink removed it instead of taking the events.
+    this.#detach(watcher);
     this.#setPending(watcher, events);
-    watcher.at = "blocked";
+    watcher.status = "blocked";
     watcher.next = next;
     this.#blocked += 1;
-    watcher.outlet.blocked.add(watcher);
-    this.#blockedOutlets.add(watcher.outlet);
+    watcher.sinkState.blocked.add(watcher);
+    this.#blockedSinks.add(watcher.sinkState);
   }
 
   /** Requeues the blocked watchers of a sink that is no longer full. */
-  #unblock(outlet: Outlet<Handle>): void {
-    if (outlet.sink.isFull) return;
-    for (const watcher of outlet.blocked) {
-      this.#leavePlace(watcher);
-      watcher.at = "behind";
+  #unblock(sinkState: SinkState<Handle>): void {
+    if (sinkState.sink.isFull) return;
+    for (const watcher of sinkState.blocked) {
+      this.#detach(watcher);
+      watcher.status = "behind";
       this.#behind.add(watcher);
     }
   }
 
-  #placeByPosition(watcher: WatcherState<Handle>, revision: Revision): void {
+  #attach(watcher: WatcherState<Handle>, revision: Revision): void {
     if (watcher.next > revision) {
-      watcher.at = "synced";
-      watcher.scansDue = 0;
-      this.#live.add(watcher);
-      this.#concerned?.add(watcher); // It has missed the earlier parts of the large transaction.
+      watcher.status = "synced";
+      watcher.scansBeforeSearch = 0;
+      this.#synced.add(watcher);
+      this.#affected?.add(watcher); // It has missed the earlier parts of the large transaction.
     } else {
-      watcher.at = "behind";
+      watcher.status = "behind";
       this.#behind.add(watcher);
     }
   }
@@ -588,11 +596,11 @@ export class WatchHub<Handle> {
     watcher.pendingEvents = events;
   }
 
-  #leavePlace(watcher: WatcherState<Handle>): void {
-    switch (watcher.at) {
+  #detach(watcher: WatcherState<Handle>): void {
+    switch (watcher.status) {
       case "synced":
-        this.#live.remove(watcher);
-        this.#concerned?.delete(watcher);
+        this.#synced.remove(watcher);
+        this.#affected?.delete(watcher);
         break;
       case "behind":
         this.#behind.delete(watcher);
@@ -600,15 +608,15 @@ export class WatchHub<Handle> {
         break;
       case "blocked":
         this.#blocked -= 1;
-        watcher.outlet.blocked.delete(watcher);
-        if (watcher.outlet.blocked.size === 0) this.#blockedOutlets.delete(watcher.outlet);
+        watcher.sinkState.blocked.delete(watcher);
+        if (watcher.sinkState.blocked.size === 0) this.#blockedSinks.delete(watcher.sinkState);
         break;
       case "large": {
-        const waiting = this.#large.get(watcher.next);
+        const waiting = this.#byLargeRevision.get(watcher.next);
         waiting?.delete(watcher);
-        if (waiting?.size === 0) this.#large.delete(watcher.next);
-        this.#atLarge -= 1;
-        watcher.outlet.atLarge -= 1;
+        if (waiting?.size === 0) this.#byLargeRevision.delete(watcher.next);
+        this.#largeWaiters -= 1;
+        watcher.sinkState.largeWaiters -= 1;
         break;
       }
       case "compacted":
@@ -618,25 +626,25 @@ export class WatchHub<Handle> {
     }
   }
 
-  #outletOf(sink: WatchSink<Handle>): Outlet<Handle> {
-    const known = this.#outlets.get(sink);
+  #sinkStateOf(sink: WatchSink<Handle>): SinkState<Handle> {
+    const known = this.#sinkStates.get(sink);
     if (known !== undefined) return known;
-    const outlet: Outlet<Handle> = {
+    const sinkState: SinkState<Handle> = {
       sink,
       watchers: 0,
       behind: new Set(),
-      atLarge: 0,
+      largeWaiters: 0,
       blocked: new Set(),
-      isTouched: false,
+      needsFlush: false,
     };
-    this.#outlets.set(sink, outlet);
-    return outlet;
+    this.#sinkStates.set(sink, sinkState);
+    return sinkState;
   }
 
-  #touch(outlet: Outlet<Handle>): void {
-    if (outlet.isTouched) return;
-    outlet.isTouched = true;
-    this.#touchedOutlets.push(outlet);
+  #markForFlush(sinkState: SinkState<Handle>): void {
+    if (sinkState.needsFlush) return;
+    sinkState.needsFlush = true;
+    this.#sinksToFlush.push(sinkState);
   }
 
   #enter(): void {
@@ -645,16 +653,16 @@ export class WatchHub<Handle> {
   }
 
   #exit(): void {
-    if (this.#touchedOutlets.length > 0) this.#flushOutlets();
+    if (this.#sinksToFlush.length > 0) this.#flushSinks();
     this.#isBusy = false;
   }
 
-  #flushOutlets(): void {
-    for (const outlet of this.#touchedOutlets) {
-      outlet.isTouched = false;
-      outlet.sink.flush?.();
+  #flushSinks(): void {
+    for (const sinkState of this.#sinksToFlush) {
+      sinkState.needsFlush = false;
+      sinkState.sink.flush?.();
     }
-    this.#touchedOutlets.length = 0;
+    this.#sinksToFlush.length = 0;
   }
 }
 

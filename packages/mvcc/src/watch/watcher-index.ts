@@ -1,41 +1,41 @@
 import { assert } from "@quorate/common";
 import type { KeyRange } from "../record/key-range.js";
-import { bytesFromLatin1, latin1FromBytes, spanHas } from "../record/key-range.js";
+import { bytesFromLatin1, latin1FromBytes, spanContains } from "../record/key-range.js";
 import { type Interval, IntervalTree } from "./interval-tree.js";
 
 /** An item of a `WatcherIndex`. It can be in only one index at a time. */
-export interface Indexed {
-  readonly interest: Interest;
+export interface IndexItem {
+  readonly watchedRange: WatchedRange;
   /** Its position in the group of items with the same range, or undefined while it is in no index. */
-  place: number | undefined;
+  groupPosition: number | undefined;
 }
 
 /** A watched key or range as latin1 strings, which the index can look up directly. */
-export type Interest =
+export type WatchedRange =
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "span"; readonly start: string; readonly end: string | undefined };
 
 /** Converts a range to the form that the index uses. */
-export function interestOf(range: KeyRange): Interest {
+export function watchedRangeOf(range: KeyRange): WatchedRange {
   if (range.kind === "key") return { kind: "key", key: latin1FromBytes(range.key) };
   const end = range.end === undefined ? undefined : latin1FromBytes(range.end);
   return { kind: "span", start: latin1FromBytes(range.start), end };
 }
 
 /** The inverse of `interestOf`. */
-export function rangeOf(interest: Interest): KeyRange {
-  if (interest.kind === "key") return { kind: "key", key: bytesFromLatin1(interest.key) };
-  const end = interest.end === undefined ? undefined : bytesFromLatin1(interest.end);
-  return { kind: "span", start: bytesFromLatin1(interest.start), end };
+export function rangeOf(watchedRange: WatchedRange): KeyRange {
+  if (watchedRange.kind === "key") return { kind: "key", key: bytesFromLatin1(watchedRange.key) };
+  const end = watchedRange.end === undefined ? undefined : bytesFromLatin1(watchedRange.end);
+  return { kind: "span", start: bytesFromLatin1(watchedRange.start), end };
 }
 
-export function isSameInterest(a: Interest, b: Interest): boolean {
+export function isSameRange(a: WatchedRange, b: WatchedRange): boolean {
   if (a.kind === "key") return b.kind === "key" && a.key === b.key;
   return b.kind === "span" && a.start === b.start && a.end === b.end;
 }
 
-export function isInterested(interest: Interest, key: string): boolean {
-  return interest.kind === "key" ? key === interest.key : spanHas(interest, key);
+export function containsKey(watchedRange: WatchedRange, key: string): boolean {
+  return watchedRange.kind === "key" ? key === watchedRange.key : spanContains(watchedRange, key);
 }
 
 type SpanGroup<Item> = Interval & { readonly members: Item[] };
@@ -44,7 +44,7 @@ type SpanGroup<Item> = Interval & { readonly members: Item[] };
  * Finds the watchers of a key. As in etcd's watcherGroup, single keys are in a hash table and ranges in an interval
  * tree. Watchers with the same range form one group. A lookup does not visit the watchers that do not match.
  */
-export class WatcherIndex<Item extends Indexed> {
+export class WatcherIndex<Item extends IndexItem> {
   readonly #keys = new Map<string, Item[]>();
   readonly #spans = new IntervalTree<SpanGroup<Item>>();
   readonly #found: SpanGroup<Item>[] = [];
@@ -55,32 +55,32 @@ export class WatcherIndex<Item extends Indexed> {
   }
 
   add(item: Item): void {
-    assert(item.place === undefined, "a watcher is in one index only");
-    const { interest } = item;
-    const members = this.#membersOf(interest);
-    item.place = members?.length ?? 0;
+    assert(item.groupPosition === undefined, "a watcher is in one index only");
+    const { watchedRange } = item;
+    const members = this.#membersOf(watchedRange);
+    item.groupPosition = members?.length ?? 0;
     // A push onto an empty array would make V8 reserve 17 elements, and most ranges have one watcher.
     if (members !== undefined) members.push(item);
-    else if (interest.kind === "key") this.#keys.set(interest.key, [item]);
-    else this.#spans.add({ start: interest.start, end: interest.end, members: [item] });
+    else if (watchedRange.kind === "key") this.#keys.set(watchedRange.key, [item]);
+    else this.#spans.add({ start: watchedRange.start, end: watchedRange.end, members: [item] });
     this.#size += 1;
   }
 
   /** Removes an item. The last item of its group takes over its position. */
   remove(item: Item): void {
-    const { interest, place } = item;
-    const members = this.#membersOf(interest);
-    assert(place !== undefined && members?.[place] === item, "a watcher is in its index, at its place");
-    item.place = undefined;
+    const { watchedRange, groupPosition } = item;
+    const members = this.#membersOf(watchedRange);
+    assert(groupPosition !== undefined && members?.[groupPosition] === item, "a watcher is in its index, at its place");
+    item.groupPosition = undefined;
     this.#size -= 1;
     const last = members.pop() as Item;
     if (last !== item) {
-      members[place] = last;
-      last.place = place;
+      members[groupPosition] = last;
+      last.groupPosition = groupPosition;
     }
     if (members.length > 0) return;
-    if (interest.kind === "key") this.#keys.delete(interest.key);
-    else this.#spans.remove(interest);
+    if (watchedRange.kind === "key") this.#keys.delete(watchedRange.key);
+    else this.#spans.remove(watchedRange);
   }
 
   /** Calls `visit` with each group that watches `key`. `visit` must not change the index. */
@@ -100,7 +100,7 @@ export class WatcherIndex<Item extends Indexed> {
     return all;
   }
 
-  #membersOf(interest: Interest): Item[] | undefined {
-    return interest.kind === "key" ? this.#keys.get(interest.key) : this.#spans.find(interest)?.members;
+  #membersOf(watchedRange: WatchedRange): Item[] | undefined {
+    return watchedRange.kind === "key" ? this.#keys.get(watchedRange.key) : this.#spans.find(watchedRange)?.members;
   }
 }

@@ -2,7 +2,7 @@ import type { Revision } from "@quorate/common";
 import type { HistoryReader } from "../mvcc.js";
 import type { EventList } from "./event-list.js";
 import type { Watcher, WatchRequest, WatchSink } from "./watch-types.js";
-import { type Indexed, type Interest, interestOf } from "./watcher-index.js";
+import { type IndexItem, type WatchedRange, watchedRangeOf } from "./watcher-index.js";
 
 /**
  * The status of a watcher:
@@ -13,41 +13,41 @@ import { type Indexed, type Interest, interestOf } from "./watcher-index.js";
  * - "compacted": it has been notified that its revisions are compacted, and waits to be removed;
  * - "removed": it has ended.
  */
-export type Place = "synced" | "behind" | "blocked" | "large" | "compacted" | "removed";
+export type WatcherStatus = "synced" | "behind" | "blocked" | "large" | "compacted" | "removed";
 
 /** The rows that a watcher's events span in a large revision, and their number and encoded size. */
-export type Measured = {
+export type EventExtent = {
   readonly hasPrevious: boolean;
-  readonly firstSeq: number;
-  lastSeq: number;
+  readonly firstRowId: number;
+  lastRowId: number;
   count: number;
   byteLength: number;
 };
 
 /** The hub's state for one sink, including its watchers that are not synced. */
-export type Outlet<Handle> = {
+export type SinkState<Handle> = {
   readonly sink: WatchSink<Handle>;
   watchers: number;
   readonly behind: Set<WatcherState<Handle>>;
   /** The number of its watchers with the status "large". */
-  atLarge: number;
+  largeWaiters: number;
   readonly blocked: Set<WatcherState<Handle>>;
   /** True if the sink has been notified in the current hub call, and must be flushed at its end. */
-  isTouched: boolean;
+  needsFlush: boolean;
 };
 
 /** The hub's state for one watcher. */
-export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
+export class WatcherState<Handle> implements Watcher<Handle>, IndexItem {
   readonly handle: Handle;
-  readonly outlet: Outlet<Handle>;
-  readonly interest: Interest;
+  readonly sinkState: SinkState<Handle>;
+  readonly watchedRange: WatchedRange;
   readonly startRevision: Revision;
   readonly isStartGiven: boolean;
   readonly noPut: boolean;
   readonly noDelete: boolean;
   readonly previous: boolean;
-  at: Place = "removed";
-  place: number | undefined = undefined;
+  status: WatcherStatus = "removed";
+  groupPosition: number | undefined = undefined;
   /** Events of this revision and later ones have not been delivered. */
   next: Revision;
   /** The events collected for delivery while a revision or a slice of the history is being matched. */
@@ -55,21 +55,21 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   /** Set while `list` is built, if one of the watcher's events has a corrupt record. */
   failure: Error | undefined = undefined;
   /** Set once revision `next` has been measured as a large revision. */
-  measured: Measured | undefined = undefined;
+  measured: EventExtent | undefined = undefined;
   /** A pinned view of the history, which lets the watcher survive a compaction that would have cancelled it. */
   retained: HistoryReader | undefined = undefined;
   /** The number of events in the batch that its sink last rejected. */
   pendingEvents = 0;
   /** The number of scan steps before the watcher may try an index search again. */
-  scansDue = 0;
+  scansBeforeSearch = 0;
   /** True if its last step advanced only watchers that were further behind. */
   hasWaited = false;
 
-  constructor(request: WatchRequest<Handle>, outlet: Outlet<Handle>, present: Revision) {
+  constructor(request: WatchRequest<Handle>, sinkState: SinkState<Handle>, present: Revision) {
     this.handle = request.handle;
-    this.outlet = outlet;
-    this.interest = interestOf(request.range);
-    this.startRevision = request.startRevision ?? after(present);
+    this.sinkState = sinkState;
+    this.watchedRange = watchedRangeOf(request.range);
+    this.startRevision = request.startRevision ?? nextRevision(present);
     this.isStartGiven = request.startRevision !== undefined;
     this.noPut = request.filters.noPut;
     this.noDelete = request.filters.noDelete;
@@ -78,16 +78,16 @@ export class WatcherState<Handle> implements Watcher<Handle>, Indexed {
   }
 
   get sink(): WatchSink<Handle> {
-    return this.outlet.sink;
+    return this.sinkState.sink;
   }
 }
 
 /** True if the watcher must read the history to become synced. */
-export function isLagging({ at }: Readonly<{ at: Place }>): boolean {
-  return at === "behind" || at === "blocked" || at === "large";
+export function isLagging({ status }: Readonly<{ status: WatcherStatus }>): boolean {
+  return status === "behind" || status === "blocked" || status === "large";
 }
 
 /** The revision that follows. */
-export function after(revision: Revision): Revision {
+export function nextRevision(revision: Revision): Revision {
   return (revision + 1) as Revision;
 }

@@ -1,15 +1,15 @@
 import type { Steps } from "@quorate/common";
-import { versionOverheadBytes } from "../head/head-layer.js";
+import { versionOverheadBytes } from "../write-buffer/memtable.js";
 import type { Write } from "../mvcc.js";
 import type { ReadView } from "../read/read-view.js";
-import { isEmptySpan, latin1FromBytes, spanAfter, type TextSpan, textSpanOf } from "../record/key-range.js";
-import type { FoundKey } from "../record/record.js";
+import { isEmptySpan, latin1FromBytes, spanAfter, type Latin1Span, latin1SpanOf } from "../record/key-range.js";
+import type { KeyState } from "../record/record.js";
 
 /** Keys that are looked up in one step. The first three reads of `ReadView.keys` return this many. */
 const stepKeys = 336;
 
 /** The keys that writes delete, by the position of the write. */
-export type Deletions = Map<number, readonly Readonly<{ key: Uint8Array; seq: number; createRevision: number }>[]>;
+export type Deletions = Map<number, readonly Readonly<{ key: Uint8Array; rowId: number; createRevision: number }>[]>;
 
 /** True for a write that may delete many keys. */
 export function deletesMany(write: Write): boolean {
@@ -28,32 +28,32 @@ export function* findDeletions(
   bytesMax: number,
   check: () => void,
 ): Steps<Deletions | undefined> {
-  yield* view.preparation() ?? [];
+  yield* view.indexingSteps() ?? [];
   check();
   const deletions: Deletions = new Map();
   const written = new WrittenKeys();
-  let [bytes, looked] = [0, 0];
+  let [bytes, examined] = [0, 0];
   for (const [position, write] of writes.entries()) {
     let rest = written.add(write);
     if (rest === undefined || isEmptySpan(rest)) continue;
-    const found: { key: Uint8Array; seq: number; createRevision: number }[] = [];
+    const found: { key: Uint8Array; rowId: number; createRevision: number }[] = [];
     deletions.set(position, found);
     while (rest !== undefined) {
-      const span: TextSpan = rest;
+      const span: Latin1Span = rest;
       rest = undefined;
       for (const key of write.kind === "delete-leased" ? view.leasedKeys(write.lease, span.start) : view.keys(span)) {
         bytes += key.length + versionOverheadBytes;
         if (bytes > bytesMax) return undefined;
-        const state: FoundKey | undefined = view.find(key);
-        if (state !== undefined) found.push({ key, seq: state.seq, createRevision: state.createRevision });
-        if (++looked < stepKeys) continue;
+        const state: KeyState | undefined = view.find(key);
+        if (state !== undefined) found.push({ key, rowId: state.rowId, createRevision: state.createRevision });
+        if (++examined < stepKeys) continue;
         rest = spanAfter(span, latin1FromBytes(key));
         break;
       }
-      if (++looked < stepKeys) continue;
+      if (++examined < stepKeys) continue;
       if (write.kind === "delete" && rest !== undefined && bytes + view.count(rest) * versionOverheadBytes > bytesMax)
         return undefined;
-      looked = 0;
+      examined = 0;
       yield;
       check();
     }
@@ -66,25 +66,25 @@ const comparedMax = 256;
 
 /** Tracks the spans and leases that the writes so far may have changed. */
 class WrittenKeys {
-  readonly #spans: TextSpan[] = [];
+  readonly #spans: Latin1Span[] = [];
   readonly #leases = new Set<bigint>();
 
   /** @returns where to look for the keys of a deletion that the earlier writes do not affect. */
-  add(write: Write): TextSpan | undefined {
+  add(write: Write): Latin1Span | undefined {
     if (write.kind === "delete-leased") {
       const isAffected = this.#spans.length > 0 || this.#leases.has(write.lease);
       this.#leases.add(write.lease);
       return isAffected ? undefined : { start: "", end: undefined };
     }
     if ((write.kind !== "put" && write.kind !== "delete") || this.#spans.length > comparedMax) return undefined;
-    const span = textSpanOf(write.kind === "put" ? { kind: "key", key: write.key } : write.range);
-    const isWanted =
+    const span = latin1SpanOf(write.kind === "put" ? { kind: "key", key: write.key } : write.range);
+    const isUnaffected =
       deletesMany(write) && this.#leases.size === 0 && !this.#spans.some((other) => overlap(span, other));
     this.#spans.push(span);
-    return isWanted ? span : undefined;
+    return isUnaffected ? span : undefined;
   }
 }
 
-function overlap(a: TextSpan, b: TextSpan): boolean {
+function overlap(a: Latin1Span, b: Latin1Span): boolean {
   return (a.end === undefined || b.start < a.end) && (b.end === undefined || a.start < b.end);
 }

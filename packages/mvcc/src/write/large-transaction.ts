@@ -1,44 +1,44 @@
 import type { WaitingSteps } from "@quorate/common";
 import { assertNever } from "@quorate/common/internal";
-import type { FenceEdits } from "../body/format/fences.js";
-import type { BodyJob } from "../body/jobs.js";
-import type { BodyKey } from "../body/query/reader.js";
-import type { Head } from "../head/head.js";
-import type { HeadLayer } from "../head/head-layer.js";
+import type { PartitionEdits } from "../backend/format/partitions.js";
+import type { BackendJob } from "../backend/jobs.js";
+import type { BackendKey } from "../backend/query/reader.js";
+import type { WriteBuffer } from "../write-buffer/write-buffer.js";
+import type { Memtable } from "../write-buffer/memtable.js";
 import type { Scheduler } from "../jobs/scheduler.js";
 import type { BucketChange, Change, EntryId, KeyPut, Write } from "../mvcc.js";
 import type { MvccError } from "../mvcc-error.js";
 import type { ReadBounds } from "../read/range.js";
 import type { ReadView } from "../read/read-view.js";
-import { latin1FromBytes, spanAfter, type TextSpan, textSpanOf } from "../record/key-range.js";
+import { latin1FromBytes, spanAfter, type Latin1Span, latin1SpanOf } from "../record/key-range.js";
 import { Overlay } from "../record/overlay.js";
-import type { FoundKey } from "../record/record.js";
+import type { KeyState } from "../record/record.js";
 import { type VersionHost, VersionWriter } from "./version-writer.js";
 import type { TransactionOutcome } from "./write-transaction.js";
 
 /** The parts of the store that a large transaction uses. The write buffer is empty for its whole duration. */
-export interface LargeHost extends VersionHost {
-  readonly head: Head;
+export interface LargeTransactionHost extends VersionHost {
+  readonly writeBuffer: WriteBuffer;
   readonly view: ReadView;
   readonly bounds: ReadBounds;
   /** The database has committed. Makes the outcome visible. */
-  finishLarge(outcome: TransactionOutcome, edits: readonly FenceEdits[]): void;
+  finishLargeTransaction(outcome: TransactionOutcome, edits: readonly PartitionEdits[]): void;
 }
 
 /** Changes go to the database in parts of `partBytes`. `onPart` sees each part first. */
-export type LargeOptions = Readonly<{ partBytes: number; onPart(changes: readonly Change[]): void }>;
+export type LargeTransactionOptions = Readonly<{ partBytes: number; onPart(changes: readonly Change[]): void }>;
 
 /** A put of this transaction. `value` is "keep" while the key has the value that it had before the transaction. */
-type OwnPut = FoundKey & Pick<KeyPut, "key" | "value">;
+type OwnPut = KeyState & Pick<KeyPut, "key" | "value">;
 
 /** The maximum number of keys that one step deletes, and the number of rows in the first read. */
 const stepKeys = 512;
-const firstRows = 8;
+const initialRows = 8;
 /** Changes in one part at most. A part is announced and packed in one step. */
 const partChangesMax = 4096;
 
 /** Reads the keys to delete in the remainder of a span. `rows` is a hint of how many are needed. */
-type ReadKeys = (rest: TextSpan, rows: number) => Iterable<BodyKey>;
+type ReadKeys = (rest: Latin1Span, rows: number) => Iterable<BackendKey>;
 
 /**
  * Writes a transaction that is too large for memory. Its changes bypass the write buffer and go, part
@@ -48,29 +48,29 @@ type ReadKeys = (rest: TextSpan, rows: number) => Iterable<BodyKey>;
  * It cannot read its own parts, so it reads the state before it through an overlay of its writes.
  */
 export class LargeTransaction {
-  readonly #host: LargeHost;
+  readonly #host: LargeTransactionHost;
   readonly #scheduler: Scheduler;
   readonly #entry: EntryId;
-  readonly #options: LargeOptions;
+  readonly #options: LargeTransactionOptions;
   readonly #versions: VersionWriter;
   readonly #overlay = new Overlay<OwnPut>();
   readonly #deletedLeases = new Set<bigint>();
   readonly #bucketChanges: BucketChange[] = [];
-  readonly #edits: FenceEdits[] = [];
-  #part: HeadLayer;
+  readonly #edits: PartitionEdits[] = [];
+  #part: Memtable;
   /** True while the store thread writes a part. The next part is prepared meanwhile. */
   #isWriting = false;
   #resume: (() => void) | undefined;
   #failure: Error | undefined;
   #isEnded = false;
 
-  constructor(host: LargeHost, scheduler: Scheduler, entry: EntryId, options: LargeOptions) {
+  constructor(host: LargeTransactionHost, scheduler: Scheduler, entry: EntryId, options: LargeTransactionOptions) {
     this.#host = host;
     this.#scheduler = scheduler;
     this.#entry = entry;
     this.#options = options;
     this.#versions = new VersionWriter(host);
-    this.#part = host.head.detachedLayer();
+    this.#part = host.writeBuffer.detachedMemtable();
     scheduler.reserve();
   }
 
@@ -81,12 +81,12 @@ export class LargeTransaction {
   *run(writes: readonly Write[]): WaitingSteps<number[]> {
     const counts: number[] = [];
     for (const write of writes) {
-      const before = this.#versions.seq;
+      const before = this.#versions.rowId;
       yield* this.#write(write);
-      counts.push(this.#versions.seq - before);
+      counts.push(this.#versions.rowId - before);
     }
     yield* this.#send({ isLast: true });
-    yield* this.#written();
+    yield* this.#awaitPart();
     return counts;
   }
 
@@ -107,16 +107,16 @@ export class LargeTransaction {
   }
 
   *#write(write: Write): WaitingSteps<void> {
-    this.#check();
-    const { body } = this.#host.view;
+    this.#throwIfFailed();
+    const { backend } = this.#host.view;
     switch (write.kind) {
       case "put":
         this.#put(write);
         break;
       case "delete": {
-        const span = textSpanOf(write.range);
+        const span = latin1SpanOf(write.range);
         for (const { span: part, put } of this.#overlay.parts(span)) {
-          if (put === undefined) yield* this.#deleteAll(part, (rest, rows) => body.keys(rest, rows));
+          if (put === undefined) yield* this.#deleteAll(part, (rest, rows) => backend.keys(rest, rows));
           else this.#delete(put.key, put);
           if (this.#isPartFull) yield* this.#send({ isLast: false });
         }
@@ -127,7 +127,7 @@ export class LargeTransaction {
         if (this.#deletedLeases.has(write.lease)) break;
         this.#deletedLeases.add(write.lease);
         yield* this.#deleteAll({ start: "", end: undefined }, ({ start }, rows) =>
-          body.leasedKeys(write.lease, start, rows),
+          backend.leasedKeys(write.lease, start, rows),
         );
         break;
       case "next-revision":
@@ -148,7 +148,7 @@ export class LargeTransaction {
     const text = latin1FromBytes(key);
     const own = this.#overlay.get(text);
     let { value } = put;
-    let found: FoundKey | undefined;
+    let found: KeyState | undefined;
     if (own === "untouched") found = view.find(key);
     else if (own !== "deleted") {
       if (value === "keep") value = own.value;
@@ -156,59 +156,65 @@ export class LargeTransaction {
     }
     const written = this.#versions.put(this.#part, { key, value, lease: put.lease }, found);
     this.#part.append(written);
-    const { seq, revision, createRevision, version, lease } = written;
-    this.#overlay.put(text, { seq, revision, createRevision, version, lease, key, value });
+    const { rowId, revision, createRevision, version, lease } = written;
+    this.#overlay.put(text, { rowId, revision, createRevision, version, lease, key, value });
   }
 
-  #delete(key: Uint8Array | string, found: Pick<BodyKey, "seq" | "createRevision">): void {
+  #delete(key: Uint8Array | string, found: Pick<BackendKey, "rowId" | "createRevision">): void {
     this.#part.append(this.#versions.delete(this.#part, key, found));
   }
 
   /** Deletes the keys that `read` finds in what is left of a span. */
-  *#deleteAll(span: TextSpan, read: ReadKeys): WaitingSteps<void> {
-    for (let [rest, rows] = [span, firstRows]; ; ) {
-      const before = this.#versions.seq;
+  *#deleteAll(span: Latin1Span, read: ReadKeys): WaitingSteps<void> {
+    for (let [rest, rows] = [span, initialRows]; ; ) {
+      const before = this.#versions.rowId;
       const left = this.#deleteSome(rest, read(rest, rows));
       if (left === undefined) return;
-      [rest, rows] = [left, this.#versions.seq - before];
+      [rest, rows] = [left, this.#versions.rowId - before];
       if (this.#isPartFull) yield* this.#send({ isLast: false });
       else yield;
-      this.#check();
+      this.#throwIfFailed();
     }
   }
 
   /** @returns what is left of the span. */
-  #deleteSome(span: TextSpan, keys: Iterable<BodyKey>): TextSpan | undefined {
+  #deleteSome(span: Latin1Span, keys: Iterable<BackendKey>): Latin1Span | undefined {
     for (const found of keys) {
       this.#delete(found.key, found);
-      if (this.#part.log.length % stepKeys === 0 || this.#isPartFull) return spanAfter(span, found.key);
+      if (this.#part.versions.length % stepKeys === 0 || this.#isPartFull) return spanAfter(span, found.key);
     }
     return undefined;
   }
 
   get #isPartFull(): boolean {
-    return this.#part.bytes >= this.#options.partBytes || this.#part.log.length >= partChangesMax;
+    return this.#part.bytes >= this.#options.partBytes || this.#part.versions.length >= partChangesMax;
   }
 
   *#send({ isLast }: { isLast: boolean }): WaitingSteps<void> {
-    yield* this.#written();
-    const { head, bounds } = this.#host;
+    yield* this.#awaitPart();
+    const { writeBuffer, bounds } = this.#host;
     const { index, term } = this.#entry;
-    const { lastRevision: revision, seq: lastSeq } = this.#versions;
+    const { lastRevision: revision, rowId: lastRowId } = this.#versions;
     const bucketChanges = isLast ? this.#bucketChanges : [];
     const compactedPlusOne = bounds.compacted === undefined ? 0 : bounds.compacted + 1;
-    const state = { appliedIndex: index, appliedTerm: term, revision, compactedPlusOne, lastSeq };
-    this.#options.onPart(this.#part.log);
-    const job: BodyJob = { kind: "flush", runs: [this.#part.takeRun()], bucketChanges, state, isPart: !isLast };
-    this.#part = head.detachedLayer();
+    const state = { appliedIndex: index, appliedTerm: term, revision, compactedPlusOne, lastRowId };
+    this.#options.onPart(this.#part.versions);
+    const job: BackendJob = {
+      kind: "flush",
+      batches: [this.#part.encodeBatch()],
+      bucketChanges,
+      state,
+      isPart: !isLast,
+    };
+    this.#part = writeBuffer.detachedMemtable();
     this.#isWriting = true;
     this.#scheduler.submit({
       job,
-      done: ({ fenceEdits, runs = [] }) => {
-        head.reuseRuns(runs);
-        this.#edits.push(fenceEdits as FenceEdits);
-        const outcome = { entry: this.#entry, revision, lastSeq, compact: undefined, bucketChanges, changes: [] };
-        if (isLast) this.#host.finishLarge(outcome, this.#edits);
+      done: ({ partitionEdits, batches = [] }) => {
+        writeBuffer.recycleBatches(batches);
+        this.#edits.push(partitionEdits as PartitionEdits);
+        const outcome = { entry: this.#entry, revision, lastRowId, compact: undefined, bucketChanges, changes: [] };
+        if (isLast) this.#host.finishLargeTransaction(outcome, this.#edits);
         this.#wake();
       },
       failed: (error: MvccError) => {
@@ -218,17 +224,17 @@ export class LargeTransaction {
     });
     // Watchers must be notified of the commit before anything else runs, so there is no yield after the last part.
     if (!isLast) yield;
-    this.#check();
+    this.#throwIfFailed();
   }
 
   /** Waits until the database has the last part that was sent. */
-  *#written(): WaitingSteps<void> {
+  *#awaitPart(): WaitingSteps<void> {
     if (this.#isWriting && this.#failure === undefined) {
       yield (resume) => {
         this.#resume = resume;
       };
     }
-    this.#check();
+    this.#throwIfFailed();
   }
 
   #wake(): void {
@@ -238,7 +244,7 @@ export class LargeTransaction {
     resume?.();
   }
 
-  #check(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 }

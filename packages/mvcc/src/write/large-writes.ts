@@ -3,13 +3,13 @@ import type { Flusher } from "../jobs/flusher.js";
 import type { Scheduler } from "../jobs/scheduler.js";
 import type { MvccTelemetry } from "../jobs/telemetry.js";
 import type { Change, EntryId, LargeCommit, Write, WriteOptions, Written } from "../mvcc.js";
-import { isPassing } from "../mvcc-error.js";
-import { type LargeHost, LargeTransaction } from "./large-transaction.js";
+import { isTransient } from "../mvcc-error.js";
+import { type LargeTransactionHost, LargeTransaction } from "./large-transaction.js";
 
 /** After a failure, other work gets the database for this long: a compaction or a checkpoint may free space. */
 const retryMs = 2000;
 
-type Parts = Readonly<{ host: LargeHost; scheduler: Scheduler; flusher: Flusher; telemetry: MvccTelemetry }>;
+type Parts = Readonly<{ host: LargeTransactionHost; scheduler: Scheduler; flusher: Flusher; telemetry: MvccTelemetry }>;
 
 /** Runs a `LargeTransaction` with exclusive use of the database, and retries it while the disk is full. */
 export class LargeWrites {
@@ -32,23 +32,23 @@ export class LargeWrites {
   *write(entry: EntryId, writes: readonly Write[], options: WriteOptions): WaitingSteps<Written> {
     const { host, flusher, scheduler, telemetry } = this.#parts;
     const span = options.link && telemetry.requests?.transaction(entry, options.link);
-    const firstSeq = host.lastSeq;
+    const firstRowId = host.lastRowId;
     let committed: LargeCommit | undefined;
     let retry: Timer | undefined;
     this.isBusy = true;
     try {
       // Changes reach the database in the order of their revisions. The flush starts from a timer,
       // because one that runs in this thread would end the wait before it has begun.
-      if (!host.head.isEmpty) {
+      if (!host.writeBuffer.isEmpty) {
         yield* this.#wait((resume) => {
-          flusher.onHeadEmpty(resume);
+          flusher.onWriteBufferEmpty(resume);
           scheduler.after(0, () => {});
         });
       }
       for (;;) {
         const counts = yield* this.#attempt(entry, writes, options);
         if (counts !== undefined) {
-          committed = { revision: host.revision, changeCount: host.lastSeq - firstSeq };
+          committed = { revision: host.revision, changeCount: host.lastRowId - firstRowId };
           return { committed, counts };
         }
         yield* this.#wait((resume) => {
@@ -59,7 +59,7 @@ export class LargeWrites {
       this.isBusy = false;
       this.#interrupt = undefined;
       retry?.cancel();
-      flusher.onHeadEmpty(undefined);
+      flusher.onWriteBufferEmpty(undefined);
       span?.end(committed);
     }
   }
@@ -86,7 +86,7 @@ export class LargeWrites {
       telemetry.countChanges(puts, deletes);
       return counts;
     } catch (error) {
-      if (this.#failure === undefined && isPassing(error)) return undefined;
+      if (this.#failure === undefined && isTransient(error)) return undefined;
       throw error;
     } finally {
       transaction.end();

@@ -1,34 +1,34 @@
 import { assert, type Revision } from "@quorate/common";
 import type { ByteSlab } from "@quorate/common/internal";
-import { type HeadLayer, HeadVersion } from "../head/head-layer.js";
+import { type Memtable, BufferedVersion } from "../write-buffer/memtable.js";
 import type { KeyPut } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import type { ReadView } from "../read/read-view.js";
-import { type LongRecord, mayStay } from "../record/long-record.js";
+import { type LongRecord, canReferenceValue } from "../record/long-record.js";
 import {
   encodeLongRecord,
-  type FoundKey,
+  type KeyState,
   keyFieldBytes,
   recordBytesOf,
-  type RecordNumbers,
+  type RecordMetadata,
   recordValue,
   writeKey,
   writeRecord,
 } from "../record/record.js";
-import type { RecordMemory } from "../record/record-memory.js";
-import { runHeadBytes, writeRunHead } from "../record/run.js";
+import type { RecordArena } from "../record/record-arena.js";
+import { changeHeaderBytes, writeChangeHeader } from "../record/flush-batch.js";
 
 /**
  * The parts of the store that a `VersionWriter` uses: memory for records, and the position after the last transaction.
  */
 export interface VersionHost {
   readonly view: Pick<ReadView, "recordOf">;
-  readonly memory: RecordMemory;
+  readonly memory: RecordArena;
   /** Memory for the fields before and after a long value. */
   readonly slab: ByteSlab;
   readonly revision: Revision;
   /** The last row ID that was assigned. */
-  readonly lastSeq: number;
+  readonly lastRowId: number;
 }
 
 /**
@@ -39,14 +39,14 @@ export class VersionWriter {
   /** The revision of the next change. */
   revision: Revision;
   /** The `seq` of the last change. */
-  seq: number;
+  rowId: number;
   readonly #host: VersionHost;
   #sub = 0;
 
   constructor(host: VersionHost) {
     this.#host = host;
     this.revision = (host.revision + 1) as Revision;
-    this.seq = host.lastSeq;
+    this.rowId = host.lastRowId;
   }
 
   /** True when a key was changed at the present revision. */
@@ -69,75 +69,81 @@ export class VersionWriter {
    * @param found the key's current state, or undefined if it does not exist.
    * @throws MvccError "mvcc/key-not-found".
    */
-  put(layer: HeadLayer, put: KeyPut, found: FoundKey | undefined): HeadVersion {
+  put(memtable: Memtable, put: KeyPut, found: KeyState | undefined): BufferedVersion {
     assert(put.key.length > 0, "no key is empty");
     if (found === undefined && (put.value === "keep" || put.lease === "keep")) {
       throw new MvccError({ code: "mvcc/key-not-found" });
     }
     const { key } = put;
     const { memory, slab, view } = this.#host;
-    const value = put.value === "keep" ? recordValue(view.recordOf(found as FoundKey)) : put.value;
+    const value = put.value === "keep" ? recordValue(view.recordOf(found as KeyState)) : put.value;
     const lease = put.lease === "keep" ? found?.lease : put.lease;
     const createRevision = found === undefined ? this.revision : found.createRevision;
     const version = found === undefined ? 1 : found.version + 1;
     const numbers = { createRevision, modRevision: this.revision, version, lease };
-    const previousSeq = found === undefined ? 0 : found.seq;
-    if (mayStay(value)) {
-      const { front, long } = encodeLongRecord(slab, key, value, numbers);
-      return this.#version(layer, front, 0, front.length, numbers, previousSeq, long);
+    const previousRowId = found === undefined ? 0 : found.rowId;
+    if (canReferenceValue(value)) {
+      const { prefix, longRecord } = encodeLongRecord(slab, key, value, numbers);
+      return this.#createVersion(memtable, prefix, 0, prefix.length, numbers, previousRowId, longRecord);
     }
     const length = recordBytesOf(key, value, numbers);
     const start = memory.reserve(length);
     writeRecord(memory.bytes, start, key, value, numbers);
-    return this.#placed(layer, start, start + length, numbers, previousSeq);
+    return this.#versionInArena(memtable, start, start + length, numbers, previousRowId);
   }
 
   /** @param key as bytes, or as a latin1 string. */
   delete(
-    layer: HeadLayer,
+    memtable: Memtable,
     key: Uint8Array | string,
-    found: Readonly<{ seq: number; createRevision: number }>,
-  ): HeadVersion {
+    found: Readonly<{ rowId: number; createRevision: number }>,
+  ): BufferedVersion {
     const { memory } = this.#host;
     const start = memory.reserve(keyFieldBytes(key));
     const end = writeKey(memory.bytes, start, key);
     const createRevision = found.createRevision as Revision;
     const numbers = { createRevision, modRevision: this.revision, version: 0, lease: undefined };
-    return this.#placed(layer, start, end, numbers, found.seq);
+    return this.#versionInArena(memtable, start, end, numbers, found.rowId);
   }
 
   /** Creates the version for a record in `RecordMemory`, and fills in the change header before the record. */
-  #placed(layer: HeadLayer, start: number, end: number, numbers: RecordNumbers, previousSeq: number): HeadVersion {
+  #versionInArena(
+    memtable: Memtable,
+    start: number,
+    end: number,
+    numbers: RecordMetadata,
+    previousRowId: number,
+  ): BufferedVersion {
     const { memory } = this.#host;
-    const version = this.#version(layer, memory.bytes, start, end, numbers, previousSeq, undefined);
-    writeRunHead(memory.view, start - runHeadBytes, end - start, version);
+    const version = this.#createVersion(memtable, memory.bytes, start, end, numbers, previousRowId, undefined);
+    writeChangeHeader(memory.view, start - changeHeaderBytes, end - start, version);
     return version;
   }
 
-  #version(
-    layer: HeadLayer,
+  #createVersion(
+    memtable: Memtable,
     memory: Uint8Array,
     start: number,
     end: number,
-    numbers: RecordNumbers,
-    previousSeq: number,
-    long: LongRecord | undefined,
-  ): HeadVersion {
+    numbers: RecordMetadata,
+    previousRowId: number,
+    longRecord: LongRecord | undefined,
+  ): BufferedVersion {
     const { createRevision, modRevision, version, lease } = numbers;
-    const [sub, seq] = [this.#sub++, ++this.seq];
-    return new HeadVersion(
-      layer,
+    const [sub, rowId] = [this.#sub++, ++this.rowId];
+    return new BufferedVersion(
+      memtable,
       memory,
       start,
       end,
       modRevision,
       sub,
-      seq,
-      previousSeq,
+      rowId,
+      previousRowId,
       createRevision,
       version,
       lease,
-      long,
+      longRecord,
     );
   }
 }

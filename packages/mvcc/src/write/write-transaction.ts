@@ -1,8 +1,8 @@
 import { assert, type LeaseId, type Revision } from "@quorate/common";
 import { assertNever } from "@quorate/common/internal";
-import type { Head } from "../head/head.js";
-import { type HeadVersion, type PreviousRecords, versionOverheadBytes } from "../head/head-layer.js";
-import { type KeyRange, textSpanOf } from "../record/key-range.js";
+import type { WriteBuffer } from "../write-buffer/write-buffer.js";
+import { type BufferedVersion, type PreviousRecordSource, versionOverheadBytes } from "../write-buffer/memtable.js";
+import { type KeyRange, latin1SpanOf } from "../record/key-range.js";
 import type { RecentKeys } from "../cache/recent-keys.js";
 import type {
   BucketChange,
@@ -21,13 +21,13 @@ import type {
 import { MvccError } from "../mvcc-error.js";
 import { checkReadable, type ReadBounds, readRange } from "../read/range.js";
 import type { ReadView } from "../read/read-view.js";
-import { type FoundKey, metaOf } from "../record/record.js";
+import { type KeyState, metaOf } from "../record/record.js";
 import type { Deletions } from "./find-deletions.js";
 import { type VersionHost, VersionWriter } from "./version-writer.js";
 
 /** The parts of the store that a transaction uses. */
-export interface TransactionHost extends PreviousRecords, VersionHost {
-  readonly head: Head;
+export interface TransactionHost extends PreviousRecordSource, VersionHost {
+  readonly writeBuffer: WriteBuffer;
   readonly view: ReadView;
   readonly recent: RecentKeys;
   readonly bounds: ReadBounds;
@@ -39,18 +39,18 @@ export interface TransactionHost extends PreviousRecords, VersionHost {
 export type TransactionOutcome = Readonly<{
   entry: EntryId;
   revision: Revision;
-  lastSeq: number;
+  lastRowId: number;
   compact: Revision | undefined;
   bucketChanges: readonly BucketChange[];
-  changes: readonly HeadVersion[];
+  changes: readonly BufferedVersion[];
 }>;
 
 /** The result of a put, which reads the replaced record lazily. */
-class Replaced implements PutResult {
+class LazyPutResult implements PutResult {
   readonly #view: ReadView;
-  readonly #found: FoundKey | undefined;
+  readonly #found: KeyState | undefined;
 
-  constructor(view: ReadView, found: FoundKey | undefined) {
+  constructor(view: ReadView, found: KeyState | undefined) {
     this.#view = view;
     this.#found = found;
   }
@@ -69,7 +69,7 @@ class Replaced implements PutResult {
  * MVCC: its versions are above the store's revision, at which all other readers read until the commit advances it. An
  * abort removes the versions again.
  */
-export class HeadTransaction implements WriteTransaction {
+export class BufferedTransaction implements WriteTransaction {
   readonly #host: TransactionHost;
   readonly #entry: EntryId;
   readonly #logStart: number;
@@ -81,7 +81,7 @@ export class HeadTransaction implements WriteTransaction {
   constructor(host: TransactionHost, entry: EntryId) {
     this.#host = host;
     this.#entry = entry;
-    this.#logStart = host.head.active.log.length;
+    this.#logStart = host.writeBuffer.active.versions.length;
     this.#versions = new VersionWriter(host);
   }
 
@@ -105,18 +105,18 @@ export class HeadTransaction implements WriteTransaction {
 
   range(query: RangeQuery): RangeResult {
     const { bounds, view } = this.#host;
-    const seen = this.#versions.lastRevision;
-    if (query.revision === undefined) return readRange(view, query, undefined, seen);
+    const visibleRevision = this.#versions.lastRevision;
+    if (query.revision === undefined) return readRange(view, query, undefined, visibleRevision);
     checkReadable(query.revision, bounds);
-    return readRange(view, query, query.revision, seen);
+    return readRange(view, query, query.revision, visibleRevision);
   }
 
   put(put: KeyPut): PutResult {
     assert(this.#isOpen, "a transaction is written to while it is open");
-    const { view, head } = this.#host;
+    const { view, writeBuffer } = this.#host;
     const found = view.find(put.key);
-    this.#append(put.key, this.#versions.put(head.active, put, found));
-    return new Replaced(view, found);
+    this.#append(put.key, this.#versions.put(writeBuffer.active, put, found));
+    return new LazyPutResult(view, found);
   }
 
   /**
@@ -133,28 +133,29 @@ export class HeadTransaction implements WriteTransaction {
       if (known !== undefined) {
         for (const found of known) {
           bytes += found.key.length + versionOverheadBytes;
-          this.#append(found.key, this.#versions.delete(this.#host.head.active, found.key, found));
+          this.#append(found.key, this.#versions.delete(this.#host.writeBuffer.active, found.key, found));
         }
         return;
       }
-      const doomed: Uint8Array[] = [];
+      const keysToDelete: Uint8Array[] = [];
       for (const key of keys) {
         bytes += key.length + versionOverheadBytes;
         if (bytes > bytesMax) return;
-        doomed.push(key);
+        keysToDelete.push(key);
       }
-      for (const key of doomed) this.#delete(key);
+      for (const key of keysToDelete) this.#delete(key);
     };
     for (const write of writes) {
-      const before = this.#versions.seq;
+      const before = this.#versions.rowId;
       switch (write.kind) {
         case "put":
           this.put(write);
           bytes += versionOverheadBytes;
-          if (write.value === "keep") bytes += (this.#host.head.active.log.at(-1) as HeadVersion).recordBytes;
+          if (write.value === "keep")
+            bytes += (this.#host.writeBuffer.active.versions.at(-1) as BufferedVersion).recordBytes;
           break;
         case "delete":
-          deleteAll(write.range.kind === "key" ? [write.range.key] : view.keys(textSpanOf(write.range)));
+          deleteAll(write.range.kind === "key" ? [write.range.key] : view.keys(latin1SpanOf(write.range)));
           break;
         case "delete-leased":
           deleteAll(view.leasedKeys(write.lease, ""));
@@ -169,7 +170,7 @@ export class HeadTransaction implements WriteTransaction {
           assertNever(write, "write");
       }
       if (bytes > bytesMax) return undefined;
-      counts.push(this.#versions.seq - before);
+      counts.push(this.#versions.rowId - before);
     }
     return counts;
   }
@@ -180,10 +181,10 @@ export class HeadTransaction implements WriteTransaction {
     const previous: Uint8Array[] = [];
     const leases: { key: Uint8Array; lease: LeaseId }[] = [];
     // Collect the keys before deleting any, because a write invalidates the iterator.
-    const doomed = range.kind === "key" ? [range.key] : [...view.keys(textSpanOf(range))];
+    const keysToDelete = range.kind === "key" ? [range.key] : [...view.keys(latin1SpanOf(range))];
     let deleted = 0;
     let bytesLeft = options.wantPrevious ? (options.previousBytesMax ?? Infinity) : 0;
-    for (const key of doomed) {
+    for (const key of keysToDelete) {
       const found = this.#delete(key);
       if (found === undefined) continue;
       deleted++;
@@ -216,13 +217,13 @@ export class HeadTransaction implements WriteTransaction {
   }
 
   commit(): Committed {
-    const { log } = this.#end();
+    const { versions } = this.#end();
     const revision = this.#versions.lastRevision;
-    const changes: readonly (HeadVersion & Change)[] = log.slice(this.#logStart);
+    const changes: readonly (BufferedVersion & Change)[] = versions.slice(this.#logStart);
     this.#host.finish({
       entry: this.#entry,
       revision,
-      lastSeq: this.#versions.seq,
+      lastRowId: this.#versions.rowId,
       compact: this.#compact,
       bucketChanges: this.#bucketChanges,
       changes,
@@ -231,14 +232,14 @@ export class HeadTransaction implements WriteTransaction {
   }
 
   abort(): void {
-    const { log } = this.#end();
-    const { head, recent } = this.#host;
-    const undone: HeadVersion[] = [];
-    while (log.length > this.#logStart) undone.push(head.undo());
+    const { versions } = this.#end();
+    const { writeBuffer, recent } = this.#host;
+    const undone: BufferedVersion[] = [];
+    while (versions.length > this.#logStart) undone.push(writeBuffer.undo());
     for (const { key, keyLatin1 } of undone) {
-      const before = head.newest(keyLatin1);
-      if (before === undefined) recent.forget(key);
-      else recent.note(key, before);
+      const before = writeBuffer.newest(keyLatin1);
+      if (before === undefined) recent.invalidate(key);
+      else recent.update(key, before);
     }
     this.#host.finish(undefined);
   }
@@ -246,18 +247,18 @@ export class HeadTransaction implements WriteTransaction {
   #end() {
     assert(this.#isOpen, "a transaction ends once");
     this.#isOpen = false;
-    return this.#host.head.active;
+    return this.#host.writeBuffer.active;
   }
 
   /** Deletes a key and returns what it was; undefined when it did not exist. */
-  #delete(key: Uint8Array): FoundKey | undefined {
+  #delete(key: Uint8Array): KeyState | undefined {
     const found = this.#host.view.find(key);
-    if (found !== undefined) this.#append(key, this.#versions.delete(this.#host.head.active, key, found));
+    if (found !== undefined) this.#append(key, this.#versions.delete(this.#host.writeBuffer.active, key, found));
     return found;
   }
 
-  #append(key: Uint8Array, version: HeadVersion): void {
-    this.#host.head.append(version);
-    this.#host.recent.note(key, version);
+  #append(key: Uint8Array, version: BufferedVersion): void {
+    this.#host.writeBuffer.append(version);
+    this.#host.recent.update(key, version);
   }
 }

@@ -1,9 +1,9 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { CopyOutput, ring } from "../../src/body/copy/copy-stream.js";
-import { blockingCalls, SharedFile } from "../../src/body/file/file-calls.js";
-import { checksumsOf, readChunks } from "../../src/body/file/files.js";
-import { WrittenFile } from "../../src/body/file/written-file.js";
+import { CopyOutput, ring } from "../../src/backend/copy/copy-stream.js";
+import { blockingCalls, SharedFile } from "../../src/backend/file/file-calls.js";
+import { checksumsOf, readChunks } from "../../src/backend/file/files.js";
+import { WritableFile } from "../../src/backend/file/writable-file.js";
 import { LiveBackups } from "../../src/jobs/live-backups.js";
 import { StreamedCopy } from "../../src/jobs/streamed-copy.js";
 import { MvccError } from "../../src/mvcc-error.js";
@@ -12,7 +12,7 @@ import { buildJobs, follow, settle } from "./support.js";
 
 afterEach(removeScratch);
 
-const mib = ring.pieceBytes;
+const mib = ring.chunkBytes;
 const pattern = (length: number): Buffer => Buffer.alloc(length, "0123456789abcdefghijklm");
 
 async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer[]> {
@@ -22,7 +22,7 @@ async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer[]> {
 }
 
 function checksumsIn(path: string, sizeBytes: number): readonly number[] {
-  const file = new WrittenFile(path);
+  const file = new WritableFile(path);
   const steps = checksumsOf(file.descriptor, sizeBytes);
   for (let step = steps.next(); ; step = steps.next()) {
     if (!step.done) continue;
@@ -32,22 +32,22 @@ function checksumsIn(path: string, sizeBytes: number): readonly number[] {
 }
 
 describe("a streamed copy", () => {
-  async function start(sizeBytes: number, pieces: number) {
+  async function start(sizeBytes: number, chunks: number) {
     const [{ owner }, path, making] = [buildJobs(), `${scratchDirectory()}/spill`, Promise.withResolvers<void>()];
     const copy = new StreamedCopy(path, owner, "client");
     const started = copy.start(making.promise);
     copy.receive({ kind: "size", bytes: sizeBytes });
     await started;
-    for (let piece = 0; piece < pieces; piece++) copy.receive({ kind: "piece", bytes: mib });
+    for (let chunk = 0; chunk < chunks; chunk++) copy.receive({ kind: "piece", bytes: mib });
     return { copy, owner, path, making };
   }
 
   it("spills what its ring cannot take, is read whole, and releases its file at the end", async () => {
     const content = pattern(4 * mib + 9);
     const { copy, owner, path, making } = await start(content.length, 3);
-    for (const _ of [1, 2]) copy.press("spill");
+    for (const _ of [1, 2]) copy.applyPressure("spill");
     await settle();
-    expect(owner.claims).toMatchObject([{ kind: "spill", purpose: "client", client: "client", bytes: mib + 9 }]);
+    expect(owner.fileUses).toMatchObject([{ kind: "spill", purpose: "client", client: "client", bytes: mib + 9 }]);
     const output = new CopyOutput({ from: "", to: path, ring: copy.memory }, content.length);
     for (const part of [content.subarray(0, 7), content.subarray(7)]) output.write(part);
     expect(() => output.write(Uint8Array.of(1))).toThrow("a copy has as many bytes as it has announced");
@@ -55,10 +55,14 @@ describe("a streamed copy", () => {
     copy.receive({ kind: "overflow", checksums: checksumsIn(path, mib + 9) });
     making.resolve();
     const chunks = await collect(copy.chunks(mib / 2));
-    expect([chunks.length, Buffer.concat(chunks).equals(content), owner.claims[0]?.isWritten]).toEqual([9, true, true]);
+    expect([chunks.length, Buffer.concat(chunks).equals(content), owner.fileUses[0]?.isWritten]).toEqual([
+      9,
+      true,
+      true,
+    ]);
     await expect(collect(copy.chunks(1))).rejects.toThrow("a streamed copy is read once, from its start");
     copy.close();
-    await expect.poll(() => [existsSync(path), owner.claims], { interval: 2 }).toEqual([false, []]);
+    await expect.poll(() => [existsSync(path), owner.fileUses], { interval: 2 }).toEqual([false, []]);
     expect(copy.signal.reason).toMatchObject({
       code: "mvcc/copy-closed",
       message: "the copy was closed while it was read",
@@ -68,15 +72,15 @@ describe("a streamed copy", () => {
   it.each([
     [1, undefined],
     [2, { code: "mvcc/copy-stalled", message: "the client reads slowly while other work waits, and no room" }],
-  ])("with %i unread pieces and no space to spill ends with %j", async (pieces, reason) => {
-    const { copy, owner, making } = await start(9 * mib, pieces);
+  ])("with %i unread pieces and no space to spill ends with %j", async (chunks, reason) => {
+    const { copy, owner, making } = await start(9 * mib, chunks);
     vi.spyOn(owner, "acquire").mockRejectedValue(new MvccError({ code: "mvcc/no-space", path: "", reason: "no room" }));
     for (const pressure of ["end", "spill"] as const) {
-      copy.press(pressure);
+      copy.applyPressure(pressure);
       await settle();
     }
     expect(copy.signal.aborted).toBe(false);
-    copy.press("end");
+    copy.applyPressure("end");
     expect(copy.signal.reason).toEqual(reason && expect.objectContaining(reason));
     making.reject(new Error("stopped"));
     await settle();
@@ -149,19 +153,19 @@ describe("a live backup", () => {
       const { live, size, finish, owner, scheduler, job } = build();
       const opened = follow(live.open(size));
       await settle();
-      expect(owner.claims).toMatchObject([{ kind: "live", purpose: "peer", bytes: 100_000 }]);
+      expect(owner.fileUses).toMatchObject([{ kind: "live", purpose: "peer", bytes: 100_000 }]);
       if (cause === "a stop") await live.close(new Error("closed"));
       if (cause.startsWith("three")) expect([finish(), finish()]).toEqual(["checkpoint", "checkpoint"]);
       expect([
         finish({ isComplete: cause.endsWith("file") }),
         await opened(),
-        owner.claims,
+        owner.fileUses,
         live.isHolding,
-        live.forgetUnfinished(),
+        live.takeLastUnfinished(),
       ]).toEqual([undefined, undefined, [], false, false]);
       follow(live.open(size));
       await settle();
-      scheduler.pump();
+      scheduler.dispatch();
       expect(job()?.kind).toBe(cause === "a stop" ? undefined : "checkpoint");
     },
   );

@@ -1,7 +1,7 @@
 import type { LogIndex, Revision, Term } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
-import type { BodyJob, BodyState } from "../../src/body/jobs.js";
-import { Head } from "../../src/head/head.js";
+import type { BackendJob, BackendState } from "../../src/backend/jobs.js";
+import { WriteBuffer } from "../../src/write-buffer/write-buffer.js";
 import { Flusher, type FlushSettings } from "../../src/jobs/flusher.js";
 import { buildJobs, errorWith, follow, parent } from "./support.js";
 
@@ -11,7 +11,7 @@ const stateAt = (at: number) => ({
   applied: { index: index(at), term: 1 as Term },
   revision: 1 as Revision,
   compacted: undefined,
-  lastSeq: 0,
+  lastRowId: 0,
 });
 
 function build(given: Partial<FlushSettings> = {}, opened = { appliedIndex: 0, isSynced: true }) {
@@ -19,7 +19,7 @@ function build(given: Partial<FlushSettings> = {}, opened = { appliedIndex: 0, i
   const { parts, scheduler, size } = jobs;
   const limits = { headBytesMax: 100 * mib, flushBytes: 50 * mib, flushDelayMs: 250, checkpointBytes: 96 * mib };
   const settings = { ...limits, checkpointIntervalMs: undefined, writesBack: false, ...given };
-  const head = new Head(stateAt(opened.appliedIndex), {
+  const writeBuffer = new WriteBuffer(stateAt(opened.appliedIndex), {
     ...settings,
     source: { compactedRevision: undefined, recordAt: () => undefined },
   });
@@ -27,25 +27,29 @@ function build(given: Partial<FlushSettings> = {}, opened = { appliedIndex: 0, i
     { flushed: vi.fn(), maintained: vi.fn() },
     { isCopying: false, isFileHeld: false },
   ];
-  const checks = { wake: () => scheduler.pump(), isCopying: () => holds.isCopying, isFileHeld: () => holds.isFileHeld };
-  const state = { appliedIndex: opened.appliedIndex, appliedTerm: 1, lastSeq: 0 } as BodyState;
-  const flusher = new Flusher({ ...parts, head, settings, listener, ...checks }, state, opened.isSynced);
+  const checks = {
+    wake: () => scheduler.dispatch(),
+    isCopying: () => holds.isCopying,
+    isFileHeld: () => holds.isFileHeld,
+  };
+  const state = { appliedIndex: opened.appliedIndex, appliedTerm: 1, lastRowId: 0 } as BackendState;
+  const flusher = new Flusher({ ...parts, writeBuffer, settings, listener, ...checks }, state, opened.isSynced);
   jobs.urgent.mockImplementation(() => flusher.nextWork());
   const pump = (): string | undefined => {
-    scheduler.pump();
+    scheduler.dispatch();
     return jobs.job()?.kind;
   };
   /** Applies an entry that takes this much of the write buffer. */
   function apply(bytes = 200): string | undefined {
-    head.active.changeBucket({ bucket: "b", key: "", value: new Uint8Array(bytes - 200) });
-    head.active.state = stateAt(head.active.state.applied.index + 1);
-    return flusher.noteApplied() ? pump() : undefined;
+    writeBuffer.active.changeBucket({ bucket: "b", key: "", value: new Uint8Array(bytes - 200) });
+    writeBuffer.active.state = stateAt(writeBuffer.active.state.applied.index + 1);
+    return flusher.onApplied() ? pump() : undefined;
   }
-  function logReaches(walBytes: number, kind: BodyJob["kind"] = "flush"): string | undefined {
-    flusher.noteSize({ ...size, walBytes }, kind);
+  function logReaches(walBytes: number, kind: BackendJob["kind"] = "flush"): string | undefined {
+    flusher.onSizeChanged({ ...size, walBytes }, kind);
     return pump();
   }
-  return { ...jobs, flusher, head, listener, holds, pump, apply, logReaches };
+  return { ...jobs, flusher, head: writeBuffer, listener, holds, pump, apply, logReaches };
 }
 
 describe("a flush", () => {
@@ -97,7 +101,7 @@ describe("a flush", () => {
     apply(399);
     expect([flusher.isHeadFull, drained.mock.calls.length]).toEqual([false, 1]);
     flusher.onHeadDrained(drained);
-    flusher.onHeadEmpty(empty);
+    flusher.onWriteBufferEmpty(empty);
     expect(pump()).toBe("flush");
     apply(401);
     expect([flusher.isHeadFull, finish(), drained.mock.calls.length, empty.mock.calls]).toEqual([true, "flush", 1, []]);
@@ -154,7 +158,7 @@ describe("a checkpoint", () => {
       "checkpoint",
       undefined,
     ]);
-    flusher.noteLogFull();
+    flusher.onLogFull();
     expect([pump(), finish({ isComplete: true }), listener.maintained.mock.calls]).toEqual([
       "checkpoint",
       undefined,
@@ -165,7 +169,7 @@ describe("a checkpoint", () => {
   it("that is required waits for a held file, and is repeated until it is complete", () => {
     const { flusher, holds, pump, finish, after, spans } = build();
     holds.isFileHeld = true;
-    flusher.noteLogFull();
+    flusher.onLogFull();
     expect(pump()).toBeUndefined();
     holds.isFileHeld = false;
     expect([pump(), finish(), after(49), after(1)]).toEqual(["checkpoint", undefined, undefined, "checkpoint"]);
@@ -213,7 +217,7 @@ describe("a checkpoint", () => {
       undefined,
     ]);
     flusher.stop();
-    flusher.noteWritten(stateAt(4).applied, 0);
+    flusher.onWrittenDirectly(stateAt(4).applied, 0);
     expect([after(9000), flusher.flushed.index]).toEqual([undefined, 4]);
   });
 
@@ -221,7 +225,7 @@ describe("a checkpoint", () => {
     const { logReaches, finish, flusher, job, values } = build({ writesBack: true });
     const complete = { isComplete: true, workMs: 2 };
     const checkpointAt = (bytes: number) => {
-      flusher.noteLogFull();
+      flusher.onLogFull();
       return logReaches(bytes);
     };
     expect([logReaches(2 * mib - 1), logReaches(2 * mib), job(), finish({ workMs: 9 })]).toEqual([

@@ -1,6 +1,6 @@
 import type { Revision } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
-import type { BodyResult, BodySize } from "../../src/body/jobs.js";
+import type { BackendResult, BackendSize } from "../../src/backend/jobs.js";
 import { type CompactionSettings, Compactions, isRewriteCheaper } from "../../src/jobs/compaction.js";
 import { Defragmentations } from "../../src/jobs/defragmentations.js";
 import { FormatUpgrade } from "../../src/jobs/format-upgrade.js";
@@ -8,10 +8,10 @@ import { MvccError } from "../../src/mvcc-error.js";
 import { revision } from "../support/write.js";
 import { buildJobs, errorWith, follow, parent } from "./support.js";
 
-const state = (kind: string, more = {}) => ({ rewrite: { kind, ...more } }) as Partial<BodyResult>;
+const state = (kind: string, more = {}) => ({ rewrite: { kind, ...more } }) as Partial<BackendResult>;
 const noSpace = state("no-space", { neededBytes: 7000 });
 
-function build(size: Partial<BodySize> = {}, given: Partial<CompactionSettings> = {}, requested?: Revision) {
+function build(size: Partial<BackendSize> = {}, given: Partial<CompactionSettings> = {}, requested?: Revision) {
   const jobs = buildJobs({ pages: 20, ...size });
   const settings = {
     compactionBatchLimit: 7,
@@ -20,13 +20,13 @@ function build(size: Partial<BodySize> = {}, given: Partial<CompactionSettings> 
     quotaBytes: 1e9,
     ...given,
   };
-  const own = { settings, finishedOne: vi.fn(), chargedBytes: () => jobs.size.pages * 1000 };
+  const own = { settings, onFinished: vi.fn(), chargedBytes: () => jobs.size.pages * 1000 };
   const compactions = new Compactions({ ...jobs.parts, ...own }, { finished: undefined, requested });
   jobs.scheduler.add(compactions);
   const defragmentations = new Defragmentations({ ...jobs.parts, compactions });
   function compact(...revisions: number[]): string | undefined {
     compactions.start(revisions.map((to) => ({ ...compactions.request(revision(to)), parent })));
-    jobs.scheduler.pump();
+    jobs.scheduler.dispatch();
     return jobs.job()?.kind;
   }
   return { ...jobs, compactions, defragmentations, compact };
@@ -43,12 +43,12 @@ describe("a compaction", () => {
       compact(3, 4),
       finish(),
       finish({ hash: 9 }),
-      finish({ afterSeq: 6, removed: 2, workMs: 8 }),
+      finish({ afterRowId: 6, removed: 2, workMs: 8 }),
       after(499),
       after(1),
     ]).toEqual(["hash", "hash", "compact", undefined, undefined, "compact"]);
     expect([job(), compactions.isAwaited(4), compactions.isAwaited(5)]).toEqual([
-      { kind: "compact", from: 0, to: 3, afterSeq: 6, rows: 7, rewriteBytesMin: 1 },
+      { kind: "compact", from: 0, to: 3, afterRowId: 6, rows: 7, rewriteBytesMin: 1 },
       true,
       false,
     ]);
@@ -56,7 +56,7 @@ describe("a compaction", () => {
       "finish-compaction",
       "hash",
       "compact",
-      { from: 3, to: 4, afterSeq: 0 },
+      { from: 3, to: 4, afterRowId: 0 },
     ]);
     const sizes = {
       "current-db-size-bytes": 20_000,
@@ -101,20 +101,20 @@ describe("a compaction", () => {
   });
 
   it.each([
-    [{ bytes: 50_000, leafBytes: 10_000, runs: 1 }, true],
-    [{ bytes: 50_000, leafBytes: 9999, runs: 1 }, false],
-    [{ bytes: 49_999, leafBytes: 49_999, runs: 1 }, false],
-    [{ bytes: 20_000, leafBytes: 20_000, runs: 38 }, true],
-    [{ bytes: 20_000, leafBytes: 20_000, runs: 37 }, false],
-    [{ bytes: 2e8, leafBytes: 1e8, runs: 9000 }, true],
-    [{ bytes: 3e8, leafBytes: 1e8, runs: 9000 }, true],
-    [{ bytes: 2e8, leafBytes: 1e8, runs: 8999 }, false],
+    [{ bytes: 50_000, leafBytes: 10_000, batches: 1 }, true],
+    [{ bytes: 50_000, leafBytes: 9999, batches: 1 }, false],
+    [{ bytes: 49_999, leafBytes: 49_999, batches: 1 }, false],
+    [{ bytes: 20_000, leafBytes: 20_000, batches: 38 }, true],
+    [{ bytes: 20_000, leafBytes: 20_000, batches: 37 }, false],
+    [{ bytes: 2e8, leafBytes: 1e8, batches: 9000 }, true],
+    [{ bytes: 3e8, leafBytes: 1e8, batches: 9000 }, true],
+    [{ bytes: 2e8, leafBytes: 1e8, batches: 8999 }, false],
   ])("that removes %j rewrites the file: %s", (removal, expected) => {
-    expect(isRewriteCheaper(removal, buildJobs({ pages: removal.runs > 99 ? 600_000 : 100 }).size)).toBe(expected);
+    expect(isRewriteCheaper(removal, buildJobs({ pages: removal.batches > 99 ? 600_000 : 100 }).size)).toBe(expected);
   });
 
-  const large = { afterSeq: 6, removal: { bytes: 16_000, leafBytes: 16_000, runs: 1 } };
-  it.each<[Partial<BodySize>, number, Revision | undefined, string]>([
+  const large = { afterRowId: 6, removal: { bytes: 16_000, leafBytes: 16_000, batches: 1 } };
+  it.each<[Partial<BackendSize>, number, Revision | undefined, string]>([
     [{}, 25_001, undefined, "rewrite"],
     [{}, 25_000, undefined, "compact"],
     [{ isConverted: false }, 1e9, undefined, "compact"],
@@ -138,10 +138,10 @@ describe("a compaction", () => {
       "rewrite",
       "end-rewrite",
       "compact",
-      { afterSeq: 6 },
+      { afterRowId: 6 },
       "compact",
     ]);
-    expect(owner.claims.map(({ kind }) => kind)).toEqual(["compaction"]);
+    expect(owner.fileUses.map(({ kind }) => kind)).toEqual(["compaction"]);
   });
 
   it.each([
@@ -151,14 +151,14 @@ describe("a compaction", () => {
       6,
     ],
     [errorWith("SQLITE_FULL"), [], 0],
-  ])("continues in place after a failed rewrite (%#)", (outcome, expected, afterSeq) => {
+  ])("continues in place after a failed rewrite (%#)", (outcome, expected, afterRowId) => {
     const { compact, finish, lines, job, owner } = build();
     compact(3);
     for (const result of [{ hash: 1 }, large, outcome]) finish(result);
-    expect([job(), lines]).toMatchObject([{ kind: "compact", afterSeq }, expected]);
-    finish({ afterSeq: 7 });
-    finish({ afterSeq: 8 });
-    expect(owner.claims.map(({ kind }) => kind)).toEqual(["compaction"]);
+    expect([job(), lines]).toMatchObject([{ kind: "compact", afterRowId }, expected]);
+    finish({ afterRowId: 7 });
+    finish({ afterRowId: 8 });
+    expect(owner.fileUses.map(({ kind }) => kind)).toEqual(["compaction"]);
   });
 });
 
@@ -174,7 +174,7 @@ describe("a defragmentation", () => {
       "rewrite",
     ]);
     release();
-    expect([finish(state("copied")), finish(state("complete")), finish(), owner.claims]).toEqual([
+    expect([finish(state("copied")), finish(state("complete")), finish(), owner.fileUses]).toEqual([
       "replace",
       "end-rewrite",
       undefined,
@@ -218,16 +218,16 @@ describe("a defragmentation", () => {
     ],
   ])(
     "without a new file shrinks in place, and says what is left (%#)",
-    async (obstacle, slackPages, kinds, code, text) => {
-      const { defragmentations, finish, size, job } = build({ slackPages, pages: 100 });
+    async (obstacle, unusedPages, kinds, code, text) => {
+      const { defragmentations, finish, size, job } = build({ unusedPages, pages: 100 });
       const outcome = follow(defragmentations.request(undefined));
       const seen: string[] = [];
       for (let running = job(); running !== undefined; running = job()) {
         if (running.kind !== "trim") seen.push(running.kind);
-        const isFirstPack = running.kind === "pack" && running.afterSeq === 0;
+        const isFirstPack = running.kind === "pack" && running.afterRowId === 0;
         size.freePages = isFirstPack ? 128 : running.kind === "vacuum" ? 0 : size.freePages;
         if (seen.length > 0 && running.kind === "trim") size.pages = 97;
-        finish(running.kind === "rewrite" ? obstacle : { isComplete: true, afterSeq: isFirstPack ? 9 : undefined });
+        finish(running.kind === "rewrite" ? obstacle : { isComplete: true, afterRowId: isFirstPack ? 9 : undefined });
       }
       const reason = `the defragmentation freed 3.0 kB, but ${text} and to erase compacted values`;
       expect([seen.slice(1).join(" "), await outcome()]).toMatchObject([
@@ -258,16 +258,16 @@ describe("a defragmentation", () => {
     if (isRequested) follow(defragmentations.request(undefined));
     scheduler.failTasks(error);
     expect(lines).toEqual(Array(count).fill(["warn: the automatic defragmentation did not finish", { error: "why" }]));
-    expect([finish(), finish(), owner.claims]).toEqual(["end-rewrite", undefined, []]);
+    expect([finish(), finish(), owner.fileUses]).toEqual(["end-rewrite", undefined, []]);
   });
 
   it("waits for its compaction until three writes have found the disk full", () => {
     const { defragmentations, scheduler, job } = build();
-    defragmentations.noteDiskFull();
+    defragmentations.onDiskFull();
     follow(defragmentations.request(3));
     const afterFullDisk = () => {
-      defragmentations.noteDiskFull();
-      scheduler.pump();
+      defragmentations.onDiskFull();
+      scheduler.dispatch();
       return job()?.kind;
     };
     expect([defragmentations.awaits(3), defragmentations.awaits(4), ...[1, 2, 3].map(afterFullDisk)]).toEqual([
@@ -281,36 +281,42 @@ describe("a defragmentation", () => {
 });
 
 describe("a survey of the size", () => {
-  it.each<[Partial<BodySize>, number | undefined, string | undefined]>([
+  it.each<[Partial<BackendSize>, number | undefined, string | undefined]>([
     [{ pages: 110, freePages: 10 }, 2, "survey"],
     [{ pages: 110, freePages: 10 }, 1, undefined],
-    [{ lastSeq: 1 }, 1, "survey"],
+    [{ lastRowId: 1 }, 1, "survey"],
     [{ pages: 32 }, undefined, "survey"],
     [{ pages: 31 }, undefined, undefined],
-    [{ pages: 31, slackPages: 1 }, undefined, "survey"],
+    [{ pages: 31, unusedPages: 1 }, undefined, "survey"],
   ])("of %j after %s removed rows is %s", (size, rows, kind) => {
     const { parts, job } = buildJobs(size);
-    parts.surveys.noteRemoved(rows);
+    parts.spaceMeasurements.onRowsRemoved(rows);
     expect(job()?.kind).toBe(kind);
   });
 
   it("begins again for a later removal, counts from its own start, and is due again after a failure", async () => {
-    const { parts, job, finish } = buildJobs({ lastSeq: 50 });
-    const { surveys } = parts;
+    const { parts, job, finish } = buildJobs({ lastRowId: 50 });
+    const { spaceMeasurements } = parts;
     const next = (isComplete: boolean) => finish({ isComplete }) && job();
-    surveys.noteRemoved(5);
-    const idle = follow(surveys.whenIdle());
+    spaceMeasurements.onRowsRemoved(5);
+    const idle = follow(spaceMeasurements.whenIdle());
     expect([job(), next(false)]).toEqual([true, false].map((begins) => ({ kind: "survey", begins })));
-    surveys.noteRemoved(5);
+    spaceMeasurements.onRowsRemoved(5);
     expect([next(true), await idle(), next(true), await idle()]).toEqual([
       { kind: "survey", begins: true },
       "pending",
       undefined,
       undefined,
     ]);
-    expect([1, 1].map((rows) => surveys.noteRemoved(rows) ?? surveys.isRunning)).toEqual([false, true]);
+    expect([1, 1].map((rows) => spaceMeasurements.onRowsRemoved(rows) ?? spaceMeasurements.isRunning)).toEqual([
+      false,
+      true,
+    ]);
     finish(errorWith("SQLITE_FULL"));
-    expect([surveys.isRunning, surveys.noteRemoved(0) ?? surveys.isRunning]).toEqual([false, true]);
+    expect([spaceMeasurements.isRunning, spaceMeasurements.onRowsRemoved(0) ?? spaceMeasurements.isRunning]).toEqual([
+      false,
+      true,
+    ]);
   });
 });
 
@@ -326,16 +332,20 @@ it("an upgrade waits for its request, and its conversion pauses while it grows a
   scheduler.add(upgrade);
   const [refused, error] = [follow(upgrade.request()), new Error("closed")];
   upgrade.fail(error);
-  scheduler.pump();
+  scheduler.dispatch();
   expect([job(), await refused()]).toEqual([undefined, error]);
   const requested = follow(upgrade.request());
-  scheduler.pump();
-  const after = (changes: Partial<BodySize>) => Object.assign(size, changes) && finish();
-  expect([after({ format: 2 }), await requested(), after({ pages: 111 }), after({ pages: 112 }), owner.claims]).toEqual(
-    ["convert", undefined, "convert", undefined, []],
-  );
+  scheduler.dispatch();
+  const after = (changes: Partial<BackendSize>) => Object.assign(size, changes) && finish();
+  expect([
+    after({ format: 2 }),
+    await requested(),
+    after({ pages: 111 }),
+    after({ pages: 112 }),
+    owner.fileUses,
+  ]).toEqual(["convert", undefined, "convert", undefined, []]);
   size.pages = 111;
-  scheduler.pump();
+  scheduler.dispatch();
   expect([
     after({}),
     converted.mock.calls.length,

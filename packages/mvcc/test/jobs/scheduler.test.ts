@@ -1,12 +1,12 @@
 import { describe, expect, it, vi } from "vitest";
-import { consequences, failureKindOf, withSystemCause } from "../../src/body/failures.js";
-import type { BodyJob } from "../../src/body/jobs.js";
-import { isPassing, MvccError } from "../../src/mvcc-error.js";
+import { failurePolicies, failureKindOf, withSystemCause } from "../../src/backend/failures.js";
+import type { BackendJob } from "../../src/backend/jobs.js";
+import { isTransient, MvccError } from "../../src/mvcc-error.js";
 import { buildJobs, errorWith, follow } from "./support.js";
 
-const jobOf = (kind: string) => ({ kind }) as BodyJob;
+const jobOf = (kind: string) => ({ kind }) as BackendJob;
 const work = (kind: string) => ({ job: jobOf(kind), done: vi.fn(), failed: vi.fn() });
-const task = (kind: string) => ({ nextJob: () => jobOf(kind), take: vi.fn(() => false), fail: vi.fn() });
+const task = (kind: string) => ({ nextJob: () => jobOf(kind), handleResult: vi.fn(() => false), fail: vi.fn() });
 
 describe("the scheduler", () => {
   it("alternates between urgent work and the tasks in turn, but lets a write-back lead to its checkpoint", () => {
@@ -23,7 +23,7 @@ describe("the scheduler", () => {
       scheduler.add(task(kind));
       const resting = kind === "gather" ? kind : undefined;
       expect([finish({ workMs: 1 }), finish({ workMs: 1 })]).toEqual([kind, resting]);
-      scheduler.restAfter(5);
+      scheduler.pauseAfter(5);
       expect([after(2), after(4), after(1)]).toEqual([resting, resting, kind]);
     },
   );
@@ -69,7 +69,7 @@ describe("the scheduler", () => {
     const stopped = follow(scheduler.stop());
     scheduler.failTasks(new Error("closed"));
     scheduler.add(task("trim"));
-    expect([await stopped(), finish(), await stopped(), running.take.mock.calls]).toEqual([
+    expect([await stopped(), finish(), await stopped(), running.handleResult.mock.calls]).toEqual([
       "pending",
       undefined,
       undefined,
@@ -87,7 +87,7 @@ describe("a failure", () => {
     ["stop stop refuse stop", "hash"],
     ["stop stop stop stop", "roll-back"],
   ])("of a full, locked, corrupt or broken database means '%s' for %s", (expected, kinds) => {
-    const found = Object.entries(consequences).filter(
+    const found = Object.entries(failurePolicies).filter(
       ([, one]) => [one["no-space"], one.locked, one.damaged, one.other].join(" ") === expected,
     );
     expect(found.map(([kind]) => kind).join(" ")).toBe(kinds);
@@ -125,6 +125,6 @@ describe("a failure", () => {
     const errors = ["replaced", "no-space", "locked", "closed"].map(
       (code) => new MvccError({ code: `mvcc/${code}` } as never),
     );
-    expect([...errors, errorWith("mvcc/locked")].map(isPassing)).toEqual([true, true, true, false, false]);
+    expect([...errors, errorWith("mvcc/locked")].map(isTransient)).toEqual([true, true, true, false, false]);
   });
 });

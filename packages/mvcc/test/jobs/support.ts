@@ -2,12 +2,12 @@ import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "
 import type { LogFields, Logger, Meter, MetricDefinition } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
 import { vi } from "vitest";
-import { failureFault } from "../../src/body/failures.js";
-import { FileGuard } from "../../src/body/file/file-guard.js";
-import type { Body, BodyJob, BodyResult, BodySize } from "../../src/body/jobs.js";
+import { errorDetailOfFailure } from "../../src/backend/failures.js";
+import { FileGuard } from "../../src/backend/file/file-guard.js";
+import type { Backend, BackendJob, BackendResult, BackendSize } from "../../src/backend/jobs.js";
 import { HashLock } from "../../src/jobs/hash-lock.js";
 import { Scheduler, type Work } from "../../src/jobs/scheduler.js";
-import { SizeSurveys } from "../../src/jobs/size-surveys.js";
+import { UnusedSpaceMeasurements } from "../../src/jobs/unused-space-measurements.js";
 import { MvccTelemetry } from "../../src/jobs/telemetry.js";
 import { MvccError } from "../../src/mvcc-error.js";
 import { FileOwner } from "../../src/owner/file-owner.js";
@@ -59,24 +59,24 @@ export function buildRecorder() {
 }
 
 /** A real scheduler and owner above a database whose jobs end when and how the test says. */
-export function buildJobs(initial: Partial<BodySize> = {}, pacing?: Pick<Pacing, "restMs">) {
+export function buildJobs(initial: Partial<BackendSize> = {}, pacing?: Pick<Pacing, "restMs">) {
   const recorder = buildRecorder();
   const { ports } = recorder;
   const size = {
-    ...{ pageBytes: 1000, pages: 100, freePages: 0, slackPages: 0, walBytes: 0, lastSeq: 0, historyRows: 0 },
-    ...{ savedBytes: 0, extremeBytes: 0, format: 2, isConverted: true, ...initial },
-  } as { -readonly [Name in keyof BodySize]: BodySize[Name] };
-  const running: Parameters<Body["run"]>[] = [];
-  const body = { run: (...call: Parameters<Body["run"]>) => void running.push(call) } as Body;
+    ...{ pageBytes: 1000, pages: 100, freePages: 0, unusedPages: 0, walBytes: 0, lastRowId: 0, historyRows: 0 },
+    ...{ savedBytes: 0, extremeSavedBytes: 0, format: 2, isConverted: true, ...initial },
+  } as { -readonly [Name in keyof BackendSize]: BackendSize[Name] };
+  const running: Parameters<Backend["run"]>[] = [];
+  const body = { run: (...call: Parameters<Backend["run"]>) => void running.push(call) } as Backend;
   const [urgent, fatal] = [vi.fn<() => Work | undefined>(), vi.fn<(error: Error) => void>()];
-  const failed = (_: unknown, __: unknown, cause: Error) => new MvccError(failureFault("/db", cause));
+  const failed = (_: unknown, __: unknown, cause: Error) => new MvccError(errorDetailOfFailure("/db", cause));
   const scheduler = new Scheduler(body, { ...ports, pacing: pacing as Pacing }, urgent, {
     changed() {},
     failed,
     fatal,
   });
   const owner = new FileOwner({ path: "/db" }, { ...ports, measureFreeBytes: async () => undefined });
-  owner.attach({ usedBytes: () => 0, fileBytes: () => 0, wake: () => scheduler.pump(), isAwaited: () => false });
+  owner.attach({ usedBytes: () => 0, fileBytes: () => 0, wake: () => scheduler.dispatch(), isAwaited: () => false });
   const parts = {
     ...{
       ...ports,
@@ -89,14 +89,14 @@ export function buildJobs(initial: Partial<BodySize> = {}, pacing?: Pick<Pacing,
       size: () => size,
     },
     telemetry: new MvccTelemetry(ports.tracer, ports.meter),
-    surveys: new SizeSurveys(scheduler, () => size),
+    spaceMeasurements: new UnusedSpaceMeasurements(scheduler, () => size),
   };
-  const job = (): BodyJob | undefined => running[0]?.[0];
+  const job = (): BackendJob | undefined => running[0]?.[0];
   return {
     ...{ ...recorder, parts, scheduler, owner, size, urgent, fatal, job },
     /** Ends the running job. @returns the kind of the next one. */
-    finish(result: Partial<BodyResult> | Error = {}): string | undefined {
-      const [, done, fail] = running.shift() as Parameters<Body["run"]>;
+    finish(result: Partial<BackendResult> | Error = {}): string | undefined {
+      const [, done, fail] = running.shift() as Parameters<Backend["run"]>;
       if (result instanceof Error) fail(result);
       else done({ size: { ...size }, workMs: 0, ...result });
       return job()?.kind;

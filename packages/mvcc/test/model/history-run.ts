@@ -228,10 +228,10 @@ export class HistoryRun {
   }
 
   async #compact(to: number, waits: boolean): Promise<void> {
-    const refusal = this.model.compact(to, { takesHash: true });
+    const rejection = this.model.compact(to, { takesHash: true });
     const transaction = this.store.begin(nextEntry(this.store));
-    if (refusal !== undefined) {
-      expect(() => transaction.compact(at(to))).toThrow(`mvcc/${refusal}`);
+    if (rejection !== undefined) {
+      expect(() => transaction.compact(at(to))).toThrow(`mvcc/${rejection}`);
       transaction.abort();
       return;
     }
@@ -247,9 +247,9 @@ export class HistoryRun {
   }
 
   async #hash(revision: number): Promise<void> {
-    const refusal = this.model.refusal(revision);
-    if (refusal === "future") await expect(this.store.hashKv(at(revision))).rejects.toThrow("mvcc/future");
-    if (refusal !== undefined || this.#isCompacting) return;
+    const rejection = this.model.rejection(revision);
+    if (rejection === "future") await expect(this.store.hashKv(at(revision))).rejects.toThrow("mvcc/future");
+    if (rejection !== undefined || this.#isCompacting) return;
     const { hash, compactRevision, hashRevision } = await this.store.hashKv(at(revision));
     expect({ hash, compacted: compactRevision ?? -1, revision: hashRevision }).toEqual(this.model.hashKv(revision));
   }

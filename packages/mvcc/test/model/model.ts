@@ -54,7 +54,7 @@ export class Model {
   }
 
   /** "compacted", "future" or undefined: may be read. */
-  refusal(revision: number): "compacted" | "future" | undefined {
+  rejection(revision: number): "compacted" | "future" | undefined {
     if (revision > this.revision) return "future";
     return revision < this.compacted ? "compacted" : undefined;
   }

@@ -1,9 +1,9 @@
 import { vi } from "vitest";
-import { BodyExecutor } from "../../src/body/executor.js";
-import { Fences } from "../../src/body/format/fences.js";
+import { BackendExecutor } from "../../src/backend/executor.js";
+import { Partitions } from "../../src/backend/format/partitions.js";
 import { BlockFile } from "../../src/cache/block-file.js";
-import { LentRecords } from "../../src/cache/lent-records.js";
-import { BodyView } from "../../src/read/body-view.js";
+import { InFlightRecords } from "../../src/cache/in-flight-records.js";
+import { BackendView } from "../../src/read/backend-view.js";
 import { Block } from "../../src/record/block.js";
 
 /** Paths that a history reaches only with enough keys, large values or the right order of operations. */
@@ -27,20 +27,20 @@ export type Path =
 
 /** Collects the paths that histories have reached. Those that no result reveals are seen by spies on the store's classes. */
 export class ReachedPaths extends Set<Path> {
-  readonly #splice = vi.spyOn(Fences.prototype, "splice").mock;
-  readonly #largeRead = vi.spyOn(LentRecords.prototype, "note").mock;
-  readonly #piece = vi.spyOn(BodyView.prototype, "verifyLocated").mock;
-  readonly #renewal = vi.spyOn(Block.prototype, "with").mock;
-  readonly #rewrite = vi.spyOn(BodyExecutor.prototype, "run").mock;
+  readonly #splice = vi.spyOn(Partitions.prototype, "splice").mock;
+  readonly #largeRead = vi.spyOn(InFlightRecords.prototype, "add").mock;
+  readonly #chunk = vi.spyOn(BackendView.prototype, "verifyLocated").mock;
+  readonly #renewal = vi.spyOn(Block.prototype, "merge").mock;
+  readonly #rewrite = vi.spyOn(BackendExecutor.prototype, "run").mock;
   readonly #load = vi.spyOn(BlockFile.prototype, "load").mock;
   readonly #find = vi.spyOn(BlockFile.prototype, "find").mock;
 
   constructor() {
     super();
-    const { changeSince } = BodyView.prototype;
+    const { changeSince } = BackendView.prototype;
     const reached = this;
     // A count races this against a walk over the keys, so only its end shows that its result was used.
-    vi.spyOn(BodyView.prototype, "changeSince").mockImplementation(function* (this: BodyView, ...parameters) {
+    vi.spyOn(BackendView.prototype, "changeSince").mockImplementation(function* (this: BackendView, ...parameters) {
       const change = yield* changeSince.apply(this, parameters);
       reached.add("count from the history");
       return change;
@@ -51,7 +51,7 @@ export class ReachedPaths extends Set<Path> {
   collect(): void {
     for (const [{ remove }] of this.#splice.calls) this.add(remove === 1 ? "fence split" : "fence join");
     if (this.#largeRead.calls.length > 0) this.add("large record");
-    if (this.#piece.calls.length > 0) this.add("piece");
+    if (this.#chunk.calls.length > 0) this.add("piece");
     if (this.#renewal.calls.length > 0) this.add("block renewal");
     if (this.#load.results.some(({ value }) => value)) this.add("range in a queued block");
     if (this.#find.results.some(({ value }) => value)) this.add("lookup in a queued block");

@@ -8,14 +8,14 @@ import {
   type RangeQuery,
   type RangeResult,
 } from "../../src/index.js";
-import { arrangeRecords, recordsNeeded } from "../../src/read/arrange.js";
+import { arrangeRecords, recordsNeeded } from "../../src/read/filter-and-sort.js";
 import { at, changeLine, leaseOf, modelChange, modelLine, queryOf, rangeOf, recordLine } from "../support/compare.js";
 import { buildPorts, bytes, text } from "../support/open.js";
-import { PieceRead } from "../support/piece-read.js";
+import { ChunkRead } from "../support/chunk-read.js";
 import type { Model, ModelQuery, ModelResult, ModelSpan } from "./model.js";
 
 /** News that a mirror takes at most before it can be read: the file is opened, then followed. */
-const newsMax = 3;
+const updateMax = 3;
 /** The model takes long to find a previous value, so a large batch has only this many checked. */
 const previousChecksMax = 40;
 
@@ -42,7 +42,7 @@ export class ReadChecks {
     this.#store = store;
     this.#model = model;
     this.#hasThread = storeThread;
-    this.#mirror = new Mirror(store.mirrorPlace, { cacheBytes }, buildPorts());
+    this.#mirror = new Mirror(store.replicaLocation, { cacheBytes }, buildPorts());
   }
 
   close(): void {
@@ -50,10 +50,10 @@ export class ReadChecks {
   }
 
   range(query: ModelQuery): void {
-    const refusal = query.revision === undefined ? undefined : this.#model.refusal(query.revision);
-    if (refusal !== undefined) {
-      expect(() => this.#store.range(queryOf(query))).toThrow(`mvcc/${refusal}`);
-      if (!this.#hasThread) expect(() => this.#readMirror(queryOf(query))).toThrow(`mvcc/${refusal}`);
+    const rejection = query.revision === undefined ? undefined : this.#model.rejection(query.revision);
+    if (rejection !== undefined) {
+      expect(() => this.#store.range(queryOf(query))).toThrow(`mvcc/${rejection}`);
+      if (!this.#hasThread) expect(() => this.#readMirror(queryOf(query))).toThrow(`mvcc/${rejection}`);
       return;
     }
     const expected = this.#model.range(query);
@@ -77,8 +77,8 @@ export class ReadChecks {
     tick: () => void = () => {},
   ): Promise<void> {
     const oldest = query.revision === undefined ? undefined : at(query.revision);
-    const refusal = oldest === undefined ? undefined : this.#model.refusal(oldest);
-    if (refusal !== undefined) return expect(() => this.#store.openSnapshot({ oldest })).toThrow(`mvcc/${refusal}`);
+    const rejection = oldest === undefined ? undefined : this.#model.rejection(oldest);
+    if (rejection !== undefined) return expect(() => this.#store.openSnapshot({ oldest })).toThrow(`mvcc/${rejection}`);
     let reserved = 0;
     const memory = {
       stepBytes: () => stepBytes,
@@ -102,12 +102,12 @@ export class ReadChecks {
       // Whatever the query, its span is also read in pieces, with a part of them requested before the change.
       const plain = { span: query.span, revision: query.revision, limit: query.limit };
       const expectedPlain = query.countOnly === true ? undefined : this.#model.range(plain);
-      const fetched = new PieceRead(snapshot, queryOf(plain));
+      const fetched = new ChunkRead(snapshot, queryOf(plain));
       for (let i = 0; i < 5 && expectedPlain !== undefined; i++) await fetched.step(tick);
       await meanwhile();
       if (expectedPlain !== undefined) {
         expectResult({ ...(await fetched.finish(tick)), records: fetched.records }, expectedPlain);
-        const measured = new PieceRead(snapshot, { ...queryOf(plain), needsValues: () => false });
+        const measured = new ChunkRead(snapshot, { ...queryOf(plain), needsValues: () => false });
         await measured.finish(tick);
         expect(measured.length).toBe(fetched.length);
       }
@@ -185,16 +185,16 @@ export class ReadChecks {
 
   /** Undefined: the store has not been told yet of the file's newest state, which its thread has written. */
   #readMirror(query: RangeQuery): RangeResult | undefined {
-    for (let i = 0; i < newsMax; i++) {
+    for (let i = 0; i < updateMax; i++) {
       // Every other time it had asked before it took the news of another question.
       const seen = i === 0 && this.mirrored % 2 === 0 ? this.#seen : undefined;
-      if (!this.#mirror.take(Buffer.concat(this.#store.news(seen ?? this.#mirror.state)))) continue;
+      if (!this.#mirror.applyUpdate(Buffer.concat(this.#store.news(seen ?? this.#mirror.state)))) continue;
       this.mirrored++;
       this.#seen = this.mirrored % 2 === 0 ? this.#mirror.state : this.#seen;
       try {
         return this.#mirror.range(query);
       } finally {
-        this.#mirror.rest();
+        this.#mirror.releaseSnapshot();
       }
     }
     expect(this.#hasThread).toBe(true);

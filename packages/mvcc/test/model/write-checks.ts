@@ -47,8 +47,8 @@ function checkStep(context: WriteContext, step: Step, real: WriteTransaction, ex
       return expected.setBucket(step.key, step.value);
     case "range": {
       const query = context.query(step.query);
-      const refusal = query.revision === undefined ? undefined : model.refusal(query.revision);
-      if (refusal !== undefined) return expect(() => real.range(queryOf(query))).toThrow(`mvcc/${refusal}`);
+      const rejection = query.revision === undefined ? undefined : model.rejection(query.revision);
+      if (rejection !== undefined) return expect(() => real.range(queryOf(query))).toThrow(`mvcc/${rejection}`);
       return expectResult(real.range(queryOf(query)), model.range(query));
     }
     case "delete": {

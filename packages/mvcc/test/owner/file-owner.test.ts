@@ -2,7 +2,7 @@ import { setImmediate as settle } from "node:timers/promises";
 import { silentLogger } from "@quorate/common";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { CopyPurpose } from "../../src/mvcc.js";
-import { type Claim, FileOwner } from "../../src/owner/file-owner.js";
+import { type FileUse, FileOwner } from "../../src/owner/file-owner.js";
 import { filesBeside } from "../support/fragment.js";
 import { buildPorts, ManualClock, mustOpen, removeScratch } from "../support/open.js";
 import { compact, put } from "../support/write.js";
@@ -23,14 +23,14 @@ function open(freeMiB = 1000, options = {}) {
     { clock, logger: { ...silentLogger, warn }, measureFreeBytes },
   );
   owner.attach({ usedBytes: () => world.usedBytes, fileBytes: () => bytes, wake() {}, isAwaited: () => false });
-  const ask = async (purpose: CopyPurpose, signal = new AbortController().signal): Promise<Claim> => {
+  const ask = async (purpose: CopyPurpose, signal = new AbortController().signal): Promise<FileUse> => {
     const at = states.push("waiting") - 1;
     const become = (state: string) => void states.splice(at, 1, state);
     const cancel = (): void => {
       become("cancelled");
       owner.release(claim);
     };
-    const claim: Claim = { kind: "copy", purpose, bytes, cancel };
+    const claim: FileUse = { kind: "copy", purpose, bytes, cancel };
     owner.acquire(claim, signal).then(
       () => become("held"),
       () => become("refused"),
@@ -44,10 +44,13 @@ function open(freeMiB = 1000, options = {}) {
     return states.join();
   };
   const slowReader = (revision: number) => {
-    const press = vi.fn();
-    return { press, release: owner.hold({ kind: "reader", purpose: "client", client: "ann", revision, press }) };
+    const applyPressure = vi.fn();
+    return {
+      press: applyPressure,
+      release: owner.hold({ kind: "reader", purpose: "client", client: "ann", revision, applyPressure }),
+    };
   };
-  const compaction = (revision: number): Claim => ({ kind: "compaction", revision, since: owner.delayed });
+  const compaction = (revision: number): FileUse => ({ kind: "compaction", revision, since: owner.delayed });
   return { owner, world, warn, ask, after, slowReader, compaction };
 }
 
@@ -160,11 +163,11 @@ describe("a slow client", () => {
 
   it("holds the only thread no longer than it could delay a compaction", async () => {
     const { owner, ask, after } = open(1000, { copyThreads: 1 });
-    const press = vi.fn();
-    const release = owner.hold({ kind: "stream", purpose: "client", client: "ann", press });
+    const applyPressure = vi.fn();
+    const release = owner.hold({ kind: "stream", purpose: "client", client: "ann", applyPressure });
     await ask("backup");
-    expect([await after(29_750), press.mock.lastCall]).toEqual(["waiting", ["spill"]]);
-    expect([await after(250), press.mock.lastCall]).toEqual(["waiting", ["end"]]);
+    expect([await after(29_750), applyPressure.mock.lastCall]).toEqual(["waiting", ["spill"]]);
+    expect([await after(250), applyPressure.mock.lastCall]).toEqual(["waiting", ["end"]]);
     release();
     expect([await after(0), owner.slowClient]).toEqual(["held", undefined]);
   });
@@ -216,8 +219,8 @@ it("a stop ends every job, whether it runs or waits, and leaves no file", async 
     }
     await closing;
     for (const code of (await outcomes).flat()) errors.add(code);
-    expect(filesBeside(store.mirrorPlace.path).filter((name) => /backup|wal/.test(name))).toEqual([]);
-    expect(store.owner.claims).toEqual([]);
+    expect(filesBeside(store.replicaLocation.path).filter((name) => /backup|wal/.test(name))).toEqual([]);
+    expect(store.owner.fileUses).toEqual([]);
   }
   expect([...errors]).toEqual(["mvcc/closed"]);
 });
@@ -229,7 +232,7 @@ it.each([
   { quotaMiB: 88, grownMiB: 0, isLong: false },
 ])("shortens the grace of watchers when the space is needed: %o", ({ quotaMiB, grownMiB, isLong }) => {
   const { owner, world } = open(1000, { quotaBytes: quotaMiB * mebibyte });
-  const grace = owner.beginGrace(10);
+  const grace = owner.beginGracePeriod(10);
   world.usedBytes += grownMiB * mebibyte;
   expect([0, 3000].map((stalledMs) => grace.decide()({ revisions: 1, stalledMs }))).toEqual([true, isLong]);
 });

@@ -1,10 +1,17 @@
 import { expect, it } from "vitest";
-import { type Decision, decide, findEvicted, growthBytesMax, type Situation, type Use } from "../../src/owner/rules.js";
+import {
+  type Decision,
+  decide,
+  findEvicted,
+  growthBytesMax,
+  type LockState,
+  type UseDescriptor,
+} from "../../src/owner/rules.js";
 
 const mebibyte = 2 ** 20;
 const bytes = 80 * mebibyte;
-const copyFor = (purpose: "peer" | "backup" | "client"): Use => ({ kind: "copy", purpose, bytes });
-const holdable: Use[] = [
+const copyFor = (purpose: "peer" | "backup" | "client"): UseDescriptor => ({ kind: "copy", purpose, bytes });
+const holdable: UseDescriptor[] = [
   { kind: "reader", revision: 4, purpose: "client" },
   { kind: "reader", revision: 5 },
   { kind: "scrub" },
@@ -18,12 +25,16 @@ const holdable: Use[] = [
   { kind: "compaction-rewrite", bytes },
   { kind: "rewrite", bytes },
 ];
-const maintenance: Use[] = [{ kind: "compaction", revision: 5 }, { kind: "defragmentation" }, { kind: "conversion" }];
+const maintenance: UseDescriptor[] = [
+  { kind: "compaction", revision: 5 },
+  { kind: "defragmentation" },
+  { kind: "conversion" },
+];
 // The request for a rewrite is that of its defragmentation.
 const requests = [...holdable.filter((use) => !use.isWritten && use.kind !== "rewrite"), ...maintenance].map((use) => ({
   ...use,
 }));
-const queued = (use: Use, ms = 0) => ({ use, isBlocked: true, delay: { ms, growth: 0 } });
+const queued = (use: UseDescriptor, ms = 0) => ({ use, isBlocked: true, delay: { ms, growth: 0 } });
 const queues = [
   [],
   [queued(copyFor("client"))],
@@ -35,10 +46,11 @@ const holderSets = Array.from({ length: 2 ** holdable.length }, (_, bits) =>
   holdable.filter((_, at) => bits & (1 << at)),
 ).filter((holders) => process.env.QUORATE_TESTS !== "quick" || holders.length <= 3);
 
-type Case = Situation<Use> & Decision<Use> & { request: Use; starts: boolean; freeBytes: number };
+type Case = LockState<UseDescriptor> &
+  Decision<UseDescriptor> & { request: UseDescriptor; starts: boolean; freeBytes: number };
 const among = (kinds: string) => {
   const set = new Set(kinds.split(" "));
-  return (use: Use): boolean => set.has(use.kind) && use.isWritten !== true;
+  return (use: UseDescriptor): boolean => set.has(use.kind) && use.isWritten !== true;
 };
 const needsRows = among("copy stream live rewrite");
 const opensFile = among("copy stream live scrub");
@@ -120,22 +132,22 @@ it.each([1, 2, 3])("runs at most %i copies and scrubs, of which a peer waits onl
 });
 
 it("keeps a freed thread for a waiting peer, and does not count a live file that has been checked", () => {
-  const [scrub, peer]: [Use, Use] = [{ kind: "scrub" }, copyFor("peer")];
+  const [scrub, peer]: [UseDescriptor, UseDescriptor] = [{ kind: "scrub" }, copyFor("peer")];
   const situation = { holders: [], queue: [queued(scrub), queued(peer)], freeBytes: undefined, threadsMax: 1 };
   expect([scrub, peer].map((request) => decide(request, situation).action)).toEqual(["wait", "start"]);
-  const holders: Use[] = [{ kind: "live", purpose: "peer", isVerified: true }];
+  const holders: UseDescriptor[] = [{ kind: "live", purpose: "peer", isVerified: true }];
   expect(decide(peer, { ...situation, holders }).action).toBe("start");
 });
 
 it("limits the number and the size of spill files", () => {
-  const spill = (size: number): Use => ({ kind: "spill", bytes: size });
-  const beside = (holders: Use[]) => decide(spill(1), { holders, queue: [], freeBytes: undefined }).action;
+  const spill = (size: number): UseDescriptor => ({ kind: "spill", bytes: size });
+  const beside = (holders: UseDescriptor[]) => decide(spill(1), { holders, queue: [], freeBytes: undefined }).action;
   const cases = [Array(255).fill(spill(1)), Array(256).fill(spill(1)), [spill(2 ** 31)]];
   expect(cases.map(beside)).toEqual(["start", "refuse", "refuse"]);
 });
 
 it("ends a transfer of the live file while the delayed checkpoint still fits, but not while nothing is written", () => {
-  const live: Use = { kind: "live", purpose: "peer", bytes };
+  const live: UseDescriptor = { kind: "live", purpose: "peer", bytes };
   expect(findEvicted([live], 200 * mebibyte, 2 * bytes)).toBeUndefined();
   expect(findEvicted([live], 170 * mebibyte, 2 * bytes)).toBe(live);
   expect(findEvicted([live], 5 * mebibyte, bytes)).toBeUndefined();

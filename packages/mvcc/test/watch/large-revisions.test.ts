@@ -21,10 +21,10 @@ class LargeSink extends FakeSink {
     const batch = this.large.get(handle) as LargeBatch;
     const parts: Uint8Array[] = [];
     for (let isLast = false; !isLast; ) {
-      const piece = batch.next(500);
-      expect(Buffer.concat(piece.parts).length).toBeLessThan(1000);
-      parts.push(...piece.parts);
-      isLast = piece.isLast;
+      const chunk = batch.next(500);
+      expect(Buffer.concat(chunk.parts).length).toBeLessThan(1000);
+      parts.push(...chunk.parts);
+      isLast = chunk.isLast;
     }
     batch.close();
     expect([parts.length, Buffer.concat(parts).length]).toEqual([batch.count, batch.byteLength]);

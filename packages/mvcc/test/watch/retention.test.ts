@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Mvcc, type WatchBatch, WatchHub } from "../../src/index.js";
 import { type MemberStore, splitBatch } from "../../src/internal.js";
 import { Searches } from "../../src/watch/searches.js";
-import { rangeOf, interestOf, isSameInterest } from "../../src/watch/watcher-index.js";
+import { rangeOf, watchedRangeOf, isSameRange } from "../../src/watch/watcher-index.js";
 import { mustOpen, removeScratch, text } from "../support/open.js";
 import { compact, put, revision } from "../support/write.js";
 import { buildRequest, describeRecord, FakeSink, keyRange, spanRange } from "./fake-sink.js";
@@ -28,7 +28,7 @@ describe("history that is retained for watchers", () => {
     const asked: string[] = [];
     const keeps = ({ handle }: { handle: string }, behind: number) =>
       asked.push(`${handle}-${behind}`) > 0 && handle !== "3";
-    const pins = () => store.owner.claims.filter(({ kind }) => kind === "reader").length;
+    const pins = () => store.owner.fileUses.filter(({ kind }) => kind === "reader").length;
     return { store, sink, hub, watchers, asked, keeps, pins };
   }
 
@@ -207,30 +207,30 @@ describe("a hub", () => {
 it("two interests are the same only with the same kind and bounds, and give their range back", () => {
   const ranges = [keyRange("a"), keyRange("b"), spanRange("a"), spanRange("b"), spanRange("a", "c")];
   const same = ranges.map((one) =>
-    ranges.flatMap((other, at) => (isSameInterest(interestOf(one), interestOf(other)) ? at : [])),
+    ranges.flatMap((other, at) => (isSameRange(watchedRangeOf(one), watchedRangeOf(other)) ? at : [])),
   );
-  expect([same, ranges.map(interestOf).map(rangeOf)]).toEqual([[[0], [1], [2], [3], [4]], ranges]);
+  expect([same, ranges.map(watchedRangeOf).map(rangeOf)]).toEqual([[[0], [1], [2], [3], [4]], ranges]);
 });
 
 it.each([
   [0, [8, 8, 0, 0]],
   [64, [16, 16, 16, 0]],
 ])("a search that is abandoned after %i rows makes its round scan %j times", (work, scans) => {
-  const watcher = (key: string, outlet: string) => ({
-    interest: interestOf(keyRange(key)),
-    outlet,
-    scansDue: 0,
+  const watcher = (key: string, sinkState: string) => ({
+    watchedRange: watchedRangeOf(keyRange(key)),
+    sinkState,
+    scansBeforeSearch: 0,
     next: 2,
   });
   const round = [watcher("a", "x"), watcher("a", "y"), watcher("b", "x"), watcher("c", "y")];
   const searchHistory = vi.fn((..._: Parameters<Mvcc["searchHistory"]>) => ({ work, step: () => "abandoned" }));
   const step = () => new Searches(64).step({ searchHistory } as never, round[0] as never, round as never);
-  expect([step(), step(), round.map(({ scansDue }) => scansDue), searchHistory.mock.calls.length]).toEqual([
-    "scan",
-    "scan",
-    scans,
-    1,
-  ]);
+  expect([
+    step(),
+    step(),
+    round.map(({ scansBeforeSearch }) => scansBeforeSearch),
+    searchHistory.mock.calls.length,
+  ]).toEqual(["scan", "scan", scans, 1]);
   const limits = searchHistory.mock.lastCall?.[2];
   expect([limits?.stepRows, limits?.changesMax, limits?.workMax(64), limits?.workMax(160)]).toEqual([16, 256, 0, 8]);
 });
@@ -279,7 +279,7 @@ it("a round takes those at the same position first, then those of the same sink,
   ].map(([next, outlet]) => ({ next, outlet }) as never);
   for (const watcher of watchers) queue.add(watcher);
   const round = (size: number) =>
-    Array.from(queue.round(watchers[3] as never, size), (one) => watchers.indexOf(one as never));
+    Array.from(queue.readGroup(watchers[3] as never, size), (one) => watchers.indexOf(one as never));
   expect([round(9), round(2)]).toEqual([
     [3, 2, 1, 0],
     [3, 2],

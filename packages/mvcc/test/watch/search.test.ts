@@ -2,7 +2,7 @@ import type { Revision } from "@quorate/common";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import type { HistorySearch, KeyRange, WatchHubOptions, WatchSource } from "../../src/index.js";
-import { spanHas, textSpanOf } from "../../src/record/key-range.js";
+import { spanContains, latin1SpanOf } from "../../src/record/key-range.js";
 import { WatchHub } from "../../src/watch/watch-hub.js";
 import { bytes, mustOpen, nextEntry, removeScratch } from "../support/open.js";
 import { compactFully } from "../support/write.js";
@@ -98,8 +98,8 @@ describe("catching up through the indexes", () => {
     const sinks = [new FakeSink(), new FakeSink(), new FakeSink()];
     const watches: { range: KeyRange; next: number }[] = [];
     const outstanding = ({ range, next }: (typeof watches)[number]) => {
-      const span = textSpanOf(range);
-      return model.changes.filter(({ revision, keyLatin1 }) => revision >= next && spanHas(span, keyLatin1));
+      const span = latin1SpanOf(range);
+      return model.changes.filter(({ revision, keyLatin1 }) => revision >= next && spanContains(span, keyLatin1));
     };
     for (const sink of sinks) {
       sink.onDeliver = ({ handle }, batch) => {

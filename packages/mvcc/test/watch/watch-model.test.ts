@@ -2,7 +2,7 @@ import type { Revision } from "@quorate/common";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { KeyRange } from "../../src/record/key-range.js";
-import { spanHas, textSpanOf } from "../../src/record/key-range.js";
+import { spanContains, latin1SpanOf } from "../../src/record/key-range.js";
 import type { Change } from "../../src/mvcc.js";
 import { isCreation } from "../../src/watch/event-list.js";
 import type { Watcher, WatchBatch, WatchRequest } from "../../src/watch/watch-types.js";
@@ -23,11 +23,11 @@ class Expectation {
   readonly #previous: boolean;
 
   constructor(request: Omit<WatchRequest<string>, "sink" | "handle">, present: number) {
-    const span = textSpanOf(request.range);
+    const span = latin1SpanOf(request.range);
     const { noPut, noDelete } = request.filters;
     this.next = request.startRevision ?? present + 1;
     this.#previous = request.previous;
-    this.#matches = ({ kind, keyLatin1 }) => spanHas(span, keyLatin1) && !(kind === "put" ? noPut : noDelete);
+    this.#matches = ({ kind, keyLatin1 }) => spanContains(span, keyLatin1) && !(kind === "put" ? noPut : noDelete);
   }
 
   /** Matching changes that have not been delivered. */

@@ -114,10 +114,10 @@ describe("WatchHub.restore after an install", () => {
     for (let i = 7; i <= 13; i++) ahead.commit([["b", `${i}`]]);
     if (compactTo !== undefined) ahead.compact(compactTo);
     const backup = await ahead.store.backup();
-    const pieces: Uint8Array[] = [];
-    for await (const piece of backup.chunks(65_536)) pieces.push(piece);
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of backup.chunks(65_536)) chunks.push(chunk);
     backup.close();
-    writeFileSync(`${directory}/1.snap.db`, Buffer.concat(pieces));
+    writeFileSync(`${directory}/1.snap.db`, Buffer.concat(chunks));
     await ahead.store.close();
     const install = async (): Promise<void> => {
       await store.install(`${directory}/1.snap.db`);

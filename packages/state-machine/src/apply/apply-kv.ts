@@ -1,6 +1,6 @@
 import type { Revision, WaitingSteps } from "@quorate/common";
 import { MvccError, type Write, type WriteTransaction, type Written } from "@quorate/mvcc";
-import { isDamage, keyRangeFromWire } from "@quorate/mvcc/internal";
+import { isCorruptionError, keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from "@quorate/proto";
 import {
   type ApplyContext,
@@ -55,7 +55,7 @@ function previousOf(put: Readonly<{ previous: Uint8Array | undefined }>): Uint8A
   try {
     return put.previous;
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    if (!isCorruptionError(error)) throw error;
     return "corrupt";
   }
 }

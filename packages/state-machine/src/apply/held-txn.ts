@@ -27,12 +27,12 @@ export class HeldTxn {
     this.#encoded ??= TxnRequest.encode(this.#request as TxnRequest);
     this.#request = undefined;
     this.plan = undefined;
-    this.snapshot.forgetWrites();
+    this.snapshot.discardWrites();
   }
 
   /** Chooses the branches, which are the same each time. */
   protected *choose(): Steps<TxnPlan> {
-    this.snapshot.forgetWrites();
+    this.snapshot.discardWrites();
     this.#request ??= TxnRequest.decode(this.#encoded as Uint8Array);
     this.plan = yield* planTxn(this.#request, this.snapshot);
     return this.plan;

@@ -32,7 +32,7 @@ export type ExecutedTxn = Readonly<{
  * each one reads what it would have read in its place in the transaction.
  */
 export function writeTxnResponse(out: ResponseWriter, txn: ExecutedTxn): Steps<undefined> {
-  txn.snapshot.forgetWrites();
+  txn.snapshot.discardWrites();
   return new TxnResponseWriter(out, txn).write(txn.plan);
 }
 
@@ -160,7 +160,7 @@ class TxnResponseWriter {
     // After the last write, the store itself has the state, and has it in its caches.
     if (this.#writes === counts.length && this.#hasChanged) {
       this.#untold = [];
-      snapshot.skipWrites();
+      snapshot.readNextRevision();
     }
     for (const request of this.#untold) {
       if ("rangeEnd" in request) snapshot.deleteRange(keyRangeFromWire(request.key, request.rangeEnd));

@@ -28,5 +28,5 @@ export const leaseGrantCost = 64;
 
 /** The size that counts against the quota: the database file plus the unflushed write buffer. */
 export function databaseBytesOf(mvcc: Mvcc): number {
-  return mvcc.chargedBytes() + mvcc.headBytes();
+  return mvcc.chargedBytes() + mvcc.writeBufferBytes();
 }

@@ -102,7 +102,7 @@ export class FrontThreads {
     this.#member = member;
     this.resized(); // A thread misses a change while it starts.
     const { id, startMs } = member;
-    const store = member.state.mvcc.mirrorPlace;
+    const store = member.state.mvcc.replicaLocation;
     for (const { front, line } of this.#threads) {
       line.tell({ kind: "join", member: id, startMs, store });
       member.joinFront(front, (message) => line.receive(message));

@@ -181,7 +181,7 @@ export class OwnReads {
     const header = news.subarray(1, headerEnd);
     let answered = 0;
     try {
-      if (this.#mirror?.take(news.subarray(headerEnd)) === true && this.#ports.hasMemory()) {
+      if (this.#mirror?.applyUpdate(news.subarray(headerEnd)) === true && this.#ports.hasMemory()) {
         const { clock } = this.#ports;
         const untilMs = clock.monotonicMs() + batchMax.ms;
         for (let bytes = 0; answered < ranges.length && bytes < batchMax.bytes; answered++) {
@@ -197,7 +197,7 @@ export class OwnReads {
       if (error instanceof AssertionError) throw error;
       this.#pause(error);
     }
-    this.#mirror?.rest();
+    this.#mirror?.releaseSnapshot();
     for (const range of ranges.slice(answered)) this.#ports.ask(range);
   }
 
@@ -207,7 +207,7 @@ export class OwnReads {
     const { serial, query } = range;
     // Filters and sorts scan the whole range, and how large the newest values are is not known before they are read.
     const scansAll = query.range.kind === "span" && recordsNeeded({ ...query, limit: 0 }) > 1;
-    if (scansAll || mirror.isLarger(query, rangeBytesMax)) return undefined;
+    if (scansAll || mirror.isLargerThan(query, rangeBytesMax)) return undefined;
     let parts: Uint8Array[];
     try {
       parts = encodeRangeReply(

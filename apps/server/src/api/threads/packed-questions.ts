@@ -71,8 +71,8 @@ export class QuestionPacker {
         packer.number(message.serial);
         packer.byte(message.serializable ? 1 : 0);
         packer.number(message.seen.file);
-        packer.number(message.seen.flushedSeq);
-        return packer.number(message.seen.lastSeq);
+        packer.number(message.seen.flushedRowId);
+        return packer.number(message.seen.lastRowId);
       default:
         return this.#addOther(message);
     }
@@ -199,7 +199,7 @@ const readLease = (unpacker: ByteUnpacker): LeaseId => BigInt.asIntN(64, unpacke
 function readStoreNews(unpacker: ByteUnpacker): ToCore {
   const serial = unpacker.number();
   const serializable = unpacker.byte() === 1;
-  const seen = { file: unpacker.number(), flushedSeq: unpacker.number(), lastSeq: unpacker.number() };
+  const seen = { file: unpacker.number(), flushedRowId: unpacker.number(), lastRowId: unpacker.number() };
   return { kind: "store-news", serial, serializable, seen };
 }
 

@@ -1,6 +1,6 @@
 import { toError } from "@quorate/common/internal";
 import { type Mvcc, MvccError } from "@quorate/mvcc";
-import { isPassing } from "@quorate/mvcc/internal";
+import { isTransient } from "@quorate/mvcc/internal";
 import { CompactionRequest } from "@quorate/proto";
 import type { EntryView } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";
@@ -26,7 +26,7 @@ export function whenCompacted(
   mvcc.whenCompacted().then(tell, (error: unknown) => {
     // The compaction is applied. Its rows went with a file that a snapshot replaced, or will go once the disk has free
     // space.
-    if (isPassing(error)) return tell();
+    if (isTransient(error)) return tell();
     // The member has stopped and has failed its pending requests. Its next start resumes the compaction.
     if (error instanceof MvccError && error.fault.code === "mvcc/closed") return;
     ports.fatal(toError(error));

@@ -1,7 +1,7 @@
 import type { Wait, WaitingSteps } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
-import { isDamage } from "@quorate/mvcc/internal";
+import { isCorruptionError } from "@quorate/mvcc/internal";
 import { CompactionRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry, type RaftNode, type MemoryLog } from "@quorate/raft";
 import {
@@ -228,7 +228,7 @@ export class Applier {
     const memory = responses.memory.forWrites;
     const waived = ruling?.waived;
     const context = { index, term, nowMs, isAwaited, identity, isReplay, trace, memory, waived, onPart: this.#onPart };
-    const [revisionBefore, bufferedBefore] = [state.mvcc.revision, isAwaited ? state.mvcc.headBytes() : 0];
+    const [revisionBefore, bufferedBefore] = [state.mvcc.revision, isAwaited ? state.mvcc.writeBufferBytes() : 0];
     const applying = { entry, view, context, span, revisionBefore, bufferedBefore, isOverQuota };
     if (isAwaited) this.#parts.forwarded.delete(view.serial);
     if (view.field === EntryField.compaction) {
@@ -257,7 +257,7 @@ export class Applier {
     } catch (error) {
       if (!(error instanceof MvccError)) throw error;
       // The store was closed or has failed. The entry is in the log for the next start.
-      if (isDamage(error)) this.#damaged(error);
+      if (isCorruptionError(error)) this.#damaged(error);
       else if (error.fault.code !== "mvcc/closed") this.#ports.fatal(error);
       yield () => {};
     } finally {
@@ -289,7 +289,7 @@ export class Applier {
     if (isAwaited) {
       stages.served(view.serial, nowMs, index);
       this.#finishedWrite = this.#parts.writes.find(view.serial);
-      progress.ownBufferedBytes += Math.max(0, state.mvcc.headBytes() - bufferedBefore);
+      progress.ownBufferedBytes += Math.max(0, state.mvcc.writeBufferBytes() - bufferedBefore);
     }
     if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs, span?.context.traceId);
     if (outcome.kind === "refused") {

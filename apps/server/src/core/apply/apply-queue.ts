@@ -1,5 +1,5 @@
 import type { Clock, WaitingSteps } from "@quorate/common";
-import { isDamage } from "@quorate/mvcc/internal";
+import { isCorruptionError } from "@quorate/mvcc/internal";
 import type { Entry } from "@quorate/raft";
 import type { Scheduler } from "../schedule/scheduler.js";
 
@@ -91,7 +91,7 @@ export class ApplyQueue {
     try {
       this.#applySlice();
     } catch (error) {
-      if (!isDamage(error)) throw error;
+      if (!isCorruptionError(error)) throw error;
       this.#isStopped = true;
       this.#target.damaged(error as Error);
     }

@@ -7,6 +7,6 @@ import type { Progress } from "./progress.js";
  * in the file. Otherwise a rebuilt member would raise NOSPACE over data that fits.
  */
 export function quotaUsage(mvcc: Mvcc, progress: Progress): number {
-  progress.ownBufferedBytes = Math.min(progress.ownBufferedBytes, mvcc.headBytes());
+  progress.ownBufferedBytes = Math.min(progress.ownBufferedBytes, mvcc.writeBufferBytes());
   return mvcc.chargedBytes() + progress.ownBufferedBytes;
 }

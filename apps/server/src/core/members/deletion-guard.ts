@@ -61,7 +61,7 @@ export class DeletionGuard {
 
   get #storedBytes(): number {
     const { mvcc } = this.#parts.state;
-    return mvcc.size().inUseBytes + mvcc.headBytes();
+    return mvcc.size().inUseBytes + mvcc.writeBufferBytes();
   }
 
   get #freeBytes(): number {

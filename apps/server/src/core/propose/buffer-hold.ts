@@ -1,6 +1,6 @@
 import type { Mvcc } from "@quorate/mvcc";
 
-type Store = Pick<Mvcc, "headBytes" | "onHeadDrained">;
+type Store = Pick<Mvcc, "writeBufferBytes" | "onHeadDrained">;
 
 /** Queued writes may fill this fraction of the write buffer. The rest is for occasional writers and other members. */
 const queuedShare = 7 / 8;
@@ -24,7 +24,7 @@ export class BufferHold {
 
   /** Whether writes must wait. Call it again after the next apply, after `drained`, and at each tick. */
   holds(inFlightBytes: number, nowMs: number): boolean {
-    const bytes = this.#store.headBytes();
+    const bytes = this.#store.writeBufferBytes();
     if (bytes + inFlightBytes < queuedShare * this.#bufferBytes || bytes <= drainedShare * this.#bufferBytes)
       return false;
     if (bytes >= this.#bufferBytes) return false; // A stalled disk is only noticed when apply waits for it.

@@ -40,7 +40,7 @@ type Parts = Readonly<{
   scheduler: Scheduler;
   waits: Pick<QueueWaits, "record">;
   requests: Requests;
-  mvcc: Pick<Mvcc, "headBytes" | "onHeadDrained"> & KeyCounter;
+  mvcc: Pick<Mvcc, "writeBufferBytes" | "onHeadDrained"> & KeyCounter;
   log: Readonly<{ lastIndex: number }>;
   progress: Pick<Progress, "backlog" | "applied">;
   proposals: Pick<Proposals, "timedOutUnproposed">;

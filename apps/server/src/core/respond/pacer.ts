@@ -1,7 +1,7 @@
 import type { Clock, Revision, Timer, Wait } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
-import { isDamage, type MemberStore } from "@quorate/mvcc/internal";
+import { isCorruptionError, type MemberStore } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
 import type { Fault } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";
@@ -110,7 +110,7 @@ export class Pacer {
     try {
       job.step();
     } catch (error) {
-      if (isDamage(error)) this.#ports.damaged?.(error as Error);
+      if (isCorruptionError(error)) this.#ports.damaged?.(error as Error);
       if (error instanceof MvccError) job.abort(error.fault);
       else this.#ports.fatal(toError(error));
     }
@@ -282,7 +282,7 @@ export class Pacer {
         purpose: "client",
         client,
         revision,
-        press,
+        applyPressure: press,
         stalledMs: job.stalledMs,
       }),
     );

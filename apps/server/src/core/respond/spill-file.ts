@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { MvccError } from "@quorate/mvcc";
-import { type Claim, type MemberStore, openScratch, SharedFile } from "@quorate/mvcc/internal";
+import { type FileUse, type MemberStore, openScratch, SharedFile } from "@quorate/mvcc/internal";
 import { lengthOf } from "@quorate/state-machine";
 
 /** Dirty pages would count against a container's memory, and delay the syncs of the WAL. */
@@ -16,7 +16,7 @@ export class SpillFile {
   /** Resolves to false if the disk space is not granted, or the file cannot be opened. */
   readonly opened: Promise<boolean>;
   readonly #store: MemberStore;
-  readonly #claim: Claim;
+  readonly #claim: FileUse;
   readonly #closing = new AbortController();
   readonly #pieces: Readonly<{ position: number; length: number; checksum: number }>[] = [];
   #file: SharedFile | undefined;

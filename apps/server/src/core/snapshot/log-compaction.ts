@@ -2,7 +2,7 @@ import type { Clock, Logger, LogIndex, Timer } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
 import { encodeMark } from "@quorate/datadir";
 import type { EntryId, Mvcc } from "@quorate/mvcc";
-import { isDamage, isPassing } from "@quorate/mvcc/internal";
+import { isCorruptionError, isTransient } from "@quorate/mvcc/internal";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { entryBytes } from "@quorate/raft/internal";
 import type { Wal } from "@quorate/wal";
@@ -130,8 +130,8 @@ export class LogCompaction {
     try {
       await mvcc.checkpoint();
     } catch (error) {
-      if (isDamage(error)) return; // The store has reported it.
-      if (!isPassing(error)) throw error; // what is not durable in the database is in the log
+      if (isCorruptionError(error)) return; // The store has reported it.
+      if (!isTransient(error)) throw error; // what is not durable in the database is in the log
     }
     if (!this.#mayRecord(mvcc.durable)) return;
     // The record only shortens the next start: it is not worth waiting for free space.
@@ -228,8 +228,8 @@ export class LogCompaction {
       () => this.#record(),
       (error: unknown) => {
         this.#isSaving = false;
-        if (this.#isStopped || isDamage(error)) return; // The store reports its own failures.
-        if (isPassing(error)) return; // The log keeps its entries, and a later entry triggers another attempt.
+        if (this.#isStopped || isCorruptionError(error)) return; // The store reports its own failures.
+        if (isTransient(error)) return; // The log keeps its entries, and a later entry triggers another attempt.
         this.#fatal(toError(error));
       },
     );

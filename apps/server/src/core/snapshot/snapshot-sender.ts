@@ -10,7 +10,7 @@ import {
 } from "@quorate/common";
 import { formatGoBytes, formatGoDuration, formatId, messageOf } from "@quorate/common/internal";
 import type { Backup, Mvcc } from "@quorate/mvcc";
-import { type Copies, isDamage } from "@quorate/mvcc/internal";
+import { type PeerCopies, isCorruptionError } from "@quorate/mvcc/internal";
 import type { ConfState, Envelope } from "@quorate/raft";
 import { isMember } from "@quorate/raft/internal";
 import { loadConfState } from "@quorate/state-machine";
@@ -37,7 +37,7 @@ const failedDelayMs = 5000;
 
 type SenderParts = Readonly<{
   state: { readonly member: MemberId; readonly mvcc: Pick<Mvcc, "applied"> };
-  copies: Pick<Copies, "backup" | "forPeer">;
+  copies: Pick<PeerCopies, "backup" | "backupForPeer">;
   /** The first entry that can still be sent, from memory or from the WAL. */
   log: { readonly firstIndex: LogIndex };
   raft: { readonly term: Term; readonly confState: ConfState };
@@ -111,7 +111,7 @@ export class SnapshotSender {
       (error: unknown) => {
         this.#end(to, copy, { isMade: false, isDelivered: false });
         if (this.#stopping.signal.aborted) return;
-        if (isDamage(error)) this.#ports.damaged?.(error as Error);
+        if (isCorruptionError(error)) this.#ports.damaged?.(error as Error);
         // The disk is full, or a snapshot replaces this member's own database: a later attempt may
         // succeed. If the store cannot go on at all, it ends the process itself.
         this.#ports.logger.warn("failed to create snapshot", {
@@ -148,7 +148,7 @@ export class SnapshotSender {
     const making =
       this.#ports.network?.direct !== undefined
         ? copies.backup(signal, { purpose: "peer" })
-        : copies.forPeer(signal, { isVerifiedFirst: false });
+        : copies.backupForPeer(signal, { isVerifiedFirst: false });
     const { confState } = raft;
     const copy: Copy = { token, making, index: mvcc.applied.index, confState, users: 0, release: undefined };
     this.#newest = copy;

@@ -1,6 +1,6 @@
 import type { Clock, Revision, Timer } from "@quorate/common";
 import type { WatchHub } from "@quorate/mvcc";
-import type { FileOwner, Grace, HistoryRetention } from "@quorate/mvcc/internal";
+import type { FileOwner, GracePeriod, HistoryRetention } from "@quorate/mvcc/internal";
 
 const reviewMs = 100;
 /**
@@ -11,14 +11,14 @@ const renameAfterMs = 2000;
 
 type Parts<Handle> = Readonly<{
   hub: WatchHub<Handle>;
-  owner: Pick<FileOwner, "beginGrace">;
+  owner: Pick<FileOwner, "beginGracePeriod">;
   /** For how long a watcher has been waiting for its client. */
   stalledMs(handle: Handle): number;
   describeClient(handle: Handle): string;
 }>;
 
 type Compaction<Handle> = {
-  readonly grace: Grace;
+  readonly grace: GracePeriod;
   readonly retention: HistoryRetention<Handle>;
   slowest: Handle | undefined;
 };
@@ -45,7 +45,7 @@ export class CompactionGrace<Handle> {
     // The first review is soon enough to decide, and a compaction without lagging watchers needs no grace period.
     const retention = hub.retain(revision, () => true);
     if (retention === undefined) return;
-    this.#compactions.add({ grace: owner.beginGrace(revision), retention, slowest: undefined });
+    this.#compactions.add({ grace: owner.beginGracePeriod(revision), retention, slowest: undefined });
     this.#timer ??= this.#clock.after(reviewMs, () => this.#reviewAll());
   }
 

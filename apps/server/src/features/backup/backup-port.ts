@@ -4,13 +4,13 @@ import type { MemberFiles } from "@quorate/datadir";
 import type { BackupCondition } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
 import type { DepartureLog, MemberState } from "@quorate/state-machine";
-import type { Copies } from "@quorate/mvcc/internal";
+import type { PeerCopies } from "@quorate/mvcc/internal";
 
 /** The parts of the core that continuous backup may use. */
 export type BackupSource = Readonly<{
   state: MemberState;
   log: MemoryLog;
-  copies: Pick<Copies, "backup">;
+  copies: Pick<PeerCopies, "backup">;
   departures: DepartureLog;
   tracer?: Tracer | undefined;
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;

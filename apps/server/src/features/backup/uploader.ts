@@ -1,6 +1,6 @@
 import type { Span } from "@opentelemetry/api";
 import { collectGarbage } from "@quorate/common";
-import { isDamage } from "@quorate/mvcc/internal";
+import { isCorruptionError } from "@quorate/mvcc/internal";
 import { ArchiveWriter, type Mark, type RecordedHash, type Written } from "@quorate/backup";
 import { restoredFromKey, restoredRevisionKey } from "@quorate/backup/internal";
 import type { BackupCondition } from "@quorate/proto";
@@ -317,7 +317,7 @@ export class Uploader {
     const { hash, copy } = await this.#hash()
       .then(async (hash) => ({ hash, copy: await source.copies.backup(signal, { purpose: "backup" }) }))
       .catch((error: Error) => {
-        if (isDamage(error)) source.damaged?.(error);
+        if (isCorruptionError(error)) source.damaged?.(error);
         throw error;
       })
       .finally(() => timer.cancel());

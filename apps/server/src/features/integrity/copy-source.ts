@@ -1,7 +1,7 @@
 import { assert, type MemberId } from "@quorate/common";
 import { formatGoBytes } from "@quorate/common/internal";
 import type { Backup } from "@quorate/mvcc";
-import { isDamage } from "@quorate/mvcc/internal";
+import { isCorruptionError } from "@quorate/mvcc/internal";
 import { AlarmType } from "@quorate/proto";
 import { loadConfState } from "@quorate/state-machine";
 import type { KernelView } from "../../core/kernel.js";
@@ -69,7 +69,7 @@ export class CopySource {
         if (this.#stopping.signal.aborted) return;
         const fields = { "remote-peer-id": to.toString(16), error: transfer.failure };
         this.#kernel.ports.logger.warn("failed to send a copy of the database for a repair", fields);
-        if (isDamage(error)) this.#damage.found(error);
+        if (isCorruptionError(error)) this.#damage.found(error);
       },
     );
     return empty;
@@ -81,7 +81,7 @@ export class CopySource {
     // The receiver may delete its own database to free space as soon as the transfer begins. So check first that there
     // is space for the fallback below, which copies the database file.
     await copies.checkSpaceForPeer();
-    const copy = await copies.forPeer(signal, { isVerifiedFirst: true });
+    const copy = await copies.backupForPeer(signal, { isVerifiedFirst: true });
     let outcome = await this.#transfer(to, copy);
     // Sending the live database file fails if the store needs the file back, which under load can happen at every
     // source. The receiver may try each source only once, so fall back to a separate copy.

@@ -1,7 +1,7 @@
 import type { Timer } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
 import { isInconsistent, isProbableBug, MvccError } from "@quorate/mvcc";
-import { isDamage, isMountPoint } from "@quorate/mvcc/internal";
+import { isCorruptionError, isMountPoint } from "@quorate/mvcc/internal";
 import { AlarmType, type IntegrityCondition } from "@quorate/proto";
 import { electionTimeoutMs } from "../../core/contract/core-options.js";
 import { listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
@@ -148,7 +148,7 @@ export class DamageResponse {
    */
   storeFailed(error: Error): boolean {
     const isLeaving = this.#restartCause !== undefined || this.#stopping.signal.aborted;
-    if (!isDamage(error) || isProbableBug(error) || isLeaving) return false;
+    if (!isCorruptionError(error) || isProbableBug(error) || isLeaving) return false;
     if (this.#obstacle() !== undefined || isSoleVoter(this.#kernel)) return false;
     this.#distrust(error);
     return true;
@@ -162,10 +162,10 @@ export class DamageResponse {
     if (this.#restartCause !== undefined) {
       // Further corruption errors are expected from the failed store's other users. Any other error leaves no time for
       // the leadership transfer.
-      if (!isDamage(error)) this.#restart?.(this.#restartCause, { isUrgent: true });
+      if (!isCorruptionError(error)) this.#restart?.(this.#restartCause, { isUrgent: true });
       return true;
     }
-    if (!isDamage(error)) return false;
+    if (!isCorruptionError(error)) return false;
     if (isProbableBug(error)) {
       this.#reportBug(error);
       return false;

@@ -1,7 +1,7 @@
 import type { SpanContext, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 import type { ScrubResult } from "@quorate/mvcc";
-import { isDamage } from "@quorate/mvcc/internal";
+import { isCorruptionError } from "@quorate/mvcc/internal";
 import type { IntegrityCondition } from "@quorate/proto";
 import { WalError } from "@quorate/wal";
 import type { KernelView } from "../../core/kernel.js";
@@ -115,11 +115,11 @@ export class Scrubber {
     } catch (error) {
       if (signal.aborted) return;
       this.#error = reasonOfDamage(error as Error);
-      span?.setAttribute("error.type", isDamage(error) ? "mvcc/corrupt" : "scrub/failed");
+      span?.setAttribute("error.type", isCorruptionError(error) ? "mvcc/corrupt" : "scrub/failed");
       // A scrub can also fail without corruption, as when a snapshot replaces the database. Then it is retried sooner.
-      const isFinding = isDamage(error) || this.#walCorruption !== undefined;
+      const isFinding = isCorruptionError(error) || this.#walCorruption !== undefined;
       this.#retryAtMs = clock.monotonicMs() + (isFinding ? this.#intervalMs : this.#intervalMs / 24);
-      if (isDamage(error)) this.#parts.damage.found(error as Error);
+      if (isCorruptionError(error)) this.#parts.damage.found(error as Error);
       else logger.warn("scrub failed", { error: this.#error });
     } finally {
       span?.end();

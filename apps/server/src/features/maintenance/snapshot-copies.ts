@@ -1,6 +1,6 @@
 import { etcdCopy } from "@quorate/datadir";
 import type { Mvcc, StoreCopy } from "@quorate/mvcc";
-import type { Copies } from "@quorate/mvcc/internal";
+import type { PeerCopies } from "@quorate/mvcc/internal";
 
 /** What a client gets as a snapshot: the file that etcd's tools read, or a copy of our own database. */
 export type SnapshotFormat = "etcd" | "sqlite";
@@ -13,7 +13,7 @@ const limitBytesPerStream = 256 * 1024 * 1024;
 const streamsMax = 4;
 const waitingMax = 64;
 
-type Parts = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream" | "copy"> & Pick<Copies, "backup"> } }>;
+type Parts = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream" | "copy"> & Pick<PeerCopies, "backup"> } }>;
 
 /**
  * Bounds the memory of the copies for clients' snapshots. A few are streamed. The others are written

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from "@quorate/common";
 import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
 import { type Mvcc, MvccError } from "@quorate/mvcc";
-import { isPassing } from "@quorate/mvcc/internal";
+import { isTransient } from "@quorate/mvcc/internal";
 
 const mebibyte = 1024 * 1024;
 
@@ -20,7 +20,7 @@ export async function defragmentAtStart(mvcc: Store, megabytes: number, ports: P
   } catch (error) {
     const isIncomplete =
       error instanceof MvccError && error.fault.code === "mvcc/io" && error.fault.isIncomplete === true;
-    if (!isIncomplete && !isPassing(error)) throw error;
+    if (!isIncomplete && !isTransient(error)) throw error;
     ports.logger.warn("failed to defragment", { error: error.message });
   }
 }

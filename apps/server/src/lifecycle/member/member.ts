@@ -6,7 +6,7 @@ import { Pacing } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
 import { LeaseSpans, Lessor } from "@quorate/lease";
 import { MvccError, WatchHub } from "@quorate/mvcc";
-import { isDamage } from "@quorate/mvcc/internal";
+import { isCorruptionError } from "@quorate/mvcc/internal";
 import { loadState, type MemberState, type StoredMigration } from "@quorate/state-machine";
 import type { GrpcServices } from "@quorate/transport";
 import type { BackupSource } from "../../features/backup/backup-port.js";
@@ -84,7 +84,7 @@ export async function startMember(
   const fatal = (error: Error): void => {
     if (damage?.failed(error) === true) return;
     // The next start then checks the whole database.
-    if (isDamage(error)) writeDamageNoteNow(given.files, { reason: reasonOfDamage(error) });
+    if (isCorruptionError(error)) writeDamageNoteNow(given.files, { reason: reasonOfDamage(error) });
     given.fatal(error);
   };
   const damaged: NonNullable<CorePorts["damaged"]> = (error, options) => damage?.found(error, options);

@@ -4,7 +4,7 @@ import { CodedError } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
 import { decodeMark } from "@quorate/datadir/internal";
 import { checkDatabase, isProbableBug } from "@quorate/mvcc";
-import { isDamage, spaceForCopy } from "@quorate/mvcc/internal";
+import { isCorruptionError, spaceForCopy } from "@quorate/mvcc/internal";
 import { readDamageNote } from "../../features/integrity/damage-note.js";
 import { reasonOfDamage } from "../../features/integrity/damage-response.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
@@ -28,7 +28,7 @@ export function classify(error: unknown): Failure | undefined {
   if (code === "recover/database-behind-log") return { outcome: "database-behind", error };
   // A bug would have written the same bytes on every member, so a repair cannot help.
   if (isProbableBug(error)) return undefined;
-  if (isDamage(error) || code === "mvcc/foreign-file") return { outcome: "database-corrupt", error };
+  if (isCorruptionError(error) || code === "mvcc/foreign-file") return { outcome: "database-corrupt", error };
   return undefined;
 }
 
@@ -51,7 +51,7 @@ export function checkSuspect({ databasePath: path }: MemberSettings, ports: Star
   try {
     checkDatabase(path);
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    if (!isCorruptionError(error)) throw error;
     // A record that matches its checksum but does not decode is reported last, so all else is intact.
     if (!isProbableBug(error)) {
       checkDatabase(path, { skipsRecords: true });

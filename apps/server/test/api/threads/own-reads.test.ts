@@ -38,7 +38,7 @@ class Rig {
   hasMemory = true;
   isWoken = false;
   #serial = 0;
-  readonly reads = new OwnReads(this.mvcc.mirrorPlace, {
+  readonly reads = new OwnReads(this.mvcc.replicaLocation, {
     clock: this.clock,
     logger: { ...silentLogger, warn: (message: string) => this.warnings.push(message) },
     ids: { next: () => ++this.#serial },

@@ -62,7 +62,7 @@ const question: fc.Arbitrary<ToCore> = fc.oneof(
     kind: kind("store-news"),
     serial,
     serializable: fc.boolean(),
-    seen: fc.record({ file: fc.integer({ min: -1, max: 99 }), flushedSeq: serial, lastSeq: serial }),
+    seen: fc.record({ file: fc.integer({ min: -1, max: 99 }), flushedRowId: serial, lastRowId: serial }),
   }),
   fc.record({ kind: kind("pull"), serial }),
   fc.record({ kind: kind("watch-drained"), stream: serial, bytes: fc.nat() }),

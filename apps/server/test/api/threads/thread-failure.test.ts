@@ -31,7 +31,7 @@ it("a front thread that fails ends the process: the member would be deaf on its 
   const plans = await threads.choosePlans(read.config.clientListeners);
   expect([plans, await threads.listen(plans)]).toEqual([read.config.clientListeners, undefined]);
   // An id that is no number breaks what the thread relies on.
-  const state = { mvcc: { mirrorPlace: { path: "", guard: new SharedArrayBuffer(4) } } };
+  const state = { mvcc: { replicaLocation: { path: "", guard: new SharedArrayBuffer(4) } } };
   const broken = { id: "none" as unknown as MemberId, startMs: 0, joinFront: () => {}, state };
   threads.join(broken as unknown as Member);
   expect((await failure.promise).message).toContain("BigInt");

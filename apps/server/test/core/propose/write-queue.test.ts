@@ -13,7 +13,7 @@ function openQueue() {
     scheduler,
     waits: { record() {} },
     requests: { enter() {}, leave() {} },
-    mvcc: { headBytes: () => 0 },
+    mvcc: { writeBufferBytes: () => 0 },
     log: { lastIndex: 0 },
     progress: { backlog: 0, applied },
     propose: ({ serial }: WriteRequest) => proposed.push(serial) > 0,
@@ -93,7 +93,7 @@ it("holds writes back again each time that the write buffer has drained", () => 
   const onHeadDrained = (run: () => void): void => {
     drained = run;
   };
-  const hold = new BufferHold({ headBytes: () => 90, onHeadDrained }, 100, () => {});
+  const hold = new BufferHold({ writeBufferBytes: () => 90, onHeadDrained }, 100, () => {});
   expect([0, 1999, 2000].map((nowMs) => hold.holds(0, nowMs))).toEqual([true, true, false]);
   drained();
   expect(hold.holds(0, 5000)).toBe(true);

@@ -53,7 +53,7 @@ function buildSender(options: { copyBytes?: number; isBroken?: boolean; isLive?:
   const sender = new SnapshotSender(
     {
       state: { member: one, mvcc: store },
-      copies: { backup, forPeer: options.isLive === true ? liveBackup : backup },
+      copies: { backup, backupForPeer: options.isLive === true ? liveBackup : backup },
       log,
       raft: { term: 7 as Term, confState },
       inbox: { push: (input) => void pushed.push(input) },

@@ -31,7 +31,7 @@ it("continues a repair with a copy when the store needs its file back", async ()
     questions: { register: handlers.set.bind(handlers) },
     copies: {
       checkSpaceForPeer: async () => {},
-      forPeer: async () => ({ ...backupOf(new Error("too much was written")), verified: Promise.resolve() }),
+      backupForPeer: async () => ({ ...backupOf(new Error("too much was written")), verified: Promise.resolve() }),
       backup: async () => backupOf(),
     },
     ports: { network: { sendSnapshot }, random: { integer: () => outcomes.length }, logger: silentLogger },

@@ -51,7 +51,7 @@ describe.each([
     for (let ms = 0; ms < 9000; ms += 1000) {
       await harness.advance(1000);
       expect([await count(), call.isOver, harness.member.core.stall]).toEqual([[keys, 21], false, undefined]);
-      expect(harness.member.state.mvcc.headBytes()).toBeLessThan(1_000_000);
+      expect(harness.member.state.mvcc.writeBufferBytes()).toBeLessThan(1_000_000);
     }
     world.turnMs = 0;
     await harness.advance(200);

@@ -122,7 +122,7 @@ describe("a response that is larger than its memory", () => {
         await harness.advance(10);
       }
       for (const call of slow) expect(answerOf("KV/Range", call)).toEqual(answerOf("KV/Range", prompt));
-      expect([heldBytes(), harness.member.state.mvcc.owner.claims]).toEqual([0, []]);
+      expect([heldBytes(), harness.member.state.mvcc.owner.fileUses]).toEqual([0, []]);
     },
   );
 
@@ -134,7 +134,7 @@ describe("a response that is larger than its memory", () => {
     const calls = Array.from({ length: 8 }, () => harness.begin("KV/Range", sorted));
     let pressed = 0;
     while (!calls.every(({ isOver }) => isOver)) {
-      for (const { press } of owner.claims) {
+      for (const { applyPressure: press } of owner.fileUses) {
         press?.("end");
         if (press !== undefined) pressed++;
       }
@@ -153,7 +153,7 @@ describe("a response that is larger than its memory", () => {
     world.freeBytes = 100_000_000;
     await harness.advance(1000);
     expect(deleting.status?.message).toMatch(/^etcdserver: the request was applied, but .*no space/);
-    expect(harness.member.state.mvcc.owner.claims).toEqual([]);
+    expect(harness.member.state.mvcc.owner.fileUses).toEqual([]);
   });
 
   it("says that its write was applied when it has to give way to a compaction", async () => {

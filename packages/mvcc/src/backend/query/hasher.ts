@@ -1,0 +1,247 @@
+import { crc32c } from "@node-rs/crc32";
+import type { Statement } from "better-sqlite3";
+import type { HashRequest } from "../jobs.js";
+import { blankRecord } from "../../record/record.js";
+import { combineCrc } from "../format/crc.js";
+import type { HashSummary, HashChunk } from "./hash-summary.js";
+import { HistoryScan, type ScannedRow } from "./history-scan.js";
+import { isCompressedAt, originalAt, plainCrcAt } from "../format/record-decoder.js";
+import { type Connection, isBlankSql, rowKind } from "../format/schema.js";
+import { prepareProbe, rowIdOfRevision } from "./row-id-search.js";
+import { RowIdSet } from "../write/row-id-set.js";
+
+const keyBucket = Buffer.from("key");
+const underscore = 0x5f;
+const deletionMark = 0x74;
+/** Short records are copied into a buffer of this size and hashed together. */
+const inputBytes = 65_536;
+const bufferedRecordBytesMax = 1024;
+const revisionBytes = 17;
+/** A scan reads about 1 MiB at a time. With one such read in each job, the thread would mostly wait for the next job. */
+const bytesPerAdvanceMax = 4 * 1024 * 1024;
+/** Taking a chunk from the summary costs a fraction of reading a row. */
+const chunksPerRow = 8;
+/** To begin a read costs as much as this many rows. */
+const rowsPerScan = 8;
+/** Without a summary, a chunk is limited only so that its length fits into 32 bits. */
+const chunkBytesMax = 2 ** 30;
+const supersedersSql = "SELECT previous FROM history WHERE seq >= ? AND seq < ? AND previous <= ?";
+
+/** HashKV of a store that holds nothing: the name of etcd's bucket alone. */
+export function emptyHash(): number {
+  return crc32c(keyBucket);
+}
+
+/**
+ * One HashKV computation, in slices, with the same result as in etcd 3.7.1. Rows that are added meanwhile are later
+ * than its revision. Physical compaction must not go beyond `request.compacted` until it has finished.
+ *
+ * etcd skips the records at or below the compaction revision that are not live at the hashed one; it calls the live
+ * ones the keep set. Here a row is live if no row up to that revision supersedes it. A first pass determines that from
+ * the `previous` column of the rows since the last finished compaction.
+ *
+ * With the `HashSummary` of the previous compaction, only newer rows and the chunks that have lost a row are read.
+ */
+export class Hasher {
+  /** Complete once the hash is known. Absent if none was given, or if this hash can neither use nor continue it. */
+  readonly summary: HashSummary | undefined;
+  readonly #request: HashRequest;
+  #scan: HistoryScan;
+  #superseders: Statement;
+  readonly #superseded: RowIdSet;
+  /** The last row ID at or below the compaction revision. 0 means that all rows are hashed. */
+  readonly #compactedRowId: number;
+  readonly #endRowId: number;
+  readonly #keepRowId: number;
+  #markRowId: number;
+  #hashRowId = 1;
+  /** Rows are read up to just before this row ID. `#unchanged` follows them. */
+  #readEndRowId = 1;
+  #unchanged: HashChunk | undefined;
+  /** An iterator over the superseded rows. `next` is the first one after the chunks taken so far. */
+  #supersededCursor: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
+  #hash = emptyHash();
+  /** The chunk being hashed, which follows the rows in `#hash`. Its CRC does not include `#input` yet. */
+  readonly #chunk: HashChunk = { endRowId: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
+  readonly #input = Buffer.allocUnsafeSlow(inputBytes);
+  #inputEnd = 0;
+
+  /** @param earlier the previous compaction's summary. It is consumed even if this hash never finishes. */
+  constructor(
+    db: Connection,
+    request: HashRequest,
+    end: { lastRowId: number; lastRevision: number; keyCount: number },
+    earlier?: Readonly<{ summary: HashSummary; storeBytes: number }>,
+  ) {
+    this.#request = request;
+    this.#scan = new HistoryScan(db);
+    this.#superseders = db.prepare(supersedersSql).pluck();
+    const probe = prepareProbe(db);
+    const rowIdOf = (revision: number): number => rowIdOfRevision(end, revision, probe);
+    const { upTo, compacted, finished } = request;
+    this.#endRowId = rowIdOf(upTo + 1);
+    this.#compactedRowId = compacted === undefined ? 0 : rowIdOf(compacted + 1) - 1;
+    const isKeepSetEmpty = this.#compactedRowId > 0 && !this.#hasKeepSet(db, end.keyCount, rowIdOf(upTo));
+    // With an empty keep set etcd hashes whatever compaction has left, which is what is live at the compaction revision.
+    this.#keepRowId = isKeepSetEmpty ? this.#compactedRowId + 1 : this.#endRowId;
+    this.summary = isKeepSetEmpty ? undefined : earlier?.summary;
+    this.#superseded = (earlier && this.summary?.begin(upTo, earlier.storeBytes)) ?? new RowIdSet();
+    const marksNothing = this.#compactedRowId === 0 && this.summary === undefined;
+    this.#markRowId = marksNothing ? this.#endRowId : finished === undefined ? 1 : rowIdOf(finished + 1);
+  }
+
+  /** Continues in another file with the same rows. */
+  reconnect(db: Connection): void {
+    this.#scan = new HistoryScan(db);
+    this.#superseders = db.prepare(supersedersSql).pluck();
+  }
+
+  /** Works on about `limit` rows. @returns the hash when it is known. */
+  advance(limit: number): number | undefined {
+    if (this.#markRowId < this.#keepRowId) {
+      const to = Math.min(this.#markRowId + limit, this.#keepRowId);
+      // A summary also needs to know which of the newer rows the compaction removes.
+      const lastRowId = this.summary === undefined ? this.#compactedRowId : this.#endRowId;
+      for (const rowId of this.#superseders.all(this.#markRowId, to, lastRowId)) this.#superseded.add(rowId as number);
+      this.#markRowId = to;
+      return undefined;
+    }
+    for (const work = { rows: 0, bytes: 0 }; work.rows < limit && work.bytes < bytesPerAdvanceMax; ) {
+      if (this.#unchanged === undefined && this.#takeOldChunk()) work.rows += 1 / chunksPerRow;
+      else if (this.#hashRowId < this.#readEndRowId) this.#hashNext(work, Math.ceil(limit - work.rows));
+      else {
+        this.#endChunk();
+        if (this.#unchanged === undefined) {
+          this.summary?.end();
+          return this.#hash;
+        }
+        this.#append(this.#unchanged);
+        this.#hashRowId = this.#readEndRowId = this.#unchanged.endRowId;
+        this.#unchanged = undefined;
+      }
+    }
+    return undefined;
+  }
+
+  /**
+   * Takes the summary's next chunk, and adds its rows to those to read unless it is unchanged. @returns false after the
+   * last.
+   */
+  #takeOldChunk(): boolean {
+    const chunk = this.summary?.takePrevious();
+    if (chunk === undefined) {
+      this.#readEndRowId = this.#endRowId;
+      return false;
+    }
+    if (!this.#hasSupersededRowBefore(chunk.endRowId) && !chunk.isOutdated) this.#unchanged = chunk;
+    else if (chunk.isOneRow && this.#superseded.has(chunk.endRowId - 1) && this.#hashRowId === this.#readEndRowId) {
+      // The chunk's only row is gone. It is skipped only if no read is pending, because splitting a read costs more.
+      this.#hashRowId = this.#readEndRowId = Math.min(chunk.endRowId, this.#endRowId);
+    } else this.#readEndRowId = Math.min(chunk.endRowId, this.#endRowId);
+    return true;
+  }
+
+  /** Whether a row between the previous call's `endSeq` and this one is superseded. */
+  #hasSupersededRowBefore(endRowId: number): boolean {
+    if (this.#supersededCursor === undefined) {
+      const rest = this.#superseded.ascending();
+      this.#supersededCursor = { rest, next: rest.next().value };
+    }
+    const lost = this.#supersededCursor;
+    const first = lost.next;
+    while (lost.next !== undefined && lost.next < endRowId) lost.next = lost.rest.next().value;
+    return lost.next !== first;
+  }
+
+  #hashNext(work: { rows: number; bytes: number }, limit: number): void {
+    const fromRowId = this.#hashRowId;
+    for (const row of this.#scan.slice(fromRowId, this.#readEndRowId, limit)) {
+      work.rows++;
+      work.bytes += row.end - row.start;
+      this.#hashRowId = row.rowId + 1;
+      const isDead = row.kind === rowKind.deletion || this.#superseded.has(row.rowId);
+      if (isDead && row.rowId <= this.#compactedRowId) continue;
+      this.#hashRow(row);
+      this.#chunk.isOutdated ||= isDead;
+    }
+    if (this.#hashRowId === fromRowId) this.#hashRowId = this.#readEndRowId;
+    work.rows += rowsPerScan;
+  }
+
+  /** A long record is neither decompressed nor read again: its trailer gives the CRC of the original. */
+  #hashRow({ rowId, main, sub, kind, bytes, start, end }: ScannedRow): void {
+    const [input, chunk] = [this.#input, this.#chunk];
+    const isBlank = end - start === blankRecord.length; // Only the revision of a blank record is hashed.
+    const original = !isBlank && isCompressedAt(bytes, end) ? originalAt(bytes, end) : undefined;
+    const rowBytes =
+      revisionBytes + Number(kind === rowKind.deletion) + (isBlank ? 0 : (original?.bytes ?? end - start));
+    if (!(this.summary?.fits(chunk.bytes + rowBytes) ?? chunk.bytes + rowBytes <= chunkBytesMax)) this.#endChunk();
+    chunk.isOneRow = chunk.bytes === 0;
+    chunk.bytes += rowBytes;
+    chunk.endRowId = rowId + 1;
+    if (this.#inputEnd + revisionBytes + 1 + bufferedRecordBytesMax > inputBytes) this.#hashInput();
+    this.#inputEnd = writeRevision(input, this.#inputEnd, main, sub);
+    if (kind === rowKind.deletion) input[this.#inputEnd++] = deletionMark;
+    if (isBlank) return;
+    if (original !== undefined) {
+      this.#hashInput();
+      chunk.crc = combineCrc(chunk.crc, original.crc, original.bytes);
+    } else if (end - start > bufferedRecordBytesMax) {
+      this.#hashInput();
+      const crc = plainCrcAt(bytes, end);
+      chunk.crc =
+        crc === undefined ? crc32c(bytes.subarray(start, end), chunk.crc) : combineCrc(chunk.crc, crc, end - start);
+    } else {
+      input.set(bytes.subarray(start, end), this.#inputEnd);
+      this.#inputEnd += end - start;
+    }
+  }
+
+  #endChunk(): void {
+    const chunk = this.#chunk;
+    if (chunk.bytes === 0) return;
+    this.#hashInput();
+    this.#append(chunk);
+    chunk.crc = chunk.bytes = 0;
+    chunk.isOutdated = false;
+  }
+
+  #append(chunk: Readonly<HashChunk>): void {
+    this.#hash = combineCrc(this.#hash, chunk.crc, chunk.bytes);
+    this.summary?.add(chunk);
+  }
+
+  #hashInput(): void {
+    if (this.#inputEnd > 0) this.#chunk.crc = crc32c(this.#input.subarray(0, this.#inputEnd), this.#chunk.crc);
+    this.#inputEnd = 0;
+  }
+
+  /** True when the keep set is not empty: a key is live at the revision, or the compaction keeps a deletion made at it. */
+  #hasKeepSet(db: Connection, keyCountNow: number, firstRowIdOfRevision: number): boolean {
+    const change = db
+      .prepare(
+        `SELECT coalesce(sum(CASE WHEN kind = ${rowKind.deletion} THEN -1 WHEN previous IS NULL THEN 1 ELSE 0 END), 0)
+         FROM history WHERE seq >= ?`,
+      )
+      .pluck();
+    if (keyCountNow - (change.get(this.#endRowId) as number) > 0) return true;
+    // For etcd, a blank record is a live key.
+    if (db.prepare(`SELECT 1 FROM history WHERE seq <= ? AND ${isBlankSql} LIMIT 1`).get(this.#compactedRowId))
+      return true;
+    if (!this.#request.isCompaction) return false;
+    const deletion = db.prepare(
+      `SELECT 1 FROM history WHERE seq >= ? AND seq < ? AND kind = ${rowKind.deletion} LIMIT 1`,
+    );
+    return deletion.get(firstRowIdOfRevision, this.#endRowId) !== undefined;
+  }
+}
+
+/** Main and sub revision, 8 bytes big endian each, with an underscore between them. */
+function writeRevision(out: Buffer, position: number, main: number, sub: number): number {
+  out.writeUInt32BE(Math.floor(main / 0x100000000), position);
+  out.writeUInt32BE(main % 0x100000000, position + 4);
+  out[position + 8] = underscore;
+  out.writeUInt32BE(Math.floor(sub / 0x100000000), position + 9);
+  out.writeUInt32BE(sub % 0x100000000, position + 13);
+  return position + revisionBytes;
+}

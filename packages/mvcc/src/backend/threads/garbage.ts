@@ -1,0 +1,26 @@
+import { getHeapStatistics } from "node:v8";
+import { isMainThread } from "node:worker_threads";
+import { collectGarbage } from "@quorate/common";
+
+const collectEveryBytes = 2 * 1024 * 1024;
+
+let unreportedBytes = 0;
+/** The least memory that this thread's buffers have taken since its last full collection. */
+let liveBytes = Number.POSITIVE_INFINITY;
+
+/** Counts buffers that a worker thread reads once and drops, and collects them every few megabytes. */
+export function reportGarbage(bytes: number): void {
+  unreportedBytes += bytes;
+  if (unreportedBytes < collectEveryBytes || isMainThread) return;
+  unreportedBytes = 0;
+  collectGarbage("young");
+}
+
+/** Collects the buffers that a worker thread's jobs have left behind, once they exceed `bytesMax`. */
+export function boundGarbage(bytesMax: number): void {
+  const bytes = getHeapStatistics().external_memory;
+  liveBytes = Math.min(liveBytes, bytes);
+  if (bytes - liveBytes < bytesMax) return;
+  collectGarbage("all");
+  liveBytes = getHeapStatistics().external_memory;
+}

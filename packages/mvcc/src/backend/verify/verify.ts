@@ -1,0 +1,170 @@
+import type { Statement } from "better-sqlite3";
+import { ByteSlab, equalBytes } from "@quorate/common/internal";
+import type { ScrubResult } from "../../mvcc.js";
+import { keyOf } from "../../record/record.js";
+import { areBytes, isConverted, readPartitions, readState, walkBuckets } from "../format/backend-state.js";
+import { inconsistency, isProbableBug } from "./corruption.js";
+import { crossCheck } from "./cross-check.js";
+import { reportGarbage } from "../threads/garbage.js";
+import { HistoryScan } from "../query/history-scan.js";
+import { isCompressedAt } from "../format/record-decoder.js";
+import { latestChecksum, leaseFromText, rowSqlOf } from "../format/row-checksums.js";
+import { type Connection, checkSchema, formatOf, limitParameter, rowKind } from "../format/schema.js";
+
+const historyRowsPerSlice = 4000;
+const indexRowsPerSlice = 500;
+const indexBytesPerSlice = 1024 * 1024;
+/** The share of the work that the history takes, about. */
+const historyShare = 0.8;
+const noKey = Buffer.alloc(0);
+
+/** Work in slices. Each yields the fraction that is done; no transaction is open in between. */
+type Slices<Result> = Generator<number, Result>;
+
+type VerifyOptions = Readonly<{ decodes: boolean; skipsRecords?: boolean }>;
+
+/**
+ * Verifies every row of a database, which may be written meanwhile.
+ * @param options `decodes`: compressed records are also decoded, as for a read. Otherwise only their stored bytes are verified.
+ * @throws MvccError "mvcc/corrupt", or SQLite's error for a corrupt file.
+ */
+export function* verifyRows(db: Connection, options: VerifyOptions): Slices<ScrubResult> {
+  db.transaction(() => checkSchema(db))();
+  const result =
+    options.skipsRecords === true ? { records: 0, uncheckedRecords: 0 } : yield* verifyHistory(db, options);
+  yield* verifyLatest(db);
+  yield* verifySparseIndex(db);
+  db.transaction(() => {
+    for (const _ of walkBuckets(db));
+    readPartitions(db);
+  })();
+  return result;
+}
+
+/**
+ * Verifies every row, SQLite's pages, and the tables against each other.
+ * @throws as `verifyRows`. A record that does not decode is reported only if nothing else is wrong.
+ */
+export function* verifyAll(db: Connection, options: Omit<VerifyOptions, "decodes"> = {}): Slices<ScrubResult> {
+  let result: ScrubResult;
+  try {
+    result = yield* verifyRows(db, { ...options, decodes: true });
+  } catch (error) {
+    if (!isProbableBug(error)) throw error;
+    yield* verifyRows(db, { decodes: false });
+    verifyStructure(db);
+    throw error;
+  }
+  verifyStructure(db);
+  return result;
+}
+
+/** Verifies SQLite's pages, and the tables against each other. It reads the whole file in one transaction. @throws as `verifyRows`. */
+export function verifyStructure(db: Connection): void {
+  db.transaction(() => {
+    const found = String(db.pragma("integrity_check(1)", { simple: true }));
+    if (found !== "ok") throw inconsistency(db.name, found.replace(/\s*\n\s*/g, ": "));
+    crossCheck(db);
+  })();
+}
+
+function* verifyHistory(db: Connection, { decodes }: VerifyOptions): Slices<ScrubResult> {
+  const { scan, state } = db.transaction(() => ({ scan: new HistoryScan(db), state: readState(db) }))();
+  const result = { records: 0, uncheckedRecords: 0 };
+  const slab = new ByteSlab();
+  const verifySlice = db.transaction((fromRowId: number): number | undefined => {
+    let next: number | undefined;
+    for (const { rowId, bytes, start, end } of scan.slice(fromRowId, state.lastRowId + 1, historyRowsPerSlice)) {
+      result.records++;
+      if (end === bytes.length || bytes[end] === bytes[start]) result.uncheckedRecords++; // No trailer follows.
+      if (decodes && isCompressedAt(bytes, end)) reportGarbage(scan.decoder.decompress(bytes, start, end, slab).length);
+      next = rowId + 1;
+    }
+    return next;
+  });
+  for (let next = verifySlice(0); next !== undefined; next = verifySlice(next)) {
+    yield historyShare * Math.min(1, result.records / state.historyRows);
+  }
+  return result;
+}
+
+export type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null, isLinked?: number];
+
+/** Verifies a row of `latest` that follows the key `after`. */
+export function verifyLatestRow(db: Connection, row: LatestRow, after: Uint8Array, needsChecksum: boolean): void {
+  const [key, rowId, modRevision, createRevision, version, lease, checksum, isLinked = 1] = row;
+  if (!areBytes(key) || Buffer.compare(key, after) <= 0) throw inconsistency(db.name, "keys are out of order", after);
+  if (isLinked !== 1) throw inconsistency(db.name, "a key has lost its value", key);
+  const numbers = { rowId, modRevision, createRevision, version, lease: leaseFromText(lease) };
+  if (checksum === null ? needsChecksum : checksum !== latestChecksum(key, 0, key.length, numbers)) {
+    throw inconsistency(db.name, "an index entry does not match its checksum", key);
+  }
+}
+
+function* verifyLatest(db: Connection): Slices<void> {
+  const needsChecksums = db.transaction(() => isConverted(db))();
+  const sql = rowSqlOf(formatOf(db));
+  const rows = db.prepare(
+    `SELECT key, l.seq, mod, created, version, CAST(lease AS TEXT), ${sql.latestChecksum},
+       ${sql.isLatest} AND h.kind <> ${rowKind.deletion}
+     FROM latest l LEFT JOIN history h ON h.seq = l.seq WHERE key > ? ORDER BY key ${limitParameter}`,
+  );
+  let after: Uint8Array = noKey;
+  yield* inSlices(db, rows, {
+    position: () => [after],
+    take: (row) => {
+      verifyLatestRow(db, row as LatestRow, after, needsChecksums);
+      [after] = row as LatestRow;
+      return after.length;
+    },
+  });
+}
+
+type SparseIndexRow = [key: Uint8Array, main: number, seq: number, rowMain: number | null, record: Uint8Array | null];
+
+/** A sparse index entry must refer to a row of its key and revision, unless a compaction may have removed that row. */
+function* verifySparseIndex(db: Connection): Slices<void> {
+  const rows = db.prepare(
+    `SELECT v.key, v.main, v.seq, h.main, h.record FROM versions v LEFT JOIN history h ON h.seq = v.seq
+     WHERE (v.key, v.main, v.seq) > (?, ?, ?) ORDER BY v.key, v.main, v.seq ${limitParameter}`,
+  );
+  let after: [Uint8Array, number, number] = [noKey, 0, 0];
+  let compactedPlusOne = 0;
+  yield* inSlices(db, rows, {
+    position: () => {
+      ({ compactedPlusOne } = readState(db));
+      return after;
+    },
+    take: (row) => {
+      const [key, main, rowId, rowMain, record] = row as SparseIndexRow;
+      if (!areBytes(key)) throw inconsistency(db.name, "an entry in the index of old versions has no key");
+      const order = Buffer.compare(key, after[0]) || main - after[1] || rowId - after[2];
+      const isValid =
+        record === null
+          ? main < compactedPlusOne
+          : rowMain === main && areBytes(record) && equalBytes(keyOf(record), key);
+      if (!isValid || !(order > 0))
+        throw inconsistency(db.name, "the index of old versions differs from the history", key);
+      after = [key, main, rowId];
+      return key.length + (record?.length ?? 0);
+    },
+  });
+}
+
+/** Walks the rows of a statement whose parameters are a position and a limit. `take` returns the bytes of its row. */
+function* inSlices(
+  db: Connection,
+  statement: Statement,
+  walk: Readonly<{ position(): readonly unknown[]; take(row: unknown): number }>,
+): Slices<void> {
+  const takeSlice = db.transaction((): boolean => {
+    let bytes = 0;
+    for (const row of statement.raw().iterate(...walk.position(), indexRowsPerSlice)) {
+      bytes += walk.take(row);
+      if (bytes >= indexBytesPerSlice) break;
+    }
+    reportGarbage(bytes);
+    return bytes > 0;
+  });
+  while (takeSlice()) yield historyShare;
+}

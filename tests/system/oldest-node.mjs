@@ -20,7 +20,7 @@ const runTests = async (program, words, options) => {
 const newestVersions = ["22.24.0", "26.15.1"];
 /** By package: zstd contexts, `latin1Slice`, `utf8Slice`, the handles of sockets, where HTTP responses are buffered, and certificate chains. */
 const testsOfInternals = {
-  "packages/mvcc": ["test/body/record-format.test.ts", "test/head.test.ts"],
+  "packages/mvcc": ["test/backend/record-format.test.ts", "test/write-buffer.test.ts"],
   "packages/state-machine": ["entry-codec"],
   "packages/transport": [
     "test/bare-socket.test.ts",

@@ -17,9 +17,9 @@ const directory = `${root}dist/bundle`;
 const threads = {
   "front-thread": `${root}dist/api/threads/front-thread.js`,
   "log-thread": beside("@quorate/wal", "./log-thread.js"),
-  worker: beside("@quorate/mvcc", "./body/threads/worker.js"),
-  "read-worker": beside("@quorate/mvcc", "./body/threads/read-worker.js"),
-  "copy-worker": beside("@quorate/mvcc", "./body/threads/copy-worker.js"),
+  worker: beside("@quorate/mvcc", "./backend/threads/worker.js"),
+  "read-worker": beside("@quorate/mvcc", "./backend/threads/read-worker.js"),
+  "copy-worker": beside("@quorate/mvcc", "./backend/threads/copy-worker.js"),
   "conversion-worker": beside("@quorate/datadir", "./conversion/conversion-worker.js"),
 };
 

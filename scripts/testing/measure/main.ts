@@ -13,7 +13,7 @@ import { Workspace } from "./workspace.ts";
 const packages = ["mvcc", "state-machine"];
 const readAndWritePaths = [
   "packages/mvcc/src/{read,write,head,record,cache,watch}/*.ts",
-  "packages/mvcc/src/body/*/{reader,writer,change-writer,bulk-insert,compactor,sorted-keys,seq-search,fence*,record-*}.ts",
+  "packages/mvcc/src/backend/*/{reader,writer,change-writer,bulk-insert,compactor,sorted-keys,seq-search,fence*,record-*}.ts",
   "packages/state-machine/src/apply/{apply-kv,apply-lease,apply-request,held-txn,txn-*}.ts",
   "packages/state-machine/src/checks/{kv-checks,txn-overlap}.ts",
   "packages/state-machine/src/wire/{entry-codec,from-wire,message-builder,range-reply,response-writer}.ts",
@@ -106,7 +106,7 @@ async function faults(workspace: Workspace): Promise<void> {
   }
   const sources = workspace.read(readAndWritePaths);
   const sourceOf = ({ path }: Pick<Fault, "path">) => sources.get(path) as string;
-  const path = "packages/mvcc/src/body/format/record-decoder.ts";
+  const path = "packages/mvcc/src/backend/format/record-decoder.ts";
   const start = sourceOf({ path }).indexOf("(valueAt, tailAt)");
   if (start < 0) throw new Error(`the place of the decompression bug in ${path} has changed`);
   const all = [

@@ -72,7 +72,7 @@ export const safetyRules: readonly SafetyRule[] = [
   },
   {
     rule: "A stored record with a wrong checksum is never returned.",
-    file: "packages/mvcc/src/body/format/record-decoder.ts",
+    file: "packages/mvcc/src/backend/format/record-decoder.ts",
     breach: [" || crc32c(stored) !== 0) throw", ") throw"],
     test: "body/record-format",
   },

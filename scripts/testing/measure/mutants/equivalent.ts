@@ -55,9 +55,9 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "794d5700eb": "The cache misses, and the block is decoded again.",
   // transport/peers/reverse-calls.ts: false -> true
   e049266a2f: "No handler of a reverse call reads `isTls`.",
-  // mvcc/head/head.ts: layer.walk(span).current !== undefined -> true
+  // mvcc/write-buffer/write-buffer.ts: layer.walk(span).current !== undefined -> true
   "14f74383d9": "The general walk gives the same records.",
-  // mvcc/mirror/mirrored-file.ts: ends.has(this.#lastSeq) -> true
+  // mvcc/read-replica/replica-file.ts: ends.has(this.#lastSeq) -> true
   e91a2afc16: "The same changes lie in more layers.",
   // mvcc/read/range-source.ts: isFirst && sink && pool && isLong(limit) -> isFirst && sink && pool || isLong(limit)
   "79990f79c1": "The same records are read in smaller batches.",
@@ -81,6 +81,6 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "3b256c0097": "It weakens an assertion.",
   // mvcc/cache/block-file.ts: this.#lent.length < size -> true
   "8b481f0a3a": "The buffer is allocated each time instead of being reused.",
-  // mvcc/read/body-view.ts: bytes / Math.max(records.length, 1) + 1 -> bytes / Math.max(records.length, 1) - 1
+  // mvcc/read/backend-view.ts: bytes / Math.max(records.length, 1) + 1 -> bytes / Math.max(records.length, 1) - 1
   b9b1f7d2ac: "The same records are read in pieces of another size.",
 };

@@ -26,7 +26,7 @@ export interface ReadThread {
 }
 
 const workerUrl = new URL(
-  import.meta.url.endsWith(".ts") ? "../../../dist/body/threads/read-worker.js" : "./read-worker.js",
+  import.meta.url.endsWith(".ts") ? "../../../dist/backend/threads/read-worker.js" : "./read-worker.js",
   import.meta.url,
 );
 

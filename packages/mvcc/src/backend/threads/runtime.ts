@@ -31,7 +31,7 @@ export interface Runtime {
 }
 
 const workerUrl = new URL(
-  import.meta.url.endsWith(".ts") ? "../../../dist/body/threads/copy-worker.js" : "./copy-worker.js",
+  import.meta.url.endsWith(".ts") ? "../../../dist/backend/threads/copy-worker.js" : "./copy-worker.js",
   import.meta.url,
 );
 

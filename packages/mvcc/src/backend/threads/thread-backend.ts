@@ -40,7 +40,7 @@ type ThreadPorts = Readonly<{ fatal: (error: Error) => void }>;
 
 // Node starts a worker without a TypeScript loader, so it needs the built file even when tests run from the sources.
 const workerUrl = new URL(
-  import.meta.url.endsWith(".ts") ? "../../../dist/body/threads/worker.js" : "./worker.js",
+  import.meta.url.endsWith(".ts") ? "../../../dist/backend/threads/worker.js" : "./worker.js",
   import.meta.url,
 );
 

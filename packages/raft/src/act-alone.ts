@@ -3,7 +3,7 @@
 import type { Term } from "@quorate/common";
 import { advanceCommit } from "./commit.js";
 import { isVoter } from "./conf-change.js";
-import { takeOffice } from "./elect.js";
+import { assumeLeadership } from "./election.js";
 import type { RaftState } from "./raft-state.js";
 import { confirmReads } from "./read-index.js";
 import { broadcastCommit } from "./replicate.js";
@@ -16,12 +16,12 @@ import { broadcastCommit } from "./replicate.js";
 export function actAlone(raft: RaftState, term: Term): void {
   const { role } = raft;
   if (term !== raft.term || !isOwnVoteStored(raft) || !isVoter(raft.confState, raft.id)) return;
-  if (role.kind === "candidate") takeOffice(raft);
+  if (role.kind === "candidate") assumeLeadership(raft);
   const leader = raft.role;
   if (leader.kind !== "leader") return;
-  leader.alone = { voters: [raft.id], votersOutgoing: [] };
+  leader.soloQuorum = { voters: [raft.id], votersOutgoing: [] };
   if (advanceCommit(raft, leader, undefined)) broadcastCommit(raft, leader);
-  const waiting = leader.reads.toConfirm;
+  const waiting = leader.reads.newestUnconfirmed;
   if (waiting !== undefined) confirmReads(raft, leader, raft.id, waiting);
 }
 

@@ -1,5 +1,5 @@
 import { assert, type LogIndex, type MemberId, type Term } from "@quorate/common";
-import { becomeFollower } from "./become.js";
+import { becomeFollower } from "./role-transitions.js";
 import { encodeConfChange } from "./codec/conf-change-codec.js";
 import type { ConfChange } from "./conf-change.js";
 import type { Entry } from "./entry.js";

@@ -19,7 +19,7 @@ export type ConfigurationStep =
 
 /** `renewed` lists the members that were added, or removed and added again. The leader resets their progress. */
 export type ConfigurationResult =
-  | Readonly<{ kind: "changed"; confState: ConfState; renewed: readonly MemberId[] }>
+  | Readonly<{ kind: "changed"; confState: ConfState; newMembers: readonly MemberId[] }>
   | Readonly<{ kind: "refused"; reason: InvalidConfChange }>;
 
 /** A configuration while it is being changed. */
@@ -29,7 +29,7 @@ type Draft = {
   learners: Set<MemberId>;
   learnersNext: Set<MemberId>;
   members: Set<MemberId>;
-  renewed: Set<MemberId>;
+  newMembers: Set<MemberId>;
 };
 
 /** The step a proposed change stands for. A change of version 1 is one operation with transition "auto". */
@@ -50,7 +50,7 @@ export function stepOfConfChange(change: ConfChange): ConfigurationStep {
 export function changeConfiguration(confState: ConfState, step: ConfigurationStep): ConfigurationResult {
   switch (step.kind) {
     case "simple":
-      return changeSimply(confState, step.changes);
+      return applySimpleChange(confState, step.changes);
     case "enter-joint":
       return enterJoint(confState, step);
     case "leave-joint":
@@ -60,13 +60,13 @@ export function changeConfiguration(confState: ConfState, step: ConfigurationSte
   }
 }
 
-function changeSimply(confState: ConfState, changes: readonly MemberChange[]): ConfigurationResult {
-  if (isJoint(confState)) return refuse("can't apply simple config change in joint config");
+function applySimpleChange(confState: ConfState, changes: readonly MemberChange[]): ConfigurationResult {
+  if (isJoint(confState)) return reject("can't apply simple config change in joint config");
   const draft = draftOf(confState, []);
   for (const change of changes) applyMemberChange(draft, change);
-  if (draft.voters.size === 0) return refuse("removed all voters");
+  if (draft.voters.size === 0) return reject("removed all voters");
   if (countDifferences(new Set(confState.voters), draft.voters) > 1) {
-    return refuse("more than one voter changed without entering joint config");
+    return reject("more than one voter changed without entering joint config");
   }
   return finish(draft, false);
 }
@@ -75,16 +75,16 @@ function enterJoint(
   confState: ConfState,
   step: Readonly<{ changes: readonly MemberChange[]; autoLeave: boolean }>,
 ): ConfigurationResult {
-  if (isJoint(confState)) return refuse("config is already joint");
-  if (confState.voters.length === 0) return refuse("can't make a zero-voter config joint");
+  if (isJoint(confState)) return reject("config is already joint");
+  if (confState.voters.length === 0) return reject("can't make a zero-voter config joint");
   const draft = draftOf(confState, confState.voters);
   for (const change of step.changes) applyMemberChange(draft, change);
-  if (draft.voters.size === 0) return refuse("removed all voters");
+  if (draft.voters.size === 0) return reject("removed all voters");
   return finish(draft, step.autoLeave);
 }
 
 function leaveJoint(confState: ConfState): ConfigurationResult {
-  if (!isJoint(confState)) return refuse("can't leave a non-joint config");
+  if (!isJoint(confState)) return reject("can't leave a non-joint config");
   const after: ConfState = {
     voters: confState.voters,
     votersOutgoing: [],
@@ -93,10 +93,10 @@ function leaveJoint(confState: ConfState): ConfigurationResult {
     autoLeave: false,
   };
   assertConsistent(after);
-  return { kind: "changed", confState: after, renewed: [] };
+  return { kind: "changed", confState: after, newMembers: [] };
 }
 
-function refuse(reason: InvalidConfChange): ConfigurationResult {
+function reject(reason: InvalidConfChange): ConfigurationResult {
   return { kind: "refused", reason };
 }
 
@@ -107,7 +107,7 @@ function draftOf(confState: ConfState, outgoing: readonly MemberId[]): Draft {
     learners: new Set(confState.learners),
     learnersNext: new Set(confState.learnersNext),
     members: new Set([...confState.voters, ...confState.votersOutgoing, ...confState.learners]),
-    renewed: new Set(),
+    newMembers: new Set(),
   };
 }
 
@@ -120,7 +120,7 @@ function finish(draft: Draft, autoLeave: boolean): ConfigurationResult {
     autoLeave,
   };
   assertConsistent(confState);
-  return { kind: "changed", confState, renewed: ascending(draft.renewed) };
+  return { kind: "changed", confState, newMembers: ascending(draft.newMembers) };
 }
 
 function applyMemberChange(draft: Draft, change: MemberChange): void {
@@ -145,7 +145,7 @@ function applyMemberChange(draft: Draft, change: MemberChange): void {
 }
 
 function addVoter(draft: Draft, member: MemberId): void {
-  welcome(draft, member);
+  ensureMember(draft, member);
   draft.learners.delete(member);
   draft.learnersNext.delete(member);
   draft.voters.add(member);
@@ -153,7 +153,7 @@ function addVoter(draft: Draft, member: MemberId): void {
 
 /** An outgoing voter becomes a learner only when the joint configuration is left, so that no member is both at once. */
 function addLearner(draft: Draft, member: MemberId): void {
-  welcome(draft, member);
+  ensureMember(draft, member);
   if (draft.learners.has(member)) return;
   draft.voters.delete(member);
   draft.learnersNext.delete(member);
@@ -167,13 +167,13 @@ function removeMember(draft: Draft, member: MemberId): void {
   draft.learnersNext.delete(member);
   if (draft.outgoing.has(member)) return;
   draft.members.delete(member);
-  draft.renewed.delete(member);
+  draft.newMembers.delete(member);
 }
 
-function welcome(draft: Draft, member: MemberId): void {
+function ensureMember(draft: Draft, member: MemberId): void {
   if (draft.members.has(member)) return;
   draft.members.add(member);
-  draft.renewed.add(member);
+  draft.newMembers.add(member);
 }
 
 /**
@@ -184,23 +184,23 @@ export function restoreConfiguration(confState: ConfState): ConfState {
   const add = (kind: MemberChange["kind"], members: readonly MemberId[]): MemberChange[] =>
     members.map((member) => ({ kind, member }));
   let restored = emptyConfState;
-  const run = (step: ConfigurationStep): void => {
+  const applyStep = (step: ConfigurationStep): void => {
     const result = changeConfiguration(restored, step);
     assert(result.kind === "changed", "a stored configuration can be reached by changes");
     restored = result.confState;
   };
   if (isJoint(confState)) {
-    for (const change of add("add-voter", confState.votersOutgoing)) run({ kind: "simple", changes: [change] });
+    for (const change of add("add-voter", confState.votersOutgoing)) applyStep({ kind: "simple", changes: [change] });
     const changes = [
       ...add("remove", confState.votersOutgoing),
       ...add("add-voter", confState.voters),
       ...add("add-learner", confState.learners),
       ...add("add-learner", confState.learnersNext),
     ];
-    run({ kind: "enter-joint", changes, autoLeave: confState.autoLeave });
+    applyStep({ kind: "enter-joint", changes, autoLeave: confState.autoLeave });
   } else {
-    for (const change of add("add-voter", confState.voters)) run({ kind: "simple", changes: [change] });
-    for (const change of add("add-learner", confState.learners)) run({ kind: "simple", changes: [change] });
+    for (const change of add("add-voter", confState.voters)) applyStep({ kind: "simple", changes: [change] });
+    for (const change of add("add-learner", confState.learners)) applyStep({ kind: "simple", changes: [change] });
   }
   assert(isSameConfiguration(restored, confState), "a restored configuration equals the stored one");
   return restored;

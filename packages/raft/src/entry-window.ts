@@ -2,7 +2,7 @@ import { assert, type LogIndex } from "@quorate/common";
 import type { Entry } from "./entry.js";
 
 /** Below this many freed slots the array is not moved. */
-const slackMin = 1024;
+const freedSlotsMin = 1024;
 
 /**
  * A deque of entries with consecutive indexes, which grows at the end and shrinks at both ends. Dropping from the front
@@ -77,7 +77,7 @@ export class EntryWindow {
     }
     this.#slots.fill(undefined, this.#head, this.#head + count);
     this.#head += count;
-    if (this.#head >= slackMin && this.#head * 2 > this.#slots.length) {
+    if (this.#head >= freedSlotsMin && this.#head * 2 > this.#slots.length) {
       this.#slots = this.#slots.slice(this.#head);
       this.#head = 0;
     }

@@ -5,13 +5,13 @@ import type { RaftEvent } from "./raft-event.js";
 import type { OwnPromise } from "./raft-input.js";
 import type { ReadState } from "./ready.js";
 
-const nothing: readonly never[] = Object.freeze([]);
+const emptyList: readonly never[] = Object.freeze([]);
 
 /** What an outbox hands over. */
 export type OutboxContents = Readonly<{
   sendNow: readonly Envelope[];
   sendAfterPersist: readonly Envelope[];
-  own: readonly OwnPromise[];
+  selfAcks: readonly OwnPromise[];
   readStates: readonly ReadState[];
   refused: readonly RaftFault[];
   events: readonly RaftEvent[];
@@ -21,7 +21,7 @@ export type OutboxContents = Readonly<{
 export class Outbox {
   sendNow: Envelope[] = [];
   sendAfterPersist: Envelope[] = [];
-  own: OwnPromise[] = [];
+  selfAcks: OwnPromise[] = [];
   readStates: ReadState[] = [];
   refused: RaftFault[] = [];
   events: RaftEvent[] = [];
@@ -29,7 +29,10 @@ export class Outbox {
   /** True if there are messages or read states. Rejections and events alone do not require a `Ready`. */
   get hasWork(): boolean {
     return (
-      this.sendNow.length > 0 || this.sendAfterPersist.length > 0 || this.own.length > 0 || this.readStates.length > 0
+      this.sendNow.length > 0 ||
+      this.sendAfterPersist.length > 0 ||
+      this.selfAcks.length > 0 ||
+      this.readStates.length > 0
     );
   }
 
@@ -45,27 +48,27 @@ export class Outbox {
     this.sendAfterPersist.push({ from, to, message });
   }
 
-  refuse(fault: RaftFault): RaftFault {
-    this.refused.push(fault);
-    return fault;
+  reject(errorDetail: RaftFault): RaftFault {
+    this.refused.push(errorDetail);
+    return errorDetail;
   }
 
   /** Returns and clears the contents. An empty list is reused, so the caller gets a shared frozen one in its place. */
   take(): OutboxContents {
-    const { sendNow, sendAfterPersist, own, readStates, refused, events } = this;
+    const { sendNow, sendAfterPersist, selfAcks, readStates, refused, events } = this;
     if (sendNow.length > 0) this.sendNow = [];
     if (sendAfterPersist.length > 0) this.sendAfterPersist = [];
-    if (own.length > 0) this.own = [];
+    if (selfAcks.length > 0) this.selfAcks = [];
     if (readStates.length > 0) this.readStates = [];
     if (refused.length > 0) this.refused = [];
     if (events.length > 0) this.events = [];
     return {
-      sendNow: sendNow.length > 0 ? sendNow : nothing,
-      sendAfterPersist: sendAfterPersist.length > 0 ? sendAfterPersist : nothing,
-      own: own.length > 0 ? own : nothing,
-      readStates: readStates.length > 0 ? readStates : nothing,
-      refused: refused.length > 0 ? refused : nothing,
-      events: events.length > 0 ? events : nothing,
+      sendNow: sendNow.length > 0 ? sendNow : emptyList,
+      sendAfterPersist: sendAfterPersist.length > 0 ? sendAfterPersist : emptyList,
+      selfAcks: selfAcks.length > 0 ? selfAcks : emptyList,
+      readStates: readStates.length > 0 ? readStates : emptyList,
+      refused: refused.length > 0 ? refused : emptyList,
+      events: events.length > 0 ? events : emptyList,
     };
   }
 }

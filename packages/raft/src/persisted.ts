@@ -1,52 +1,52 @@
 import type { LogIndex } from "@quorate/common";
 import { assertNever } from "@quorate/common/internal";
 import { encodeConfChange } from "./codec/conf-change-codec.js";
-import { countVote } from "./elect.js";
-import { receiveAppendResponse } from "./lead.js";
+import { countVote } from "./election.js";
+import { receiveAppendResponse } from "./leader.js";
 import { propose } from "./propose.js";
 import type { OwnPromise, Persisted } from "./raft-input.js";
 import type { RaftState } from "./raft-state.js";
 
 /** Handles a completed write: counts this member's own votes and acknowledgements, and marks the entries as stable. */
 export function receivePersisted(raft: RaftState, persisted: Persisted): void {
-  const { own } = persisted;
-  for (let i = 0; i < own.length; i++) {
-    const promise = own[i] as OwnPromise;
+  const { own: selfAcks } = persisted;
+  for (let i = 0; i < selfAcks.length; i++) {
+    const selfAck = selfAcks[i] as OwnPromise;
     // An acknowledgement covers all before it in its term.
-    const next = own[i + 1];
-    if (promise.kind === "append" && next?.kind === "append" && next.term === promise.term) continue;
-    keepOwnPromise(raft, promise);
+    const next = selfAcks[i + 1];
+    if (selfAck.kind === "append" && next?.kind === "append" && next.term === selfAck.term) continue;
+    handleSelfAck(raft, selfAck);
   }
   // If the term has changed since the write was issued, its entries may have been overwritten (see `Persisted`). A
   // snapshot is committed, so it cannot have been replaced.
   if (persisted.upTo !== undefined && persisted.issuedInTerm === raft.term) raft.log.unstable.confirm(persisted.upTo);
   if (persisted.snapshot !== undefined) {
     raft.log.unstable.confirmSnapshot(persisted.snapshot);
-    noteApplied(raft, persisted.snapshot);
+    handleApplied(raft, persisted.snapshot);
   }
 }
 
-function keepOwnPromise(raft: RaftState, promise: OwnPromise): void {
-  switch (promise.kind) {
+function handleSelfAck(raft: RaftState, selfAck: OwnPromise): void {
+  switch (selfAck.kind) {
     case "append":
-      if (promise.term !== raft.term || raft.role.kind !== "leader") return;
-      receiveAppendResponse(raft, raft.role, raft.id, { index: promise.index, rejection: undefined });
+      if (selfAck.term !== raft.term || raft.role.kind !== "leader") return;
+      receiveAppendResponse(raft, raft.role, raft.id, { index: selfAck.index, rejection: undefined });
       return;
     case "vote":
-      if (promise.term === raft.term) countVote(raft, raft.id, { isPreVote: false, isGranted: true });
+      if (selfAck.term === raft.term) countVote(raft, raft.id, { isPreVote: false, isGranted: true });
       return;
     case "pre-vote":
-      if (promise.term >= raft.term) countVote(raft, raft.id, { isPreVote: true, isGranted: true });
+      if (selfAck.term >= raft.term) countVote(raft, raft.id, { isPreVote: true, isGranted: true });
       return;
     default:
-      assertNever(promise, "promise");
+      assertNever(selfAck, "promise");
   }
 }
 
 /**
  * Records that the application has applied all entries up to `index`, and leaves a joint configuration if that is due.
  */
-export function noteApplied(raft: RaftState, index: LogIndex): void {
+export function handleApplied(raft: RaftState, index: LogIndex): void {
   const { log, role } = raft;
   const applied = Math.max(index, log.applied) as LogIndex;
   const payload = log.confirmApplied(applied);

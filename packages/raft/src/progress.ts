@@ -13,12 +13,12 @@ export class Progress {
   /** True if the member has responded since the last quorum check. */
   isActive: boolean;
   /** The index of the last proposal that this member forwarded. It gets early commits until that index is committed. */
-  awaited = 0 as LogIndex;
+  lastForwardedIndex = 0 as LogIndex;
   #state: ProgressState = "probe";
   #match: LogIndex;
   #next: LogIndex;
   #isPaused = false;
-  #isProbeUnanswered = false;
+  #isProbeInFlight = false;
   #pendingSnapshot: LogIndex | undefined;
   #sentCommit = 0 as LogIndex;
 
@@ -53,8 +53,8 @@ export class Progress {
   }
 
   /** True while the entries from `next` on have gone out in a probe, and no answer has come. */
-  get isProbeUnanswered(): boolean {
-    return this.#isProbeUnanswered;
+  get isProbeInFlight(): boolean {
+    return this.#isProbeInFlight;
   }
 
   /** The commit index that was last sent to the member. */
@@ -63,7 +63,7 @@ export class Progress {
   }
 
   /** True if sending `commit` could advance the member's commit index, given the entries that were sent to it. */
-  isCommitNews(commit: LogIndex): boolean {
+  canBumpCommit(commit: LogIndex): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.#next - 1;
   }
 
@@ -113,7 +113,7 @@ export class Progress {
    * Lowers `next` after the member rejected the append that followed index `rejected`. The logs may match at `hint`.
    * @returns false if the rejection is stale.
    */
-  retreat(rejected: LogIndex, hint: LogIndex): boolean {
+  maybeDecrementTo(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.#state === "replicate") {
       if (rejected <= this.#match) return false;
       this.#next = (this.#match + 1) as LogIndex;
@@ -121,14 +121,14 @@ export class Progress {
       if (this.#next - 1 !== rejected) return false;
       this.#next = Math.max(Math.min(rejected, hint + 1), this.#match + 1) as LogIndex;
       this.#isPaused = false;
-      this.#isProbeUnanswered = false;
+      this.#isProbeInFlight = false;
     }
     this.#limitSentCommit();
     return true;
   }
 
   /** An append has gone out. */
-  noteSent(sent: Readonly<{ entries: number; bytes: number; commit: LogIndex }>): void {
+  recordSentAppend(sent: Readonly<{ entries: number; bytes: number; commit: LogIndex }>): void {
     assert(this.#state !== "snapshot", "no appends go out while a snapshot is on its way");
     if (this.#state === "replicate") {
       if (sent.entries > 0) {
@@ -136,22 +136,22 @@ export class Progress {
         this.inflights.add((this.#next - 1) as LogIndex, sent.bytes);
       }
       this.#isPaused = this.inflights.isFull;
-    } else if (sent.entries > 0 || this.#isProbeUnanswered) {
+    } else if (sent.entries > 0 || this.#isProbeInFlight) {
       this.#isPaused = true;
-      this.#isProbeUnanswered = true;
+      this.#isProbeInFlight = true;
     }
     this.#sentCommit = sent.commit;
   }
 
   /** Records the commit index of a heartbeat, which may be lower than one sent before. */
-  noteHeartbeat(commit: LogIndex): void {
+  recordSentHeartbeat(commit: LogIndex): void {
     this.#sentCommit = commit;
   }
 
   #enter(state: ProgressState): void {
     this.#state = state;
     this.#isPaused = false;
-    this.#isProbeUnanswered = false;
+    this.#isProbeInFlight = false;
     this.#pendingSnapshot = undefined;
     this.inflights.clear();
   }

@@ -45,15 +45,15 @@ export function proposeBatch(
   const fitting = role.kind === "leader" ? countFitting(raft, role, entries) : entries.length;
   if (fitting === entries.length) return propose(raft, { entries, from: undefined });
   if (fitting > 0) {
-    const fault = propose(raft, { entries: entries.slice(0, fitting), from: undefined });
-    if (fault !== undefined)
-      return drop(raft, { entries: entries.slice(fitting), from: undefined }, faultReason(fault));
+    const errorDetail = propose(raft, { entries: entries.slice(0, fitting), from: undefined });
+    if (errorDetail !== undefined)
+      return drop(raft, { entries: entries.slice(fitting), from: undefined }, dropReasonOf(errorDetail));
   }
   return drop(raft, { entries: entries.slice(fitting), from: undefined }, "uncommitted-limit");
 }
 
-function faultReason(fault: RaftFault): ProposalDropReason {
-  return fault.code === "raft/proposal-dropped" ? fault.reason : "uncommitted-limit";
+function dropReasonOf(errorDetail: RaftFault): ProposalDropReason {
+  return errorDetail.code === "raft/proposal-dropped" ? errorDetail.reason : "uncommitted-limit";
 }
 
 function countFitting(raft: RaftState, leader: Leader, entries: readonly ProposedEntry[]): number {
@@ -93,33 +93,33 @@ function forward(raft: RaftState, leader: MemberId | undefined, proposal: Propos
 
 /** Rejects each entry separately, so that every proposer is notified. */
 function drop(raft: RaftState, proposal: Proposal, reason: ProposalDropReason): RaftFault | undefined {
-  let fault: RaftFault | undefined;
+  let errorDetail: RaftFault | undefined;
   for (const { proposalId } of proposal.entries) {
-    fault = raft.outbox.refuse({ code: "raft/proposal-dropped", reason, proposalId, from: proposal.from });
+    errorDetail = raft.outbox.reject({ code: "raft/proposal-dropped", reason, proposalId, from: proposal.from });
   }
-  return fault;
+  return errorDetail;
 }
 
 function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): RaftFault | undefined {
   assert(proposal.entries.length > 0, "a proposal has at least one entry");
   if (!isMember(raft.confState, raft.id)) return drop(raft, proposal, "not-a-member");
   if (leader.transferee !== undefined) return drop(raft, proposal, "transferring");
-  let refusal: RaftFault | undefined;
+  let rejection: RaftFault | undefined;
   let entries = proposal.entries;
   const pendingBefore = leader.pendingConfIndex;
   for (let i = 0; i < entries.length; i++) {
     const entry = entries[i] as ProposedEntry;
     if (entry.kind === "normal") continue;
     const index = (raft.log.lastIndex + 1 + i) as LogIndex;
-    const reason = refusalOfConfChange(raft, leader, entry);
+    const reason = confChangeRejectionReason(raft, leader, entry);
     if (reason === undefined) {
       leader.pendingConfIndex = index;
-      if (leader.alone !== undefined && mayOutvote(raft, entry)) leader.alone = undefined;
+      if (leader.soloQuorum !== undefined && allowsQuorumWithoutSelf(raft, entry)) leader.soloQuorum = undefined;
       continue;
     }
     entries = entries.with(i, { kind: "normal", data: emptyData });
     const { proposalId } = entry;
-    refusal = raft.outbox.refuse({ code: "raft/conf-change-refused", reason, proposalId, from: proposal.from });
+    rejection = raft.outbox.reject({ code: "raft/conf-change-refused", reason, proposalId, from: proposal.from });
     raft.outbox.events.push({ kind: "conf-change-refused", index, reason });
   }
   if (!appendOwnEntries(raft, leader, entries)) {
@@ -128,17 +128,17 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
   }
   if (raft.settings.isCommitForetold && proposal.from !== undefined) {
     const progress = leader.progress.get(proposal.from);
-    if (progress !== undefined) progress.awaited = raft.log.lastIndex;
+    if (progress !== undefined) progress.lastForwardedIndex = raft.log.lastIndex;
   }
   broadcastAppend(raft, leader);
-  return refusal;
+  return rejection;
 }
 
 /**
  * Whether the other voters could form a quorum without this member once they apply the change. Acting alone is unsafe
  * then.
  */
-function mayOutvote({ id, confState: { voters } }: RaftState, entry: ProposedEntry): boolean {
+function allowsQuorumWithoutSelf({ id, confState: { voters } }: RaftState, entry: ProposedEntry): boolean {
   const change = decodeConfChange(entry.kind, entry.data);
   const parts = change.version === 1 ? [change.change] : change.changes;
   const added = parts.filter(({ kind, member }) => kind === "add-voter" && !voters.includes(member));
@@ -152,7 +152,11 @@ function mayOutvote({ id, confState: { voters } }: RaftState, entry: ProposedEnt
  * rejected now. Once committed, it would stop every member.
  * @see thesis, section 4.1.
  */
-function refusalOfConfChange(raft: RaftState, leader: Leader, entry: ProposedEntry): ConfChangeRefusal | undefined {
+function confChangeRejectionReason(
+  raft: RaftState,
+  leader: Leader,
+  entry: ProposedEntry,
+): ConfChangeRefusal | undefined {
   if (!raft.settings.isConfChangeValidationOn) return undefined;
   if (leader.pendingConfIndex > raft.log.applied) return "another change may be unapplied";
   const change = decodeConfChange(entry.kind, entry.data);
@@ -184,6 +188,11 @@ export function appendOwnEntries(raft: RaftState, leader: Leader, proposed: read
     entries[i] = { index: index as LogIndex, term, kind, data };
   }
   log.append(entries);
-  raft.outbox.own.push({ kind: "append", term, index: index as LogIndex, after: raft.outbox.sendAfterPersist.length });
+  raft.outbox.selfAcks.push({
+    kind: "append",
+    term,
+    index: index as LogIndex,
+    after: raft.outbox.sendAfterPersist.length,
+  });
   return true;
 }

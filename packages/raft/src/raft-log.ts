@@ -13,10 +13,10 @@ export type RaftLogOptions = Readonly<{
 }>;
 
 /** The entries that were last read for an append, cached for other followers. */
-type SentRun = Readonly<{ from: LogIndex; end: LogIndex; entries: readonly Entry[] }>;
+type SentBatch = Readonly<{ from: LogIndex; end: LogIndex; entries: readonly Entry[] }>;
 
 /** A batch of committed entries that was returned in a `Ready` and is not applied yet. */
-type ApplyingRun = Readonly<{ last: LogIndex; bytes: number; payloadBytes: number }>;
+type ApplyingBatch = Readonly<{ last: LogIndex; bytes: number; payloadBytes: number }>;
 
 /**
  * The Raft log: the persisted entries, the unstable entries after them, and the committed, applying and applied
@@ -29,10 +29,10 @@ export class RaftLog {
   #committed: LogIndex;
   #applying: LogIndex;
   #applied: LogIndex;
-  #runs: ApplyingRun[] = [];
+  #applyingBatches: ApplyingBatch[] = [];
   #applyingBytes = 0;
-  #isPaused = false;
-  #lastSent: SentRun | undefined;
+  #isApplyPaused = false;
+  #lastSent: SentBatch | undefined;
 
   constructor(source: RaftLogSource, options: RaftLogOptions) {
     this.#source = source;
@@ -92,14 +92,14 @@ export class RaftLog {
     const { entries, offset } = this.unstable;
     if (from >= end) return [];
     if (from >= offset) return entries.sliceWithin(from, end, maxBytes, entryBytes);
-    const border = Math.min(end, offset) as LogIndex;
-    const stored = this.#source.entries(from, border, maxBytes);
-    if (border === end || stored.length < border - from) return stored;
-    if (maxBytes === Number.POSITIVE_INFINITY) return [...stored, ...entries.slice(border, end)];
-    const left = maxBytes - entriesBytes(stored);
-    const first = entries.at(border);
-    if (first === undefined || entryBytes(first) > left) return stored;
-    return [...stored, ...entries.sliceWithin(border, end, left, entryBytes)];
+    const stableEnd = Math.min(end, offset) as LogIndex;
+    const stored = this.#source.entries(from, stableEnd, maxBytes);
+    if (stableEnd === end || stored.length < stableEnd - from) return stored;
+    if (maxBytes === Number.POSITIVE_INFINITY) return [...stored, ...entries.slice(stableEnd, end)];
+    const remainingBytes = maxBytes - entriesBytes(stored);
+    const first = entries.at(stableEnd);
+    if (first === undefined || entryBytes(first) > remainingBytes) return stored;
+    return [...stored, ...entries.sliceWithin(stableEnd, end, remainingBytes, entryBytes)];
   }
 
   /**
@@ -166,14 +166,14 @@ export class RaftLog {
   }
 
   get hasEntriesToApply(): boolean {
-    return !this.#isPaused && this.unstable.snapshot === undefined && this.#applying < this.#maxAppliable();
+    return !this.#isApplyPaused && this.unstable.snapshot === undefined && this.#applying < this.#maxAppliable();
   }
 
   /** The next committed entries to hand out. */
   entriesToApply(): readonly Entry[] {
     if (!this.hasEntriesToApply) return [];
-    const left = this.#options.applyingBytesMax - this.#applyingBytes;
-    return this.slice((this.#applying + 1) as LogIndex, (this.#maxAppliable() + 1) as LogIndex, left);
+    const remainingBytes = this.#options.applyingBytesMax - this.#applyingBytes;
+    return this.slice((this.#applying + 1) as LogIndex, (this.#maxAppliable() + 1) as LogIndex, remainingBytes);
   }
 
   /** These entries have been handed out for application. */
@@ -181,11 +181,11 @@ export class RaftLog {
     const last = entries.at(-1);
     if (last === undefined) return;
     const bytes = entriesBytes(entries);
-    this.#runs.push({ last: last.index, bytes, payloadBytes: payloadBytes(entries) });
+    this.#applyingBatches.push({ last: last.index, bytes, payloadBytes: payloadBytes(entries) });
     this.#applying = last.index;
     this.#applyingBytes += bytes;
     // If the size limit cut the batch short, pause until some entries have been applied.
-    this.#isPaused = this.#applyingBytes >= this.#options.applyingBytesMax || last.index < this.#maxAppliable();
+    this.#isApplyPaused = this.#applyingBytes >= this.#options.applyingBytesMax || last.index < this.#maxAppliable();
   }
 
   /**
@@ -198,15 +198,15 @@ export class RaftLog {
     this.#applied = index;
     if (this.#applying < index) this.#applying = index;
     let payload = 0;
-    let through = 0;
-    for (const run of this.#runs) {
-      if (run.last > index) break;
-      through++;
-      payload += run.payloadBytes;
-      this.#applyingBytes -= run.bytes;
+    let finishedCount = 0;
+    for (const batch of this.#applyingBatches) {
+      if (batch.last > index) break;
+      finishedCount++;
+      payload += batch.payloadBytes;
+      this.#applyingBytes -= batch.bytes;
     }
-    if (through > 0) this.#runs.splice(0, through);
-    this.#isPaused = this.#applyingBytes >= this.#options.applyingBytesMax;
+    if (finishedCount > 0) this.#applyingBatches.splice(0, finishedCount);
+    this.#isApplyPaused = this.#applyingBytes >= this.#options.applyingBytesMax;
     return payload;
   }
 }

@@ -1,26 +1,26 @@
 import { assert, checkBytes, checkInteger, checkType, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import { assertNever } from "@quorate/common/internal";
 import { actAlone, isOwnVoteStored } from "./act-alone.js";
-import { becomeFollower, drawElectionTimeout, forgetLeader } from "./become.js";
+import { becomeFollower, drawElectionTimeout, forgetLeader } from "./role-transitions.js";
 import { bootstrap, recover } from "./bootstrap.js";
 import { restoreConfiguration } from "./change-configuration.js";
 import { checkConfChange, checkMember, checkStart } from "./check-input.js";
 import { type ConfState, emptyConfState, isMember } from "./conf-change.js";
 import { copyInput } from "./copy-input.js";
-import { startElection } from "./elect.js";
+import { startElection } from "./election.js";
 import type { EntryId, HardState } from "./entry.js";
-import { readIndexOf } from "./foretell.js";
-import { noteEntriesLoaded, noteSnapshotStatus, noteUnreachable } from "./lead.js";
+import { readIndexOf } from "./early-commit.js";
+import { handleEntriesLoaded, handleSnapshotStatus, handleUnreachable } from "./leader.js";
 import type { CompactedEntries } from "./log-source.js";
 import type { OutboxContents } from "./outbox.js";
-import { noteApplied, receivePersisted } from "./persisted.js";
+import { handleApplied, receivePersisted } from "./persisted.js";
 import { proposeBatch, proposeConfChange, proposeData } from "./propose.js";
 import type { RaftFault } from "./raft-error.js";
 import type { Persisted, RaftInput } from "./raft-input.js";
-import { type RaftOptions, type RaftPorts, settingsOf } from "./raft-options.js";
+import { type RaftOptions, type RaftPorts, resolveSettings } from "./raft-options.js";
 import { createState, leaderOf, type RaftState } from "./raft-state.js";
 import { type RaftStatus, statusOf } from "./raft-status.js";
-import { confirmStuckReads, findLoneReadIndex, requestRead } from "./read-index.js";
+import { confirmStuckReads, findSingleVoterReadIndex, requestRead } from "./read-index.js";
 import type { PersistRequest, Ready, SoftState } from "./ready.js";
 import { receiveMessage } from "./receive.js";
 import { applyConfChange } from "./reconfigure.js";
@@ -47,7 +47,7 @@ export class RaftNode {
   /** @throws RaftError "raft/invalid-options"; AssertionError when what was recovered contradicts itself. */
   constructor(options: RaftOptions, ports: RaftPorts) {
     checkStart(options, ports);
-    const settings = settingsOf(options);
+    const settings = resolveSettings(options);
     this.#copiesInput = options.copiesInput !== false;
     this.#spans = options.isTracingOn === false ? undefined : new ActiveSpans(options.id);
     const { start } = options;
@@ -84,7 +84,7 @@ export class RaftNode {
   /** True from an accepted "act-alone" until that ends. */
   get isActingAlone(): boolean {
     const { role } = this.#raft;
-    return role.kind === "leader" && role.alone !== undefined;
+    return role.kind === "leader" && role.soloQuorum !== undefined;
   }
 
   /** True for a leader, and for a candidate whose term and vote are on disk. */
@@ -104,15 +104,15 @@ export class RaftNode {
    */
   get hasHopefulReads(): boolean {
     const { role } = this.#raft;
-    return role.kind === "leader" && role.reads.hasHopes;
+    return role.kind === "leader" && role.reads.hasQuorumOnlyReads;
   }
 
   /**
    * The read index, if this member is the leader and a quorum by itself. Otherwise undefined: step "read-index" and
    * wait for the read state.
    */
-  get loneReadIndex(): LogIndex | undefined {
-    return findLoneReadIndex(this.#raft);
+  get singleVoterReadIndex(): LogIndex | undefined {
+    return findSingleVoterReadIndex(this.#raft);
   }
 
   /**
@@ -158,9 +158,9 @@ export class RaftNode {
     const owned = this.#copiesInput ? copyInput(input) : input;
     if (this.#spans === undefined) return this.#step(owned);
     const { lastIndex } = this.#raft.log;
-    const fault = this.#step(owned);
-    this.#spans.stepped(owned, fault, this.#raft.log.lastIndex - lastIndex);
-    return fault;
+    const errorDetail = this.#step(owned);
+    this.#spans.stepped(owned, errorDetail, this.#raft.log.lastIndex - lastIndex);
+    return errorDetail;
   }
 
   #step(input: RaftInput): RaftFault | undefined {
@@ -177,7 +177,7 @@ export class RaftNode {
         return undefined;
       case "applied":
         checkInteger(input.index, "input.index");
-        noteApplied(raft, input.index);
+        handleApplied(raft, input.index);
         return undefined;
       case "message":
         checkMember(input.from, "input.from");
@@ -200,8 +200,8 @@ export class RaftNode {
         applyConfChange(raft, input.change);
         return undefined;
       case "stalled":
-        if (!input.isStalled) raft.stall = undefined;
-        else raft.stall = input.canPersist === true ? "apply" : "persist";
+        if (!input.isStalled) raft.stalledOn = undefined;
+        else raft.stalledOn = input.canPersist === true ? "apply" : "persist";
         return undefined;
       case "campaign":
         startElection(raft, false, { skipsPreVote: input.skipsPreVote === true });
@@ -211,7 +211,7 @@ export class RaftNode {
         actAlone(raft, input.term);
         return undefined;
       case "stop-acting-alone":
-        if (raft.role.kind === "leader") raft.role.alone = undefined;
+        if (raft.role.kind === "leader") raft.role.soloQuorum = undefined;
         return undefined;
       case "transfer":
         checkMember(input.to, "input.to");
@@ -224,15 +224,15 @@ export class RaftNode {
         return undefined;
       case "unreachable":
         checkMember(input.peer, "input.peer");
-        noteUnreachable(raft, input.peer);
+        handleUnreachable(raft, input.peer);
         return undefined;
       case "entries-loaded":
         checkMember(input.peer, "input.peer");
-        noteEntriesLoaded(raft, input.peer);
+        handleEntriesLoaded(raft, input.peer);
         return undefined;
       case "snapshot-status":
         checkMember(input.peer, "input.peer");
-        noteSnapshotStatus(raft, input);
+        handleSnapshotStatus(raft, input);
         return undefined;
       default:
         return assertNever(input, "input");
@@ -291,22 +291,23 @@ export class RaftNode {
     return this.#softState;
   }
 
-  #takePersist({ own, sendAfterPersist }: OutboxContents): PersistRequest | undefined {
+  #takePersist({ selfAcks, sendAfterPersist }: OutboxContents): PersistRequest | undefined {
     const { log, term, vote } = this.#raft;
     const { unstable } = log;
     const entries = unstable.nextEntries();
     const snapshot = unstable.nextSnapshot;
     const before = this.#hardState;
     const hardState = isSameHardState(before, this.#raft) ? undefined : hardStateOf(this.#raft);
-    const isPromising = own.length > 0 || sendAfterPersist.length > 0;
-    if (entries.length === 0 && hardState === undefined && snapshot === undefined && !isPromising) return undefined;
+    const hasResponsesToPersist = selfAcks.length > 0 || sendAfterPersist.length > 0;
+    if (entries.length === 0 && hardState === undefined && snapshot === undefined && !hasResponsesToPersist)
+      return undefined;
     if (hardState !== undefined) this.#hardState = hardState;
     const mustSync = entries.length > 0 || term !== before.term || vote !== before.vote;
     // Cover all unstable entries even if none are new: completions of writes from an earlier term are ignored.
     const upTo = unstable.entries.length > 0 ? log.lastId : undefined;
-    const isAwaited = upTo !== undefined || snapshot !== undefined || own.length > 0;
-    const done: Persisted | undefined = isAwaited
-      ? { kind: "persisted", issuedInTerm: term, upTo, snapshot: snapshot?.index, own }
+    const needsCompletion = upTo !== undefined || snapshot !== undefined || selfAcks.length > 0;
+    const done: Persisted | undefined = needsCompletion
+      ? { kind: "persisted", issuedInTerm: term, upTo, snapshot: snapshot?.index, own: selfAcks }
       : undefined;
     return { hardState, entries, snapshot, mustSync, done };
   }

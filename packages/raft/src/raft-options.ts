@@ -98,7 +98,7 @@ export type RaftPorts = Readonly<{ random: Pick<Random, "integer">; log: RaftLog
 const mebibyte = 1_048_576;
 
 /** Fills in the defaults. @throws RaftError "raft/invalid-options" with every problem. */
-export function settingsOf(options: RaftOptions): RaftSettings {
+export function resolveSettings(options: RaftOptions): RaftSettings {
   const { start: _, ...given } = options;
   const settings: RaftSettings = {
     electionTicks: 10,
@@ -120,12 +120,12 @@ export function settingsOf(options: RaftOptions): RaftSettings {
     mayApplyUnstable: false,
     ...given,
   };
-  const problems = problemsOf(settings);
+  const problems = validateSettings(settings);
   if (problems.length > 0) throw new RaftError({ code: "raft/invalid-options", problem: problems.join("; ") });
   return Object.freeze(settings);
 }
 
-function problemsOf(settings: RaftSettings): readonly string[] {
+function validateSettings(settings: RaftSettings): readonly string[] {
   const problems: string[] = [];
   const require = (isMet: boolean, problem: string): void => {
     if (!isMet) problems.push(problem);

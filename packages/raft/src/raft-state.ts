@@ -27,11 +27,11 @@ export type RaftState = {
   members: readonly MemberId[];
   electionElapsedTicks: number;
   /** On a leader, the highest commit index that it has sent, including early commits. Reads must wait for it. */
-  foretold: LogIndex;
+  earlyCommitIndex: LogIndex;
   /** The randomised timeout. */
   electionTimeoutTicks: number;
   /** The operation that the driver has reported as stalled. "persist" implies that apply is stalled too. */
-  stall: "persist" | "apply" | undefined;
+  stalledOn: "persist" | "apply" | undefined;
 };
 
 /** Creates the state of a follower in term 0, without a leader or a vote. */
@@ -51,9 +51,9 @@ export function createState(settings: RaftSettings, ports: RaftPorts, confState:
     confState,
     members: membersOf(confState),
     electionElapsedTicks: 0,
-    foretold: 0 as LogIndex,
+    earlyCommitIndex: 0 as LogIndex,
     electionTimeoutTicks: settings.electionTicks,
-    stall: undefined,
+    stalledOn: undefined,
   };
 }
 
@@ -71,7 +71,7 @@ export function leaderOf(raft: RaftState): MemberId | undefined {
 
 /** The voters of which a leader needs a majority. */
 export function quorumVoters(raft: RaftState, leader: Leader): VoterHalves {
-  return leader.alone ?? raft.confState;
+  return leader.soloQuorum ?? raft.confState;
 }
 
 /**
@@ -103,7 +103,7 @@ export function createLeader(raft: RaftState): Leader {
     progress,
     matchOf: (voter) => progress.get(voter)?.match ?? (0 as LogIndex),
     reads: new ReadQueue(),
-    alone: undefined,
+    soloQuorum: undefined,
     heartbeatElapsedTicks: 0,
     transferee: undefined,
     pendingConfIndex: lastIndex,
@@ -115,12 +115,12 @@ export function createLeader(raft: RaftState): Leader {
  * Updates the leader's progress map after a configuration change. A new or re-added member is probed from the end of
  * the log. It starts as active, so that it can get a snapshot as soon as it responds.
  */
-export function updateProgress(raft: RaftState, leader: Leader, renewed: readonly MemberId[]): void {
+export function updateProgress(raft: RaftState, leader: Leader, newMembers: readonly MemberId[]): void {
   for (const member of [...leader.progress.keys()]) {
     if (!raft.members.includes(member)) leader.progress.delete(member);
   }
   const next = Math.max(raft.log.lastIndex, 1) as LogIndex;
-  for (const member of renewed) {
+  for (const member of newMembers) {
     if (!raft.members.includes(member)) continue;
     leader.progress.set(member, new Progress({ match: 0 as LogIndex, next, isActive: true }, raft.inflightLimits));
   }

@@ -3,7 +3,7 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import { jointVote } from "./quorum.js";
 import { isVoter } from "./conf-change.js";
-import { readIndexOf } from "./foretell.js";
+import { readIndexOf } from "./early-commit.js";
 import type { RaftFault } from "./raft-error.js";
 import { hasCommittedInTerm, quorumVoters, type RaftState } from "./raft-state.js";
 import type { ReadRequest } from "./read-queue.js";
@@ -14,9 +14,9 @@ import type { Leader } from "./role.js";
 export function requestRead(raft: RaftState, context: Uint8Array): RaftFault | undefined {
   const { role } = raft;
   if (role.kind === "leader") return readAsLeader(raft, role, { from: raft.id, context });
-  if (role.kind !== "follower") return raft.outbox.refuse({ code: "raft/read-dropped", reason: "electing", context });
+  if (role.kind !== "follower") return raft.outbox.reject({ code: "raft/read-dropped", reason: "electing", context });
   if (role.leader === undefined) {
-    return raft.outbox.refuse({ code: "raft/read-dropped", reason: "no-leader", context });
+    return raft.outbox.reject({ code: "raft/read-dropped", reason: "no-leader", context });
   }
   raft.outbox.send(raft.id, role.leader, { kind: "read-index", context, askedIn: raft.term });
   return undefined;
@@ -27,8 +27,8 @@ export function receiveReadRequest(raft: RaftState, request: ReadRequest): void 
   const { role } = raft;
   if (role.kind === "leader") readAsLeader(raft, role, request);
   else if (role.kind === "follower" && role.leader !== undefined) {
-    const { from, context, askedIn } = request;
-    raft.outbox.send(from, role.leader, { kind: "read-index", context, askedIn });
+    const { from, context, requestTerm } = request;
+    raft.outbox.send(from, role.leader, { kind: "read-index", context, askedIn: requestTerm });
   }
 }
 
@@ -41,38 +41,40 @@ export function receiveReadRequest(raft: RaftState, request: ReadRequest): void 
 function readAsLeader(raft: RaftState, leader: Leader, request: ReadRequest): RaftFault | undefined {
   if (leader.reads.length >= raft.settings.readsMax) {
     if (request.from !== raft.id) return undefined;
-    return raft.outbox.refuse({ code: "raft/read-dropped", reason: "too-many-reads", context: request.context });
+    return raft.outbox.reject({ code: "raft/read-dropped", reason: "too-many-reads", context: request.context });
   }
-  if (hasCommittedInTerm(raft)) read(raft, leader, request);
+  if (hasCommittedInTerm(raft)) startRead(raft, leader, request);
   else leader.reads.wait(request);
   return undefined;
 }
 
 /** Returns the read index at once if this leader is a quorum by itself. */
-export function findLoneReadIndex(raft: RaftState): LogIndex | undefined {
+export function findSingleVoterReadIndex(raft: RaftState): LogIndex | undefined {
   const isKnown =
-    raft.role.kind === "leader" && isConfirmedByAsking(raft, raft.role, { from: raft.id }) && hasCommittedInTerm(raft);
+    raft.role.kind === "leader" &&
+    isQuorumWithRequester(raft, raft.role, { from: raft.id }) &&
+    hasCommittedInTerm(raft);
   return isKnown ? readIndexOf(raft) : undefined;
 }
 
-function read(raft: RaftState, leader: Leader, request: ReadRequest): void {
-  if (raft.settings.reads === "lease-based" || isConfirmedByAsking(raft, leader, request)) {
-    answerRead(raft, request, readIndexOf(raft));
+function startRead(raft: RaftState, leader: Leader, request: ReadRequest): void {
+  if (raft.settings.reads === "lease-based" || isQuorumWithRequester(raft, leader, request)) {
+    respondToRead(raft, request, readIndexOf(raft));
     return;
   }
   leader.reads.add(request, readIndexOf(raft), raft.id);
   broadcastHeartbeat(
     raft,
     leader,
-    raft.settings.readConfirmations === "few" ? quickMembers(raft, leader) : raft.members,
+    raft.settings.readConfirmations === "few" ? fastestQuorum(raft, leader) : raft.members,
   );
 }
 
 /** The voters that did not respond late last time, if they form a quorum with this leader. Otherwise all members. */
-function quickMembers(raft: RaftState, leader: Leader): readonly MemberId[] {
-  const isQuick = (member: MemberId): boolean => !leader.reads.isLate(member) && isVoter(raft.confState, member);
-  const result = jointVote(raft.confState, (voter) => voter === raft.id || isQuick(voter) || undefined);
-  return result === "won" ? raft.members.filter(isQuick) : raft.members;
+function fastestQuorum(raft: RaftState, leader: Leader): readonly MemberId[] {
+  const isFast = (member: MemberId): boolean => !leader.reads.isLate(member) && isVoter(raft.confState, member);
+  const result = jointVote(raft.confState, (voter) => voter === raft.id || isFast(voter) || undefined);
+  return result === "won" ? raft.members.filter(isFast) : raft.members;
 }
 
 /** Sends a heartbeat to all members if a quorum-only read is still unconfirmed since the previous call. */
@@ -86,29 +88,30 @@ export function confirmStuckReads(raft: RaftState): void {
  * requester was in this term when it sent the request, and a later leader needs the vote of one of the two. That leader
  * was therefore elected after the read began, so its writes are concurrent and the read need not see them.
  */
-function isConfirmedByAsking(
+function isQuorumWithRequester(
   raft: RaftState,
   leader: Leader,
-  { from, askedIn }: Omit<ReadRequest, "context">,
+  { from, requestTerm }: Omit<ReadRequest, "context">,
 ): boolean {
-  const isSure = (voter: MemberId): boolean => voter === raft.id || (voter === from && askedIn === raft.term);
-  return jointVote(quorumVoters(raft, leader), (voter) => isSure(voter) || undefined) === "won";
+  const confirmsLeader = (voter: MemberId): boolean =>
+    voter === raft.id || (voter === from && requestTerm === raft.term);
+  return jointVote(quorumVoters(raft, leader), (voter) => confirmsLeader(voter) || undefined) === "won";
 }
 
 /** Starts the requests that were waiting for the first commit of this term. */
 export function releaseWaitingReads(raft: RaftState, leader: Leader): void {
   if (leader.reads.length === 0 || !hasCommittedInTerm(raft)) return;
-  for (const request of leader.reads.takeWaiting()) read(raft, leader, request);
+  for (const request of leader.reads.takeWaiting()) startRead(raft, leader, request);
 }
 
 /** A member has confirmed that this leader leads, for all reads up to `number`. */
-export function confirmReads(raft: RaftState, leader: Leader, from: MemberId, number: number): void {
-  for (const { request, index } of leader.reads.acknowledge(from, number, quorumVoters(raft, leader))) {
-    answerRead(raft, request, index);
+export function confirmReads(raft: RaftState, leader: Leader, from: MemberId, readNumber: number): void {
+  for (const { request, index } of leader.reads.acknowledge(from, readNumber, quorumVoters(raft, leader))) {
+    respondToRead(raft, request, index);
   }
 }
 
-function answerRead(raft: RaftState, request: ReadRequest, index: LogIndex): void {
+function respondToRead(raft: RaftState, request: ReadRequest, index: LogIndex): void {
   const { from, context } = request;
   if (from === raft.id) raft.outbox.readStates.push({ index, context });
   else raft.outbox.send(raft.id, from, { kind: "read-index-response", term: raft.term, index, context });

@@ -2,7 +2,7 @@ import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { jointCommitted, type VoterHalves } from "./quorum.js";
 
 /** A ReadIndex request. `from` is the requester, and `askedIn` its term at the time of the request, if known. */
-export type ReadRequest = Readonly<{ from: MemberId; context: Uint8Array; askedIn?: Term | undefined }>;
+export type ReadRequest = Readonly<{ from: MemberId; context: Uint8Array; requestTerm?: Term | undefined }>;
 
 /** A request whose index is fixed, and which waits for a quorum to confirm the leadership. */
 export type UnconfirmedRead = Readonly<{ number: number; index: LogIndex; request: ReadRequest }>;
@@ -23,16 +23,16 @@ export class ReadQueue {
   /** The members whose last response arrived after a quorum had already confirmed the read. */
   readonly #late = new Set<MemberId>();
   /** The number of the newest read whose heartbeat went to all members. */
-  #askedEverybody = 0;
+  #newestSentToAll = 0;
   /** The number of the newest read at the previous call of `isStuck`. */
-  #newestBefore = 0;
+  #newestAtLastCheck = 0;
 
   get length(): number {
     return this.#waiting.length + this.#unconfirmed.length;
   }
 
   /** The number of the newest unconfirmed read, which heartbeats carry. */
-  get toConfirm(): number | undefined {
+  get newestUnconfirmed(): number | undefined {
     return this.#unconfirmed.length === 0 ? undefined : this.#newest;
   }
 
@@ -41,20 +41,20 @@ export class ReadQueue {
   }
 
   /** Records that a heartbeat for all reads so far is being sent to every member. */
-  askedEverybody(): void {
-    this.#askedEverybody = this.#newest;
+  markSentToAll(): void {
+    this.#newestSentToAll = this.#newest;
   }
 
   /** True while quorum-only reads are pending. */
-  get hasHopes(): boolean {
-    return this.#unconfirmed.length > 0 && this.#newest > this.#askedEverybody;
+  get hasQuorumOnlyReads(): boolean {
+    return this.#unconfirmed.length > 0 && this.#newest > this.#newestSentToAll;
   }
 
   /** Whether a quorum-only read has been pending since the previous call. If so, resets the set of late members. */
   isStuck(): boolean {
-    const first = Math.max(this.#unconfirmed[0]?.number ?? 0, this.#askedEverybody + 1);
-    const isStuck = this.hasHopes && first <= this.#newestBefore;
-    this.#newestBefore = this.#newest;
+    const first = Math.max(this.#unconfirmed[0]?.number ?? 0, this.#newestSentToAll + 1);
+    const isStuck = this.hasQuorumOnlyReads && first <= this.#newestAtLastCheck;
+    this.#newestAtLastCheck = this.#newest;
     if (isStuck) this.#late.clear();
     return isStuck;
   }

@@ -1,10 +1,10 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import { assertNever } from "@quorate/common/internal";
-import { acceptLeader, becomeFollower } from "./become.js";
+import { acceptLeader, becomeFollower } from "./role-transitions.js";
 import { isMember } from "./conf-change.js";
-import { answerVoteRequest, countVote, startElection } from "./elect.js";
-import { receiveAppend, receiveHeartbeat, receiveSnapshot } from "./follow.js";
-import { receiveAppendResponse, receiveHeartbeatResponse } from "./lead.js";
+import { handleVoteRequest, countVote, startElection } from "./election.js";
+import { receiveAppend, receiveHeartbeat, receiveSnapshot } from "./follower.js";
+import { receiveAppendResponse, receiveHeartbeatResponse } from "./leader.js";
 import type { RaftMessage } from "./message.js";
 import { propose } from "./propose.js";
 import type { RaftFault } from "./raft-error.js";
@@ -12,7 +12,7 @@ import { leaderOf, type RaftState } from "./raft-state.js";
 import { receiveReadRequest } from "./read-index.js";
 import { receiveTransfer } from "./transfer.js";
 
-type TermedMessage = Extract<RaftMessage, { term: unknown }>;
+type MessageWithTerm = Extract<RaftMessage, { term: unknown }>;
 type LeaderMessage = Extract<RaftMessage, { kind: "append" | "heartbeat" | "snapshot" }>;
 
 /**
@@ -20,17 +20,17 @@ type LeaderMessage = Extract<RaftMessage, { kind: "append" | "heartbeat" | "snap
  * local configuration may be empty (on a new member) or outdated.
  */
 export function receiveMessage(raft: RaftState, from: MemberId, message: RaftMessage): RaftFault | undefined {
-  if (from === raft.id && !mayComeBack(message)) {
-    return raft.outbox.refuse({ code: "raft/step-local", message: message.kind });
+  if (from === raft.id && !mayBeForwardedBack(message)) {
+    return raft.outbox.reject({ code: "raft/step-local", message: message.kind });
   }
   if (isResponse(message) && !isMember(raft.confState, from)) {
-    return raft.outbox.refuse({ code: "raft/step-unknown-peer", from, message: message.kind });
+    return raft.outbox.reject({ code: "raft/step-unknown-peer", from, message: message.kind });
   }
   return dispatch(raft, from, message);
 }
 
 /** A forwarded request can return to its origin, if that member has become the leader in the meantime. */
-function mayComeBack(message: RaftMessage): boolean {
+function mayBeForwardedBack(message: RaftMessage): boolean {
   return message.kind === "propose" || message.kind === "read-index";
 }
 
@@ -53,10 +53,10 @@ export function dispatch(raft: RaftState, from: MemberId, message: RaftMessage):
     case "propose":
       return propose(raft, { entries: message.entries, from });
     case "read-index":
-      receiveReadRequest(raft, { from, context: message.context, askedIn: message.askedIn });
+      receiveReadRequest(raft, { from, context: message.context, requestTerm: message.askedIn });
       return undefined;
     default:
-      if (isTermRight(raft, from, message)) receiveTermed(raft, from, message);
+      if (reconcileTerm(raft, from, message)) receiveMessageWithTerm(raft, from, message);
       return undefined;
   }
 }
@@ -65,10 +65,10 @@ export function dispatch(raft: RaftState, from: MemberId, message: RaftMessage):
  * Compares the terms, and becomes a follower if the message's term requires it. @returns false to drop the message.
  * @see Raft paper, section 5.1.
  */
-function isTermRight(raft: RaftState, from: MemberId, message: TermedMessage): boolean {
+function reconcileTerm(raft: RaftState, from: MemberId, message: MessageWithTerm): boolean {
   if (message.term === raft.term) return true;
   if (message.term < raft.term) {
-    answerLowerTerm(raft, from, message);
+    respondToLowerTerm(raft, from, message);
     return false;
   }
   switch (message.kind) {
@@ -98,7 +98,7 @@ function isTermRight(raft: RaftState, from: MemberId, message: TermedMessage): b
  * without learning of it, would disrupt the cluster with its higher term.
  * @see thesis, sections 4.2.3 and 6.4.1.
  */
-function ignoresCandidates(raft: RaftState, candidate: MemberId, message: TermedMessage): boolean {
+function ignoresCandidates(raft: RaftState, candidate: MemberId, message: MessageWithTerm): boolean {
   const isLeaseHeld =
     raft.settings.isCheckQuorumOn &&
     leaderOf(raft) !== undefined &&
@@ -108,7 +108,7 @@ function ignoresCandidates(raft: RaftState, candidate: MemberId, message: Termed
   return true;
 }
 
-function answerLowerTerm(raft: RaftState, from: MemberId, message: TermedMessage): void {
+function respondToLowerTerm(raft: RaftState, from: MemberId, message: MessageWithTerm): void {
   const { term, outbox, settings } = raft;
   switch (message.kind) {
     case "append":
@@ -132,7 +132,7 @@ function answerLowerTerm(raft: RaftState, from: MemberId, message: TermedMessage
   }
 }
 
-function receiveTermed(raft: RaftState, from: MemberId, message: TermedMessage): void {
+function receiveMessageWithTerm(raft: RaftState, from: MemberId, message: MessageWithTerm): void {
   switch (message.kind) {
     case "append":
     case "heartbeat":
@@ -141,7 +141,7 @@ function receiveTermed(raft: RaftState, from: MemberId, message: TermedMessage):
       return;
     case "vote":
     case "pre-vote":
-      answerVoteRequest(raft, from, message);
+      handleVoteRequest(raft, from, message);
       return;
     case "vote-response":
     case "pre-vote-response": {

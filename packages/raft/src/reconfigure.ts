@@ -1,5 +1,5 @@
 import { isVoter, type ConfChange } from "./conf-change.js";
-import { becomeFollower } from "./become.js";
+import { becomeFollower } from "./role-transitions.js";
 import { changeConfiguration, stepOfConfChange } from "./change-configuration.js";
 import { advanceCommit } from "./commit.js";
 import { installConfiguration } from "./install-configuration.js";
@@ -20,18 +20,18 @@ export function applyConfChange(raft: RaftState, change: ConfChange): void {
   installConfiguration(raft, result.confState);
   if (raft.role.kind !== "leader") return;
   const leader = raft.role;
-  updateProgress(raft, leader, result.renewed);
+  updateProgress(raft, leader, result.newMembers);
   const { voters, votersOutgoing } = raft.confState;
   if (!isVoter(raft.confState, raft.id)) {
     if (raft.settings.isStepDownOnRemovalOn) becomeFollower(raft, raft.term, undefined);
     return;
   }
   if (voters.length + votersOutgoing.length === 0) return;
-  spreadConfiguration(raft, leader);
+  replicateAfterConfChange(raft, leader);
 }
 
 /** Fewer voters may mean a smaller quorum; new members get their first probe at once. */
-function spreadConfiguration(raft: RaftState, leader: Leader): void {
+function replicateAfterConfChange(raft: RaftState, leader: Leader): void {
   if (advanceCommit(raft, leader, undefined)) {
     broadcastAppend(raft, leader);
   } else {

@@ -1,6 +1,6 @@
 import { assert, type LogIndex, type MemberId } from "@quorate/common";
 import { type Entry, payloadBytes } from "./entry.js";
-import { commitFor } from "./foretell.js";
+import { commitIndexFor } from "./early-commit.js";
 import type { Progress } from "./progress.js";
 import type { RaftState } from "./raft-state.js";
 import type { Leader } from "./role.js";
@@ -19,33 +19,33 @@ export function broadcastCommit(raft: RaftState, leader: Leader): void {
   if (!raft.settings.isCommitForetold) return broadcastAppend(raft, leader);
   for (const member of raft.members) {
     if (member === raft.id) continue;
-    const isTold = (leader.progress.get(member)?.sentCommit ?? 0) >= raft.log.committed;
-    if (isTold) sendEntries(raft, leader, member);
+    const hasCommitIndex = (leader.progress.get(member)?.sentCommit ?? 0) >= raft.log.committed;
+    if (hasCommitIndex) sendEntries(raft, leader, member);
     else sendAppend(raft, leader, member);
   }
 }
 
 /** Sends early commits to the followers that wait for proposals that they forwarded. */
-export function broadcastForetold(raft: RaftState, leader: Leader): void {
+export function broadcastEarlyCommit(raft: RaftState, leader: Leader): void {
   for (const member of raft.members) {
     const progress = leader.progress.get(member);
-    if (progress === undefined || progress.awaited <= raft.log.committed) continue;
-    if (progress.isCommitNews(commitFor(raft, leader, member))) sendAppend(raft, leader, member);
+    if (progress === undefined || progress.lastForwardedIndex <= raft.log.committed) continue;
+    if (progress.canBumpCommit(commitIndexFor(raft, leader, member))) sendAppend(raft, leader, member);
   }
 }
 
 /** Sends an append, even an empty one. @returns false if nothing can be sent to the member now. */
 export function sendAppend(raft: RaftState, leader: Leader, to: MemberId): boolean {
-  return sendAppendWhen(raft, leader, to, true);
+  return maybeSendAppend(raft, leader, to, true);
 }
 
 /** Sends an append only if it has entries. @returns false if nothing was sent. */
 export function sendEntries(raft: RaftState, leader: Leader, to: MemberId): boolean {
-  return sendAppendWhen(raft, leader, to, false);
+  return maybeSendAppend(raft, leader, to, false);
 }
 
 /** @see Raft paper, section 5.3; thesis, section 10.2.1 on pipelining and on sending before the own write is done. */
-function sendAppendWhen(raft: RaftState, leader: Leader, to: MemberId, mayBeEmpty: boolean): boolean {
+function maybeSendAppend(raft: RaftState, leader: Leader, to: MemberId, mayBeEmpty: boolean): boolean {
   const progress = leader.progress.get(to);
   assert(progress !== undefined, "appends go to members");
   if (progress.isPaused) return false;
@@ -56,10 +56,10 @@ function sendAppendWhen(raft: RaftState, leader: Leader, to: MemberId, mayBeEmpt
   if (entries === undefined) return sendSnapshot(raft, to, progress);
   if (entries === "loading") return false;
   if (entries.length === 0 && !mayBeEmpty) return false;
-  const commit = commitFor(raft, leader, to);
+  const commit = commitIndexFor(raft, leader, to);
   raft.outbox.send(raft.id, to, { kind: "append", term: raft.term, previous: { index, term }, entries, commit });
-  progress.noteSent({ entries: entries.length, bytes: payloadBytes(entries), commit });
-  if (commit > raft.foretold) raft.foretold = commit;
+  progress.recordSentAppend({ entries: entries.length, bytes: payloadBytes(entries), commit });
+  if (commit > raft.earlyCommitIndex) raft.earlyCommitIndex = commit;
   return true;
 }
 
@@ -67,7 +67,7 @@ function sendAppendWhen(raft: RaftState, leader: Leader, to: MemberId, mayBeEmpt
 function nextEntries(raft: RaftState, to: MemberId, progress: Progress): readonly Entry[] | "loading" | undefined {
   const { log, compacted, settings } = raft;
   if (progress.state === "replicate" && progress.inflights.isFull) return noEntries;
-  if (progress.isProbeUnanswered && settings.sendsProbeEntriesOnce === true) return noEntries;
+  if (progress.isProbeInFlight && settings.sendsProbeEntriesOnce === true) return noEntries;
   if (progress.next < log.firstIndex) return compacted?.entries(to, progress.next, settings.messageBytesMax);
   return log.entriesToSend(progress.next, settings.messageBytesMax);
 }
@@ -87,8 +87,8 @@ function sendSnapshot(raft: RaftState, to: MemberId, progress: Progress): boolea
 
 /** Sends a heartbeat to `members`, by default all. It carries the number of the newest unconfirmed read. */
 export function broadcastHeartbeat(raft: RaftState, leader: Leader, members = raft.members): void {
-  const read = leader.reads.toConfirm;
-  if (members === raft.members) leader.reads.askedEverybody();
+  const read = leader.reads.newestUnconfirmed;
+  if (members === raft.members) leader.reads.markSentToAll();
   for (const member of members) {
     if (member === raft.id) continue;
     const progress = leader.progress.get(member);
@@ -96,6 +96,6 @@ export function broadcastHeartbeat(raft: RaftState, leader: Leader, members = ra
     // Cap the commit index at `match`, because the follower's entries beyond it may differ from the leader's.
     const commit = Math.min(progress.match, raft.log.committed) as LogIndex;
     raft.outbox.send(raft.id, member, { kind: "heartbeat", term: raft.term, commit, read });
-    progress.noteHeartbeat(commit);
+    progress.recordSentHeartbeat(commit);
   }
 }

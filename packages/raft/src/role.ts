@@ -23,7 +23,7 @@ export type Leader = {
   /**
    * While the leader acts alone (see `actAlone`), this set of only itself replaces the voters in every quorum check.
    */
-  alone: VoterHalves | undefined;
+  soloQuorum: VoterHalves | undefined;
   heartbeatElapsedTicks: number;
   /** The target of the leadership transfer in progress. */
   transferee: MemberId | undefined;

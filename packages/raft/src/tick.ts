@@ -1,5 +1,5 @@
-import { electionTimedOut } from "./elect.js";
-import { checkQuorum } from "./lead.js";
+import { electionTimedOut } from "./election.js";
+import { checkQuorum } from "./leader.js";
 import { isPromotable, type RaftState } from "./raft-state.js";
 import { broadcastHeartbeat } from "./replicate.js";
 import type { Leader } from "./role.js";

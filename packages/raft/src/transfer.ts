@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { sendTimeoutNow } from "./lead.js";
+import { sendTimeoutNow } from "./leader.js";
 import type { RaftFault } from "./raft-error.js";
 import type { RaftState } from "./raft-state.js";
 import { sendAppend } from "./replicate.js";
@@ -13,7 +13,7 @@ export function requestTransfer(raft: RaftState, to: MemberId): RaftFault | unde
     return undefined;
   }
   const leader = role.kind === "follower" ? role.leader : undefined;
-  if (leader === undefined) return raft.outbox.refuse({ code: "raft/not-leader", leader: undefined });
+  if (leader === undefined) return raft.outbox.reject({ code: "raft/not-leader", leader: undefined });
   raft.outbox.send(raft.id, leader, { kind: "transfer", term: raft.term, transferee: to });
   return undefined;
 }

@@ -23,9 +23,9 @@ describe("a leader that acts alone", () => {
     const { node, readStates } = cluster.member(1);
     propose(cluster, 1, "a");
     cluster.step(1, { kind: "read-index", context: bytes("r") });
-    expect([applied(cluster, 1), readStates, node.loneReadIndex]).toEqual(["", [], undefined]);
+    expect([applied(cluster, 1), readStates, node.singleVoterReadIndex]).toEqual(["", [], undefined]);
     actAlone(cluster, 1);
-    expect([applied(cluster, 1), readStates.length, node.loneReadIndex]).toEqual(["a", 1, 2]);
+    expect([applied(cluster, 1), readStates.length, node.singleVoterReadIndex]).toEqual(["a", 1, 2]);
     cluster.tick(1, 50);
     expect([node.isLeader, node.isActingAlone]).toEqual([true, true]);
   });

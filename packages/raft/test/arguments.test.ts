@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { encodeEntry, encodeMessage, MemoryLog, RaftNode } from "../src/index.js";
 import { buildConfState, buildMember, bytes, drain, id } from "./support/small-cluster.js";
 
-const refusal = (text: string) =>
+const rejection = (text: string) =>
   expect.objectContaining({ code: "argument/invalid", message: expect.stringContaining(text) });
 
 const ports = { random: { integer: (min: number) => min }, log: new MemoryLog() };
@@ -23,7 +23,7 @@ it.each<[string, unknown, unknown?]>([
   ["options.start.confState.voters must be an array", restart({ voters: null })],
   ["a member in confState.learners must", restart({ learners: [2] })],
 ])("a start is refused with '%s' (%#)", (message, options, given = ports) => {
-  expect(() => new RaftNode(options as never, given as never)).toThrow(refusal(message));
+  expect(() => new RaftNode(options as never, given as never)).toThrow(rejection(message));
 });
 
 const context = bytes("");
@@ -53,16 +53,16 @@ it.each<[string, object]>([
   const member = buildMember(id(1), buildConfState({ voters: [id(1)] }));
   member.node.step({ kind: "campaign" });
   drain(member);
-  expect(() => member.node.step(input as never)).toThrow(refusal(message));
+  expect(() => member.node.step(input as never)).toThrow(rejection(message));
   expect(member.node.takeReady()).toBeUndefined();
 });
 
 it("a log refuses entries that are not an array", () => {
-  expect(() => new MemoryLog().append(null as never)).toThrow(refusal("entries must be an array"));
+  expect(() => new MemoryLog().append(null as never)).toThrow(rejection("entries must be an array"));
 });
 
 it("an encoder refuses data that are not bytes", () => {
-  expect(() => encodeEntry({ data: "text" } as never)).toThrow(refusal("entry.data must"));
+  expect(() => encodeEntry({ data: "text" } as never)).toThrow(rejection("entry.data must"));
   const read = { kind: "read-index", context: "text" };
-  expect(() => encodeMessage(read as never)).toThrow(refusal("the data to encode must"));
+  expect(() => encodeMessage(read as never)).toThrow(rejection("the data to encode must"));
 });

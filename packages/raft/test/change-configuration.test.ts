@@ -87,9 +87,9 @@ describe("changeConfiguration", () => {
     const remove = { kind: "remove", member: id(2) } as const;
     const add = { kind: "add-voter", member: id(2) } as const;
     const again = changeConfiguration(before, { kind: "simple", changes: [remove, add] });
-    expect(again).toMatchObject({ kind: "changed", renewed: [id(2)] });
+    expect(again).toMatchObject({ kind: "changed", newMembers: [id(2)] });
     const known = changeConfiguration(before, { kind: "simple", changes: [add] });
-    expect(known).toMatchObject({ kind: "changed", renewed: [] });
+    expect(known).toMatchObject({ kind: "changed", newMembers: [] });
   });
 });
 

@@ -13,7 +13,7 @@ import {
   encodeHardState,
   encodeSnapshotMetadata,
 } from "../src/codec/entry-codec.js";
-import { EntryEncoder, encodeEntryHead } from "../src/codec/entry-encoder.js";
+import { EntryEncoder, encodeEntryHeader } from "../src/codec/entry-encoder.js";
 import { decodeMessage, encodeMessage, MessageEncoder } from "../src/codec/message-codec.js";
 import type { ConfChange, ConfState } from "../src/conf-change.js";
 import type { Entry, EntryId, HardState } from "../src/entry.js";
@@ -159,7 +159,7 @@ describe("the codec", () => {
   it("writes an entry's head for those who write the data themselves", () => {
     fc.assert(
       fc.property(entry, (value) => {
-        expect(new Uint8Array([...encodeEntryHead(value), ...value.data])).toEqual(encodeEntry(value));
+        expect(new Uint8Array([...encodeEntryHeader(value), ...value.data])).toEqual(encodeEntry(value));
       }),
     );
   });
@@ -251,9 +251,9 @@ describe("the codec", () => {
 
   it("names subject, offset and problem", () => {
     const bytes = encodeHardState({ term: 2 as Term, vote: undefined, commit: 5 as LogIndex });
-    const refused = (damaged: Uint8Array): unknown => {
+    const refused = (corrupt: Uint8Array): unknown => {
       try {
-        return decodeHardState(damaged);
+        return decodeHardState(corrupt);
       } catch (error) {
         return (error as RaftError).fault;
       }

@@ -14,8 +14,11 @@ const logOptions = { applyingBytesMax: 1000, mayApplyUnstable: false };
 const emptySnapshot = { index: at(0), term: term(0), confState: three, data: bytes("") };
 const storedLog = () => new MemoryLog({ entries: buildEntries([1, 1, 1]) });
 const peers = [{ member: id(1), context: bytes("") }];
-const found = (founders: typeof peers, log: MemoryLog) =>
-  new RaftNode({ id: id(1), start: { kind: "bootstrap", peers: founders } }, { random: { integer: () => 10 }, log });
+const found = (initialMembers: typeof peers, log: MemoryLog) =>
+  new RaftNode(
+    { id: id(1), start: { kind: "bootstrap", peers: initialMembers } },
+    { random: { integer: () => 10 }, log },
+  );
 
 /** Three entries, of which two are committed and one is applied. */
 function buildLog(): RaftLog {
@@ -84,7 +87,7 @@ it.each<[string, () => unknown]>([
     () => {
       const progress = new Progress({ match: at(0), next: at(1), isActive: true }, limits);
       progress.becomeSnapshot(at(5));
-      progress.noteSent({ entries: 0, bytes: 0, commit: at(0) });
+      progress.recordSentAppend({ entries: 0, bytes: 0, commit: at(0) });
     },
   ],
   [

@@ -192,26 +192,26 @@ describe("a cluster of one", () => {
     member.turn();
     member.sync();
     expect(member.node.isLeader).toBe(true);
-    expect(member.node.loneReadIndex).toBeUndefined();
+    expect(member.node.singleVoterReadIndex).toBeUndefined();
     member.node.step({ kind: "read-index", context: bytes("r1") });
     expect(member.turn().flatMap((ready) => ready.readStates)).toEqual([]);
     member.sync();
     expect(member.turn().flatMap((ready) => ready.readStates)).toEqual([{ index: 1, context: bytes("r1") }]);
     member.node.step({ kind: "read-index", context: bytes("r2") });
     expect(member.turn().flatMap((ready) => ready.readStates)).toEqual([{ index: 1, context: bytes("r2") }]);
-    expect(member.node.loneReadIndex).toBe(1);
+    expect(member.node.singleVoterReadIndex).toBe(1);
   });
 
   it("knows no read index by itself any more when another member has a vote", () => {
     const member = new OneMember({ kind: "restart", hardState: undefined, confState: alone });
-    expect(member.node.loneReadIndex).toBeUndefined();
+    expect(member.node.singleVoterReadIndex).toBeUndefined();
     member.node.step({ kind: "campaign" });
     member.settle();
-    expect(member.node.loneReadIndex).toBe(member.node.status().commit);
+    expect(member.node.singleVoterReadIndex).toBe(member.node.status().commit);
     const change = { kind: "add-voter", member: 2n as MemberId } as const;
     member.node.step({ kind: "propose-conf-change", change: { version: 1, change, context: new Uint8Array() } });
     member.settle();
-    expect([member.node.isLeader, member.node.loneReadIndex]).toEqual([true, undefined]);
+    expect([member.node.isLeader, member.node.singleVoterReadIndex]).toEqual([true, undefined]);
   });
 
   it("refuses with the caller's number what it has no room for, and takes it again when entries are applied", () => {

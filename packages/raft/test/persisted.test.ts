@@ -94,8 +94,8 @@ describe("receivePersisted", () => {
     const member = buildMember(id(1), buildConfState({ voters: [id(1)], learners: [id(2)] }));
     member.node.step({ kind: "campaign" });
     const candidacy = take(member);
-    const refusal = { kind: "vote-response", term: term(5), isGranted: false } as const;
-    member.node.step({ kind: "message", from: id(2), message: refusal });
+    const rejection = { kind: "vote-response", term: term(5), isGranted: false } as const;
+    member.node.step({ kind: "message", from: id(2), message: rejection });
     member.node.step(done(candidacy));
     expect(member.node.status()).toMatchObject({ role: "follower", term: 5 });
   });

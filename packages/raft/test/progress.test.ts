@@ -6,7 +6,7 @@ import { at } from "./support/small-cluster.js";
 /** A member that is known to have entry 3, and is being probed after entry 9. */
 const probed = () => new Progress({ match: at(3), next: at(10), isActive: true }, { messagesMax: 2, bytesMax: 100 });
 const send = (progress: Progress, entries: number, commit = 0) =>
-  progress.noteSent({ entries, bytes: entries, commit: at(commit) });
+  progress.recordSentAppend({ entries, bytes: entries, commit: at(commit) });
 
 /** That member, with entries 4 to 8 on their way. */
 function streamed(): Progress {
@@ -19,11 +19,11 @@ function streamed(): Progress {
 describe("Progress", () => {
   it("starts without a pause, which only a probe with entries or its repetition begins", () => {
     const progress = probed();
-    expect(progress).toMatchObject({ state: "probe", isPaused: false, isProbeUnanswered: false });
+    expect(progress).toMatchObject({ state: "probe", isPaused: false, isProbeInFlight: false });
     send(progress, 0);
-    expect(progress).toMatchObject({ isPaused: false, isProbeUnanswered: false });
+    expect(progress).toMatchObject({ isPaused: false, isProbeInFlight: false });
     send(progress, 1);
-    expect(progress).toMatchObject({ next: 10, isPaused: true, isProbeUnanswered: true });
+    expect(progress).toMatchObject({ next: 10, isPaused: true, isProbeInFlight: true });
     progress.resume();
     send(progress, 0);
     expect(progress.isPaused).toBe(true);
@@ -49,8 +49,8 @@ describe("Progress", () => {
   ])("while probing, takes a rejection of %i with the hint %i as new: %s", (rejected, hint, isNew, next) => {
     const progress = probed();
     send(progress, 1, 9);
-    expect(progress.retreat(at(rejected), at(hint))).toBe(isNew);
-    expect(progress).toMatchObject({ next, sentCommit: next - 1, isPaused: !isNew, isProbeUnanswered: !isNew });
+    expect(progress.maybeDecrementTo(at(rejected), at(hint))).toBe(isNew);
+    expect(progress).toMatchObject({ next, sentCommit: next - 1, isPaused: !isNew, isProbeInFlight: !isNew });
   });
 
   it.each([
@@ -58,7 +58,7 @@ describe("Progress", () => {
     [4, true, 4],
   ])("while streaming, takes a rejection of %i as new: %s", (rejected, isNew, next) => {
     const progress = streamed();
-    expect(progress.retreat(at(rejected), at(1))).toBe(isNew);
+    expect(progress.maybeDecrementTo(at(rejected), at(1))).toBe(isNew);
     expect(progress).toMatchObject({ next, sentCommit: next - 1 });
   });
 
@@ -75,9 +75,9 @@ describe("Progress", () => {
 
   it("takes a commit index as news only if it is higher and covers more of what was sent", () => {
     const progress = streamed();
-    expect(progress.isCommitNews(at(9))).toBe(false);
-    progress.noteHeartbeat(at(7));
-    expect([7, 8].map((commit) => progress.isCommitNews(at(commit)))).toEqual([false, true]);
+    expect(progress.canBumpCommit(at(9))).toBe(false);
+    progress.recordSentHeartbeat(at(7));
+    expect([7, 8].map((commit) => progress.canBumpCommit(at(commit)))).toEqual([false, true]);
     progress.becomeProbe();
     expect(progress.sentCommit).toBe(3);
   });
@@ -89,7 +89,7 @@ describe("Progress", () => {
     const progress = probed();
     send(progress, 1);
     progress.becomeSnapshot(at(20));
-    expect(progress).toMatchObject({ isPaused: true, next: 21, pendingSnapshot: 20, isProbeUnanswered: false });
+    expect(progress).toMatchObject({ isPaused: true, next: 21, pendingSnapshot: 20, isProbeInFlight: false });
     if (isLost) progress.forgetSnapshot();
     progress.becomeProbe();
     expect(progress).toMatchObject({ state: "probe", next, sentCommit: next - 1, pendingSnapshot: undefined });

@@ -121,13 +121,13 @@ describe("proposals of conf changes (thesis, section 4.1)", () => {
     cluster.step(1, { kind: "campaign" });
     const { node } = cluster.member(1);
     expect(node.step({ kind: "propose-conf-change", change: change("add-voter", 4) })).toBeUndefined();
-    const refusal = {
+    const rejection = {
       code: "raft/conf-change-refused",
       reason: "another change may be unapplied",
       proposalId: 2,
       from: undefined,
     };
-    expect(node.step({ kind: "propose-conf-change", change: change("remove", 3), proposalId: 2 })).toEqual(refusal);
+    expect(node.step({ kind: "propose-conf-change", change: change("remove", 3), proposalId: 2 })).toEqual(rejection);
     cluster.settle();
     expect(cluster.member(2).applied.map(({ kind }) => kind)).toEqual(["normal", "conf-change", "normal"]);
     expect(node.confState.voters).toEqual([1n, 2n, 3n, 4n]);

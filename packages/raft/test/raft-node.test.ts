@@ -105,12 +105,12 @@ describe("the options of a node", () => {
     expect(node.takeReady()?.persist?.entries[0]?.data === data).toBe(!copiesInput);
   });
 
-  it.each([true, false])("foretellCommits(%s) overrides isCommitForetold", (isCommitForetold) => {
-    const leader = buildSettledLeader({ isCommitForetold: !isCommitForetold });
-    leader.node.foretellCommits(isCommitForetold);
+  it.each([true, false])("foretellCommits(%s) overrides isCommitForetold", (isCommitEarlyCommit) => {
+    const leader = buildSettledLeader({ isCommitForetold: !isCommitEarlyCommit });
+    leader.node.foretellCommits(isCommitEarlyCommit);
     for (const from of [9, 2]) receive(leader, from, { kind: "propose", entries: [{ kind: "normal", data }] });
     drain(leader);
-    expect([leader.node.status().commit, leader.node.furthestCommit]).toEqual([2, isCommitForetold ? 4 : 2]);
+    expect([leader.node.status().commit, leader.node.furthestCommit]).toEqual([2, isCommitEarlyCommit ? 4 : 2]);
   });
 
   it.each([true, false])("mayApplyUnstable: %s decides whether entries are applied before they are stored", (may) => {
@@ -206,7 +206,7 @@ describe("a message that does not fit the receiver", () => {
 });
 
 describe("a refusal", () => {
-  const refusalsOf = (node: RaftNode, input: RaftInput) => {
+  const rejectionsOf = (node: RaftNode, input: RaftInput) => {
     node.step(input);
     return node.takeReady()?.refused;
   };
@@ -224,15 +224,15 @@ describe("a refusal", () => {
       [2, 3],
     ],
   ])("of a batch of %j bytes under a limit of 10 covers the proposals %j", (sizes, refused) => {
-    const refusals = refusalsOf(buildSettledLeader({ uncommittedBytesMax: 10 }).node, batch(...sizes));
+    const rejections = rejectionsOf(buildSettledLeader({ uncommittedBytesMax: 10 }).node, batch(...sizes));
     const fault = { code: "raft/proposal-dropped", reason: "uncommitted-limit" };
-    expect(refusals).toEqual(refused?.map((proposalId) => ({ ...fault, proposalId })));
+    expect(rejections).toEqual(refused?.map((proposalId) => ({ ...fault, proposalId })));
   });
 
   it("of a batch during a transfer names the transfer, also beyond the limit", () => {
     const { node } = buildSettledLeader({ uncommittedBytesMax: 10 });
     node.step({ kind: "transfer", to: id(3) });
-    expect(refusalsOf(node, batch(10, 1))).toMatchObject(
+    expect(rejectionsOf(node, batch(10, 1))).toMatchObject(
       [0, 1].map((proposalId) => ({ reason: "transferring", proposalId })),
     );
   });
@@ -256,7 +256,7 @@ describe("a refusal", () => {
     expect(node.step({ kind: "transfer", to: id(3) })).toEqual({ code: "raft/not-leader", leader: undefined });
     const leader = buildLeader([1], { readsMax: 1 });
     for (const _ of [1, 2]) receive(leader, 3, read);
-    expect(refusalsOf(leader.node, read)).toEqual([
+    expect(rejectionsOf(leader.node, read)).toEqual([
       { code: "raft/read-dropped", reason: "too-many-reads", context: data },
     ]);
   });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { MemoryLog } from "../src/memory-log.js";
 import { RaftNode } from "../src/raft-node.js";
 import type { RaftOptions } from "../src/raft-options.js";
-import { settingsOf } from "../src/raft-options.js";
+import { resolveSettings } from "../src/raft-options.js";
 import { at, buildConfState, buildEntries, buildMember, drain, id, term } from "./support/small-cluster.js";
 
 const start = { kind: "restart", hardState: undefined, confState: buildConfState() } as const;
@@ -29,23 +29,23 @@ describe("settingsOf", () => {
   ] as const) {
     it(`refuses options for which this does not hold: ${problem}`, () => {
       const given: RaftOptions = { id: id(1), start, ...options };
-      expect(() => settingsOf(given)).toThrow(`raft/invalid-options problem=${problem}`);
+      expect(() => resolveSettings(given)).toThrow(`raft/invalid-options problem=${problem}`);
     });
   }
 
   it("names every problem at once", () => {
     const given: RaftOptions = { id: id(0), start, heartbeatTicks: 0, readsMax: 0 };
-    expect(() => settingsOf(given)).toThrow(/the id.*; heartbeatTicks.*; readsMax/);
+    expect(() => resolveSettings(given)).toThrow(/the id.*; heartbeatTicks.*; readsMax/);
   });
 
   it("takes the lowest value of each limit", () => {
     const counts = { inflightMessagesMax: 1, readsMax: 1, electionTicks: 2 };
     const lowest = { ...counts, messageBytesMax: 0, inflightBytesMax: 0, uncommittedBytesMax: 1, applyingBytesMax: 1 };
-    expect(settingsOf({ id: id(1), start, ...lowest })).toMatchObject(lowest);
+    expect(resolveSettings({ id: id(1), start, ...lowest })).toMatchObject(lowest);
   });
 
   it("has the documented defaults", () => {
-    expect(settingsOf({ id: id(1), start })).toMatchObject({
+    expect(resolveSettings({ id: id(1), start })).toMatchObject({
       electionTicks: 10,
       heartbeatTicks: 1,
       isPreVoteOn: true,
@@ -67,7 +67,7 @@ describe("settingsOf", () => {
   });
 
   it("leaves no limit open", () => {
-    const limits = Object.entries(settingsOf({ id: id(1), start })).filter(([name]) => name.endsWith("Max"));
+    const limits = Object.entries(resolveSettings({ id: id(1), start })).filter(([name]) => name.endsWith("Max"));
     expect(limits.map(([name]) => name).sort()).toEqual([
       "applyingBytesMax",
       "inflightBytesMax",

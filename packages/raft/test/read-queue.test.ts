@@ -16,8 +16,8 @@ it("releases the reads that a quorum has confirmed, and takes no confirmation fo
   const { queue, add, confirm } = buildQueue();
   for (const _ of [1, 2, 3]) add();
   queue.wait({ from: id(2), context: bytes("") });
-  expect([queue.length, queue.toConfirm]).toEqual([4, 3]);
-  expect([confirm(2, 2), confirm(2, 9), queue.toConfirm]).toEqual([[1, 2], [3], undefined]);
+  expect([queue.length, queue.newestUnconfirmed]).toEqual([4, 3]);
+  expect([confirm(2, 2), confirm(2, 9), queue.newestUnconfirmed]).toEqual([[1, 2], [3], undefined]);
   add();
   expect(confirm(3, 1)).toEqual([]);
   expect([queue.takeWaiting().length, queue.takeWaiting(), queue.length]).toEqual([1, [], 1]);
@@ -37,14 +37,14 @@ it("takes a member as late while its last confirmation was not needed", () => {
 it("is stuck when a read that not all were asked about waits through two checks", () => {
   const { queue, add, confirm } = buildQueue();
   add();
-  expect([queue.hasHopes, queue.isStuck()]).toEqual([true, false]);
+  expect([queue.hasQuorumOnlyReads, queue.isStuck()]).toEqual([true, false]);
   for (const member of [2, 3]) confirm(member, 1);
-  expect([queue.hasHopes, queue.isStuck()]).toEqual([false, false]);
+  expect([queue.hasQuorumOnlyReads, queue.isStuck()]).toEqual([false, false]);
   add();
   expect([queue.isStuck(), queue.isLate(id(3))]).toEqual([false, true]);
   expect([queue.isStuck(), queue.isLate(id(3))]).toEqual([true, false]);
-  queue.askedEverybody();
-  expect([queue.hasHopes, queue.isStuck()]).toEqual([false, false]);
+  queue.markSentToAll();
+  expect([queue.hasQuorumOnlyReads, queue.isStuck()]).toEqual([false, false]);
   add();
   expect([queue.isStuck(), queue.isStuck()]).toEqual([false, true]);
 });

@@ -12,7 +12,7 @@ import {
   type RaftInput,
   type RaftNode,
 } from "@quorate/raft";
-import { encodeEntryHead, EntryEncoder } from "@quorate/raft/internal";
+import { encodeEntryHeader, EntryEncoder } from "@quorate/raft/internal";
 import type { Wal, WalEntry } from "@quorate/wal";
 import type { Applier } from "./apply/applier.js";
 import type { Availability } from "./availability/availability.js";
@@ -362,7 +362,7 @@ export class Driver {
   /** Encodes an entry for the WAL. The WAL copies the data of a large entry directly from its buffer. */
   #recordOf(entry: Entry): WalEntry {
     const { index, data } = entry;
-    if (data.length > joinedBytesMax) return { index, head: encodeEntryHead(entry), data };
+    if (data.length > joinedBytesMax) return { index, head: encodeEntryHeader(entry), data };
     return { index, data: this.#encoder.encode(entry) };
   }
 

@@ -390,7 +390,7 @@ export class MemberCore implements CoreLink {
   #tickIntervalMs(): number {
     const { raft, log, progress, scheduler, stall, options, ports } = this.#kernel;
     const { voters, learners } = raft.confState;
-    const isAlone = raft.loneReadIndex !== undefined && voters.length + learners.length === 1;
+    const isAlone = raft.singleVoterReadIndex !== undefined && voters.length + learners.length === 1;
     const isIdle = progress.applied.index === log.lastIndex && scheduler.backlog === 0 && stall.longestWaitMs === 0;
     const hasMemory = (ports.memoryGauge?.pressure() ?? "none") === "none";
     const { heartbeatMs, electionTicks } = options.raft;

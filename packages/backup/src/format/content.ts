@@ -1,7 +1,7 @@
 // What bases and segments hold inside their envelope: metadata as JSON, then a database or entries.
 import { createHash } from "node:crypto";
 import { decodeEntry, type Entry } from "@quorate/raft";
-import { encodeEntryHead } from "@quorate/raft/internal";
+import { encodeEntryHeader } from "@quorate/raft/internal";
 import { corrupt } from "../archive-error.js";
 import type { ChunkReader } from "./chunk-reader.js";
 import type { Mark } from "./names.js";
@@ -54,7 +54,7 @@ export type Segment = Readonly<{
 export const segmentBytesMax = 256 << 20;
 
 export function linkOf(entry: Entry): Link {
-  const digest = createHash("sha256").update(encodeEntryHead(entry)).update(entry.data).digest("hex").slice(0, 32);
+  const digest = createHash("sha256").update(encodeEntryHeader(entry)).update(entry.data).digest("hex").slice(0, 32);
   return { index: entry.index, digest };
 }
 
@@ -87,7 +87,7 @@ export async function readMetadata<T extends Metadata>(name: string, content: Ch
 }
 
 export function encodeEntries(entries: readonly Entry[]): Buffer {
-  const heads = entries.map(encodeEntryHead);
+  const heads = entries.map(encodeEntryHeader);
   const bytes = Buffer.allocUnsafe(
     entries.reduce((sum, { data }, at) => sum + 4 + (heads[at]?.length ?? 0) + data.length, 0),
   );

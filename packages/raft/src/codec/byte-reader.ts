@@ -14,12 +14,12 @@ export class ByteReader {
   }
 
   /** Bytes not read yet. */
-  get left(): number {
+  get remaining(): number {
     return this.#bytes.length - this.#offset;
   }
 
   byte(): number {
-    if (this.left < 1) this.fail("ends too early");
+    if (this.remaining < 1) this.fail("ends too early");
     return this.#bytes[this.#offset++] as number;
   }
 
@@ -42,7 +42,7 @@ export class ByteReader {
   }
 
   id(): bigint {
-    if (this.left < 8) this.fail("ends too early");
+    if (this.remaining < 8) this.fail("ends too early");
     const bytes = this.#bytes;
     this.#view ??= new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const value = this.#view.getBigUint64(this.#offset, true);
@@ -52,7 +52,7 @@ export class ByteReader {
 
   /** A view of `length` bytes. */
   raw(length: number): Uint8Array {
-    if (this.left < length) this.fail("ends too early");
+    if (this.remaining < length) this.fail("ends too early");
     const start = this.#offset;
     this.#offset += length;
     return this.#bytes.subarray(start, this.#offset);
@@ -69,12 +69,12 @@ export class ByteReader {
   count(bytesMin: number): number {
     const start = this.#offset;
     const count = this.varint();
-    if (count * bytesMin > this.left) this.fail("a count is larger than what follows", start);
+    if (count * bytesMin > this.remaining) this.fail("a count is larger than what follows", start);
     return count;
   }
 
   /** Reads one byte as an index into `names`. */
-  choice<Name>(names: readonly Name[]): Name {
+  enumValue<Name>(names: readonly Name[]): Name {
     const start = this.#offset;
     const name = names[this.byte()];
     return name === undefined ? this.fail("an unknown kind", start) : name;
@@ -82,7 +82,7 @@ export class ByteReader {
 
   /** Everything must have been read. */
   end(): void {
-    if (this.left > 0) this.fail("bytes are left over");
+    if (this.remaining > 0) this.fail("bytes are left over");
   }
 
   fail(problem: string, offset: number = this.#offset): never {

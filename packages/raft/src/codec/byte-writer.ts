@@ -12,8 +12,8 @@ export class ByteWriter {
   #length = 0;
 
   /** @param room the initial capacity in bytes, or the buffer to write into. */
-  constructor(room: number | Uint8Array = initialBytes) {
-    this.#bytes = typeof room === "number" ? new Uint8Array(room) : room;
+  constructor(capacityOrBuffer: number | Uint8Array = initialBytes) {
+    this.#bytes = typeof capacityOrBuffer === "number" ? new Uint8Array(capacityOrBuffer) : capacityOrBuffer;
   }
 
   /** Bytes written so far. */

@@ -41,14 +41,14 @@ export function decodeConfChange(kind: EntryKind, data: Uint8Array): ConfChange 
   }
   const reader = new ByteReader(data, "conf change");
   if (kind === "conf-change") {
-    return { version: 1, change: readMemberChange(reader), context: reader.raw(reader.left) };
+    return { version: 1, change: readMemberChange(reader), context: reader.raw(reader.remaining) };
   }
   if (data.length === 0) return { version: 2, transition: "auto", changes: [], context: noContext };
-  const transition = reader.choice(transitions);
+  const transition = reader.enumValue(transitions);
   const count = reader.count(9);
   const changes: MemberChange[] = [];
   for (let i = 0; i < count; i++) changes.push(readMemberChange(reader));
-  return { version: 2, transition, changes, context: reader.raw(reader.left) };
+  return { version: 2, transition, changes, context: reader.raw(reader.remaining) };
 }
 
 function writeMemberChange(writer: ByteWriter, change: MemberChange): void {
@@ -57,7 +57,7 @@ function writeMemberChange(writer: ByteWriter, change: MemberChange): void {
 }
 
 function readMemberChange(reader: ByteReader): MemberChange {
-  return { kind: reader.choice(changeKinds), member: reader.id() as MemberId };
+  return { kind: reader.enumValue(changeKinds), member: reader.id() as MemberId };
 }
 
 /** Appends a configuration. */
@@ -71,7 +71,7 @@ export function writeConfState(writer: ByteWriter, confState: ConfState): void {
 
 /** Reads what `writeConfState` wrote. */
 export function readConfState(reader: ByteReader): ConfState {
-  const autoLeave = reader.choice([false, true]);
+  const autoLeave = reader.enumValue([false, true]);
   const list = (): readonly MemberId[] => {
     const members: MemberId[] = [];
     const count = reader.count(8);

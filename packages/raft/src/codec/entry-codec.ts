@@ -19,10 +19,10 @@ export function encodeEntry(entry: Entry): Uint8Array {
 export function decodeEntry(bytes: Uint8Array): Entry {
   const reader = new ByteReader(bytes, "entry");
   readVersion(reader);
-  const kind = reader.choice(entryKinds);
+  const kind = reader.enumValue(entryKinds);
   const term = reader.varint() as Term;
   const index = reader.varint() as LogIndex;
-  return { index, term, kind, data: reader.raw(reader.left) };
+  return { index, term, kind, data: reader.raw(reader.remaining) };
 }
 
 /** The hard state, as a log stores it. */
@@ -121,7 +121,7 @@ export function readEntries(reader: ByteReader, previous: LogIndex): readonly En
   if (!Number.isSafeInteger(previous + count)) reader.fail("an index is too large");
   const entries: Entry[] = [];
   for (let i = 1; i <= count; i++) {
-    const kind = reader.choice(entryKinds);
+    const kind = reader.enumValue(entryKinds);
     const term = reader.varint() as Term;
     entries.push({ index: (previous + i) as LogIndex, term, kind, data: reader.bytes() });
   }
@@ -135,7 +135,7 @@ export function writeEntryKind(writer: ByteWriter, kind: EntryKind): void {
 
 /** Reads the kind of an entry. */
 export function readEntryKind(reader: ByteReader): EntryKind {
-  return reader.choice(entryKinds);
+  return reader.enumValue(entryKinds);
 }
 
 /** Reads and checks the format version, which is the first byte of every encoding. */

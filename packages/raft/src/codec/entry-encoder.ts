@@ -8,25 +8,25 @@ export function encodedEntryBytes(entry: Entry): number {
 }
 
 /** Writes an entry at `at`. The caller ensures that it fits. @returns the offset after the entry. */
-export function putEntry(bytes: Uint8Array, at: number, entry: Entry): number {
-  const head = putEntryHead(bytes, at, entry);
-  bytes.set(entry.data, head);
-  return head + entry.data.length;
+export function putEntry(bytes: Uint8Array, offset: number, entry: Entry): number {
+  const header = putEntryHeader(bytes, offset, entry);
+  bytes.set(entry.data, header);
+  return header + entry.data.length;
 }
 
-function putEntryHead(bytes: Uint8Array, at: number, entry: Entry): number {
-  bytes[at] = formatVersion;
-  bytes[at + 1] = entryKinds.indexOf(entry.kind);
-  return writeVarint(bytes, writeVarint(bytes, at + 2, entry.term), entry.index);
+function putEntryHeader(bytes: Uint8Array, offset: number, entry: Entry): number {
+  bytes[offset] = formatVersion;
+  bytes[offset + 1] = entryKinds.indexOf(entry.kind);
+  return writeVarint(bytes, writeVarint(bytes, offset + 2, entry.term), entry.index);
 }
 
 /**
  * Encodes only the header of an entry, so that a caller can write header and data separately without copying the data.
  */
-export function encodeEntryHead(entry: Entry): Uint8Array {
-  const head = new Uint8Array(encodedEntryBytes(entry) - entry.data.length);
-  putEntryHead(head, 0, entry);
-  return head;
+export function encodeEntryHeader(entry: Entry): Uint8Array {
+  const header = new Uint8Array(encodedEntryBytes(entry) - entry.data.length);
+  putEntryHeader(header, 0, entry);
+  return header;
 }
 
 /**

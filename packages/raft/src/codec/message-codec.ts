@@ -35,7 +35,7 @@ const kinds = [
 ] as const satisfies RaftMessage["kind"][];
 
 /** One byte each for the format version and the kind, and four varints. */
-const appendHeadBytesMax = 2 + 4 * 8;
+const appendHeaderBytesMax = 2 + 4 * 8;
 
 /** Encodes a message. The sender and the recipient are not included. */
 export function encodeMessage(message: RaftMessage): Uint8Array {
@@ -45,7 +45,7 @@ export function encodeMessage(message: RaftMessage): Uint8Array {
 function writeMessage(writer: ByteWriter, message: RaftMessage): ByteWriter {
   writer.byte(formatVersion);
   writer.byte(kinds.indexOf(message.kind));
-  writeBody(writer, message);
+  writeFields(writer, message);
   return writer;
 }
 
@@ -61,8 +61,8 @@ export class MessageEncoder {
   encode(message: RaftMessage): Uint8Array {
     if (message.kind !== "append" || message.entries.length === 0) return encodeMessage(message);
     const entries = this.#encodeEntries(message);
-    const writer = new ByteWriter(entries.length + appendHeadBytesMax);
-    writeHead(writer, message);
+    const writer = new ByteWriter(entries.length + appendHeaderBytesMax);
+    writeAppendHeader(writer, message);
     writer.raw(entries);
     return writer.finish();
   }
@@ -74,8 +74,8 @@ export class MessageEncoder {
   encodeParts(message: RaftMessage): readonly Uint8Array[] {
     if (message.kind === "propose") return [writeMessage(this.#writerFor(message), message).view()];
     if (message.kind !== "append" || message.entries.length === 0) return [encodeMessage(message)];
-    const writer = new ByteWriter(appendHeadBytesMax);
-    writeHead(writer, message);
+    const writer = new ByteWriter(appendHeaderBytesMax);
+    writeAppendHeader(writer, message);
     return [writer.finish(), this.#encodeEntries(message)];
   }
 
@@ -94,7 +94,7 @@ export class MessageEncoder {
   }
 }
 
-function writeHead(writer: ByteWriter, message: Extract<RaftMessage, { kind: "append" }>): void {
+function writeAppendHeader(writer: ByteWriter, message: Extract<RaftMessage, { kind: "append" }>): void {
   writer.byte(formatVersion);
   writer.byte(kinds.indexOf(message.kind));
   writer.varint(message.term);
@@ -110,7 +110,7 @@ function capacityFor(message: RaftMessage): number {
   return bytes;
 }
 
-function writeBody(writer: ByteWriter, message: RaftMessage): void {
+function writeFields(writer: ByteWriter, message: RaftMessage): void {
   if ("term" in message) writer.varint(message.term);
   switch (message.kind) {
     case "append":
@@ -138,10 +138,10 @@ function writeBody(writer: ByteWriter, message: RaftMessage): void {
       return;
     case "heartbeat":
       writer.varint(message.commit);
-      writeRead(writer, message.read);
+      writeReadNumber(writer, message.read);
       return;
     case "heartbeat-response":
-      writeRead(writer, message.read);
+      writeReadNumber(writer, message.read);
       return;
     case "timeout-now":
       return;
@@ -168,24 +168,24 @@ function writeBody(writer: ByteWriter, message: RaftMessage): void {
 export function decodeMessage(bytes: Uint8Array): RaftMessage {
   const reader = new ByteReader(bytes, "message");
   readVersion(reader);
-  const kind = reader.choice(kinds);
-  const message = readBody(reader, kind);
+  const kind = reader.enumValue(kinds);
+  const message = readFields(reader, kind);
   reader.end();
   return message;
 }
 
-function readBody(reader: ByteReader, kind: RaftMessage["kind"]): RaftMessage {
+function readFields(reader: ByteReader, kind: RaftMessage["kind"]): RaftMessage {
   switch (kind) {
     case "propose":
       return { kind, entries: readProposed(reader) };
     case "read-index":
       return { kind, context: reader.bytes() };
     default:
-      return readTermedBody(reader, kind, reader.varint() as Term);
+      return readFieldsAfterTerm(reader, kind, reader.varint() as Term);
   }
 }
 
-function readTermedBody(
+function readFieldsAfterTerm(
   reader: ByteReader,
   kind: Exclude<RaftMessage["kind"], "propose" | "read-index">,
   term: Term,
@@ -199,18 +199,18 @@ function readTermedBody(
     case "append-response":
       return { kind, term, index: reader.varint() as LogIndex, rejection: readRejection(reader) };
     case "vote":
-      return { kind, term, last: readEntryId(reader), isTransfer: reader.choice([false, true]) };
+      return { kind, term, last: readEntryId(reader), isTransfer: reader.enumValue([false, true]) };
     case "pre-vote":
       return { kind, term, last: readEntryId(reader) };
     case "vote-response":
     case "pre-vote-response":
-      return { kind, term, isGranted: reader.choice([false, true]) };
+      return { kind, term, isGranted: reader.enumValue([false, true]) };
     case "snapshot":
       return { kind, term, snapshot: readSnapshot(reader) };
     case "heartbeat":
-      return { kind, term, commit: reader.varint() as LogIndex, read: readRead(reader) };
+      return { kind, term, commit: reader.varint() as LogIndex, read: readReadNumber(reader) };
     case "heartbeat-response":
-      return { kind, term, read: readRead(reader) };
+      return { kind, term, read: readReadNumber(reader) };
     case "timeout-now":
       return { kind, term };
     case "transfer":
@@ -243,18 +243,18 @@ function writeRejection(writer: ByteWriter, rejection: AppendRejection | undefin
 }
 
 function readRejection(reader: ByteReader): AppendRejection | undefined {
-  const mark = reader.varint();
-  if (mark === 0) return undefined;
-  return { hint: reader.varint() as LogIndex, hintTerm: mark === 1 ? undefined : ((mark - 2) as Term) };
+  const tag = reader.varint();
+  if (tag === 0) return undefined;
+  return { hint: reader.varint() as LogIndex, hintTerm: tag === 1 ? undefined : ((tag - 2) as Term) };
 }
 
 /** Writes the sequence number of the ReadIndex request that a heartbeat confirms. Numbers start at 1; 0 means none. */
-function writeRead(writer: ByteWriter, read: number | undefined): void {
+function writeReadNumber(writer: ByteWriter, read: number | undefined): void {
   assert(read !== 0, "reads are numbered from 1");
   writer.varint(read ?? 0);
 }
 
-function readRead(reader: ByteReader): number | undefined {
+function readReadNumber(reader: ByteReader): number | undefined {
   const read = reader.varint();
   return read === 0 ? undefined : read;
 }

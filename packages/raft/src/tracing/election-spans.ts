@@ -6,7 +6,7 @@ import { lineOf } from "./event-line.js";
 /** One `raft.election` span from a member's first campaign until it knows a leader, with the events between them. */
 export class ElectionSpans {
   /** The last election that this member has won. */
-  won: Readonly<{ term: Term; context: SpanContext }> | undefined;
+  lastWon: Readonly<{ term: Term; context: SpanContext }> | undefined;
   readonly #tracer: Tracer;
   readonly #id: MemberId;
   #span: Span | undefined;
@@ -19,7 +19,7 @@ export class ElectionSpans {
     this.#id = id;
   }
 
-  note(event: RaftEvent): void {
+  recordEvent(event: RaftEvent): void {
     if (event.kind === "became-pre-candidate" || event.kind === "became-candidate") {
       this.#span ??= this.#start(event);
       // A pre-vote and the vote that follows it are one campaign.
@@ -34,7 +34,7 @@ export class ElectionSpans {
       return;
     }
     this.#span.setAttributes({ "raft.term": event.term, "raft.leader": event.leader.toString(16) });
-    if (event.leader === this.#id) this.won = { term: event.term, context: this.#span.spanContext() };
+    if (event.leader === this.#id) this.lastWon = { term: event.term, context: this.#span.spanContext() };
     this.end(event.leader === this.#id ? "won" : "lost");
   }
 

@@ -10,7 +10,7 @@ export class EntrySpans {
   readonly #tracer: Tracer;
   readonly #parent: SpanContext;
   /** `raft.propose` until the entry is in this member's log, then `raft.commit`; or `raft.forward` for both. */
-  #phase: Span | undefined;
+  #currentSpan: Span | undefined;
   #isForwardSpan = false;
   /** By peer; undefined once it has acknowledged. */
   readonly #replications = new Map<MemberId, Span | undefined>();
@@ -19,34 +19,34 @@ export class EntrySpans {
   constructor(tracer: Tracer, parent: SpanContext) {
     this.#tracer = tracer;
     this.#parent = parent;
-    this.#phase = this.#start("raft.propose", {});
+    this.#currentSpan = this.#start("raft.propose", {});
   }
 
   /** True when no span is open. */
   get isDone(): boolean {
-    return this.#phase === undefined && [...this.#replications.values()].every((span) => span === undefined);
+    return this.#currentSpan === undefined && [...this.#replications.values()].every((span) => span === undefined);
   }
 
   /** The open span of sending the entry to a follower, or else of forwarding it to the leader. */
   contextFor(peer: MemberId): SpanContext | undefined {
-    return (this.#replications.get(peer) ?? (this.#isForwardSpan ? this.#phase : undefined))?.spanContext();
+    return (this.#replications.get(peer) ?? (this.#isForwardSpan ? this.#currentSpan : undefined))?.spanContext();
   }
 
   forwarded(leader: MemberId, options: { hasForwardSpan: boolean }): void {
     if (this.#index !== undefined) return;
-    this.#phase?.setAttribute("raft.leader", leader.toString(16));
+    this.#currentSpan?.setAttribute("raft.leader", leader.toString(16));
     this.#isForwardSpan = options.hasForwardSpan;
-    if (this.#isForwardSpan) this.#phase?.updateName("raft.forward");
+    if (this.#isForwardSpan) this.#currentSpan?.updateName("raft.forward");
   }
 
   appended({ index, term, data }: Entry): void {
     if (this.#index !== undefined) return;
     this.#index = index;
     const attributes = { "raft.index": index, "raft.term": term };
-    this.#phase?.setAttributes({ ...attributes, "raft.entry.bytes": data.length });
+    this.#currentSpan?.setAttributes({ ...attributes, "raft.entry.bytes": data.length });
     if (this.#isForwardSpan) return;
-    this.#phase?.end();
-    this.#phase = this.#start("raft.commit", attributes);
+    this.#currentSpan?.end();
+    this.#currentSpan = this.#start("raft.commit", attributes);
   }
 
   sent(entry: Entry, peer: MemberId): void {
@@ -65,17 +65,18 @@ export class EntrySpans {
 
   committed(upTo: LogIndex, by: MemberId | undefined): void {
     if (!this.#isWithin(upTo)) return;
-    this.#phase?.setAttributes({ "raft.quorum.member": by?.toString(16) }).end();
-    this.#phase = undefined;
+    this.#currentSpan?.setAttributes({ "raft.quorum.member": by?.toString(16) }).end();
+    this.#currentSpan = undefined;
   }
 
   replaced(from: LogIndex): void {
     if (this.#index !== undefined && this.#index >= from) this.abandon("raft/entry-replaced");
   }
 
-  abandon(fault: string): void {
-    for (const span of [this.#phase, ...this.#replications.values()]) span?.setAttribute("error.type", fault).end();
-    this.#phase = undefined;
+  abandon(errorType: string): void {
+    for (const span of [this.#currentSpan, ...this.#replications.values()])
+      span?.setAttribute("error.type", errorType).end();
+    this.#currentSpan = undefined;
     this.#replications.clear();
   }
 

@@ -42,8 +42,8 @@ export class RaftSpans<Key = string> {
   }
 
   /** True when no request is traced: `input` need not be called then. */
-  get isQuiet(): boolean {
-    return this.#entries.size === 0 && this.#reads.isQuiet;
+  get isIdle(): boolean {
+    return this.#entries.size === 0 && this.#reads.isIdle;
   }
 
   /** True while a proposal has an open span. */
@@ -66,8 +66,8 @@ export class RaftSpans<Key = string> {
   }
 
   /** The driver gives a proposal up. @param fault becomes `error.type`. */
-  dropped(key: Key, fault: string): void {
-    this.#entries.get(key)?.abandon(fault);
+  dropped(key: Key, errorType: string): void {
+    this.#entries.get(key)?.abandon(errorType);
     this.#entries.delete(key);
   }
 
@@ -76,7 +76,7 @@ export class RaftSpans<Key = string> {
    * @param from the member that has sent it, when it came as a message.
    */
   readRequested(context: Uint8Array, parents: readonly SpanContext[], from?: MemberId): void {
-    this.#reads.asked(context, parents, { "raft.peer": from?.toString(16) });
+    this.#reads.requested(context, parents, { "raft.peer": from?.toString(16) });
   }
 
   /** The spans of a ReadIndex request. A driver sends them along with its message, as parents for the leader's spans. */
@@ -85,19 +85,19 @@ export class RaftSpans<Key = string> {
   }
 
   /** Traces a read that `RaftNode.loneReadIndex` has allowed without a request. */
-  readAlone(parent: SpanContext, index: LogIndex): void {
+  traceSingleVoterRead(parent: SpanContext, index: LogIndex): void {
     this.#reads.start(parent, { "raft.index": index }).end();
   }
 
   /** The `raft.election` span with which this member became the leader of that term, for other spans to link to. */
   electionContext(term: Term): SpanContext | undefined {
-    const { won } = this.#elections;
-    return won?.term === term ? won.context : undefined;
+    const { lastWon } = this.#elections;
+    return lastWon?.term === term ? lastWon.context : undefined;
   }
 
   /** An input is about to be stepped. */
   input(input: RaftInput): void {
-    if (this.isQuiet) return;
+    if (this.isIdle) return;
     if (input.kind === "tick") {
       this.#reads.ticked(ticksMax);
       for (const [key, spans] of this.#entries) if (++spans.age > ticksMax) this.dropped(key, "raft/no-response");
@@ -109,18 +109,18 @@ export class RaftSpans<Key = string> {
 
   /** A `Ready` has been taken, and none of its messages has been sent yet. */
   ready(ready: Ready): void {
-    for (const event of ready.events) this.#elections.note(event);
-    if (this.isQuiet) return;
-    for (const event of ready.events) if (event.kind === "entries-replaced") this.#noteEvent(event);
+    for (const event of ready.events) this.#elections.recordEvent(event);
+    if (this.isIdle) return;
+    for (const event of ready.events) if (event.kind === "entries-replaced") this.#recordEvent(event);
     for (const entry of ready.persist?.entries ?? []) this.#find(entry)?.appended(entry);
     for (const envelope of ready.sendNow) this.sending(envelope);
     for (const envelope of ready.sendAfterPersist) this.sending(envelope);
-    for (const event of ready.events) if (event.kind !== "entries-replaced") this.#noteEvent(event);
+    for (const event of ready.events) if (event.kind !== "entries-replaced") this.#recordEvent(event);
     const last: Entry | undefined = ready.committed.at(-1);
     if (last !== undefined) this.#each((spans) => spans.committed(last.index, undefined));
     for (const { context, index } of ready.readStates) this.#reads.end(context, { "raft.index": index });
-    for (const fault of ready.refused) {
-      if (fault.code === "raft/read-dropped") this.#reads.end(fault.context, { "error.type": fault.code });
+    for (const errorType of ready.refused) {
+      if (errorType.code === "raft/read-dropped") this.#reads.end(errorType.context, { "error.type": errorType.code });
     }
   }
 
@@ -139,7 +139,7 @@ export class RaftSpans<Key = string> {
     this.#each((spans) => spans.abandon("raft/stopped"));
   }
 
-  #noteEvent(event: RaftEvent): void {
+  #recordEvent(event: RaftEvent): void {
     if (event.kind === "commit-advanced") this.#each((spans) => spans.committed(event.commit, event.by));
     else if (event.kind === "entries-replaced") this.#each((spans) => spans.replaced(event.from));
     else if (event.kind === "leader-changed") this.#reads.abandon("raft/leader-changed");

@@ -14,7 +14,7 @@ export class ReadIndexSpans {
     this.#tracer = tracer;
   }
 
-  get isQuiet(): boolean {
+  get isIdle(): boolean {
     return this.#waiting.size === 0;
   }
 
@@ -23,7 +23,7 @@ export class ReadIndexSpans {
   }
 
   /** A request that is repeated keeps its spans. */
-  asked(context: Uint8Array, parents: readonly SpanContext[], attributes: Attributes): void {
+  requested(context: Uint8Array, parents: readonly SpanContext[], attributes: Attributes): void {
     const key = context.join();
     if (this.#waiting.has(key) || this.#waiting.size >= tracedMax) return;
     this.#waiting.set(key, { age: 0, spans: parents.map((parent) => this.start(parent, attributes)) });
@@ -43,8 +43,8 @@ export class ReadIndexSpans {
     }
   }
 
-  abandon(fault: string): void {
-    for (const key of this.#waiting.keys()) this.#end(key, { "error.type": fault });
+  abandon(errorType: string): void {
+    for (const key of this.#waiting.keys()) this.#end(key, { "error.type": errorType });
   }
 
   #end(key: string, attributes: Attributes): void {

@@ -12,7 +12,7 @@ export class ConfChangeSuite {
 
   run(directive: Directive): string {
     try {
-      return this.#answer(directive);
+      return this.#respond(directive);
     } catch (error) {
       return `${(error as Error).message}\n`;
     } finally {
@@ -20,13 +20,13 @@ export class ConfChangeSuite {
     }
   }
 
-  #answer(directive: Directive): string {
+  #respond(directive: Directive): string {
     const result = changeConfiguration(this.#confState, stepOf(directive));
     if (result.kind === "refused") return `${result.reason}\n`;
     this.#confState = result.confState;
     const members = membersOf(result.confState);
     for (const member of this.#next.keys()) if (!members.includes(member)) this.#next.delete(member);
-    for (const member of result.renewed) this.#next.set(member, Math.max(this.#lastIndex, 1) as LogIndex);
+    for (const member of result.newMembers) this.#next.set(member, Math.max(this.#lastIndex, 1) as LogIndex);
     const table = members.map((member) => {
       return formatProgress({
         member,

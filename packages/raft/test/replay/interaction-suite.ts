@@ -27,8 +27,8 @@ export class InteractionSuite {
       if (!(error instanceof Error) || error.constructor !== Error) throw error;
       failure = error.message;
     }
-    const answer = this.#text + failure;
-    return answer === "" ? "ok" : answer;
+    const response = this.#text + failure;
+    return response === "" ? "ok" : response;
   }
 
   #execute(directive: Directive): void {

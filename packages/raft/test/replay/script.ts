@@ -29,27 +29,27 @@ export function parseScript(text: string): readonly Directive[] {
     if (command === "subtest") continue;
     const input: string[] = [];
     while (at < lines.length && lines[at] !== separator) input.push(lines[at++] as string);
-    const hasAnswer = lines[at++] === separator;
+    const hasResponse = lines[at++] === separator;
     let expected: string | undefined;
-    if (hasAnswer) [expected, at] = readAnswer(lines, at);
+    if (hasResponse) [expected, at] = readResponse(lines, at);
     directives.push({ line: start + 1, command, args, input: input.join("\n").trim(), expected });
   }
   return directives;
 }
 
 /** The answer, each line closed by a newline, and the place after it. */
-function readAnswer(lines: readonly string[], from: number): [string, number] {
+function readResponse(lines: readonly string[], from: number): [string, number] {
   let at = from;
-  const answer: string[] = [];
+  const response: string[] = [];
   if (lines[at] === separator) {
     at++;
     while (at < lines.length && !(lines[at] === separator && lines[at + 1] === separator))
-      answer.push(lines[at++] as string);
+      response.push(lines[at++] as string);
     at += 2;
   } else {
-    while (at < lines.length && (lines[at] as string).trim() !== "") answer.push(lines[at++] as string);
+    while (at < lines.length && (lines[at] as string).trim() !== "") response.push(lines[at++] as string);
   }
-  return [answer.map((line) => `${line}\n`).join(""), at];
+  return [response.map((line) => `${line}\n`).join(""), at];
 }
 
 function parseArguments(text: string): readonly Argument[] {

@@ -70,7 +70,7 @@ describe("RaftSpans", () => {
       { "raft.index": 2, "raft.peer": "2" },
       { "raft.index": 2, "raft.peer": "3", "error.type": "raft/no-response" },
     ]);
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
   });
 
   it("does not report an entry as committed that the next leader replaced", () => {
@@ -93,6 +93,6 @@ describe("RaftSpans", () => {
     spans.readRequested(bytes("other"), [parent], id(2));
     cluster.step(2, { kind: "read-index", context: bytes("other") });
     expect(attributesOf("raft.read-index")).toEqual([{ "raft.index": 1 }, { "raft.index": 1, "raft.peer": "2" }]);
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
   });
 });

@@ -94,7 +94,7 @@ describe("the spans of a proposal", () => {
     expect(ended()).toEqual([proposeSpan]);
     note(replaced);
     expect(ended()).toMatchObject(Array(2).fill([expect.any(String), { "error.type": "raft/entry-replaced" }]));
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
   });
 
   it("see a commit that comes in the same Ready as the entry", () => {
@@ -138,7 +138,7 @@ describe("the spans of a proposal", () => {
     spans.proposed("key", parent);
     spans.dropped("other", "first");
     spans.dropped("key", "second");
-    expect([ended(), spans.isQuiet]).toEqual([[["raft.propose", { "error.type": "second" }]], true]);
+    expect([ended(), spans.isIdle]).toEqual([[["raft.propose", { "error.type": "second" }]], true]);
   });
 });
 
@@ -161,7 +161,7 @@ describe("the spans of a read", () => {
 
   it("include a read that needs no request", () => {
     const { spans, ended, exporter } = build();
-    spans.readAlone(parent, at(7));
+    spans.traceSingleVoterRead(parent, at(7));
     expect(ended()).toEqual([read({ "raft.index": 7 })]);
     expect(exporter.getFinishedSpans()[0]?.parentSpanContext).toEqual(parent);
   });
@@ -176,7 +176,7 @@ describe("the spans of a read", () => {
     note({ kind: "became-leader" });
     expect(ended()).toEqual([]);
     ready(cause);
-    expect([ended(), spans.isQuiet]).toEqual([[read({ "error.type": fault })], true]);
+    expect([ended(), spans.isIdle]).toEqual([[read({ "error.type": fault })], true]);
   });
 });
 
@@ -218,7 +218,7 @@ describe("open spans", () => {
     tick(100);
     expect(ended()).toEqual([]);
     tick(1);
-    expect([ended(), spans.isQuiet]).toEqual([both("raft/no-response"), true]);
+    expect([ended(), spans.isIdle]).toEqual([both("raft/no-response"), true]);
   });
 
   it("end at a stop", () => {
@@ -229,7 +229,7 @@ describe("open spans", () => {
     spans.readRequested(context, [parent]);
     spans.stop();
     const election = ["raft.election", expect.objectContaining({ "raft.election.outcome": "stopped" })];
-    expect([ended(), spans.isQuiet]).toEqual([[election, ...both("raft/stopped")], true]);
+    expect([ended(), spans.isIdle]).toEqual([[election, ...both("raft/stopped")], true]);
   });
 
   it("are limited to 10,000 proposals and 10,000 reads", () => {

@@ -8,7 +8,7 @@ export const lagMaxMs = 1_500;
 const confirmTimeoutMs = 2_000;
 
 type WitnessParts = Readonly<{
-  raft: Pick<RaftNode, "loneReadIndex" | "isLeader" | "term">;
+  raft: Pick<RaftNode, "singleVoterReadIndex" | "isLeader" | "term">;
   gate: Pick<ReadGate, "wait" | "forget">;
 }>;
 
@@ -55,7 +55,7 @@ export class ChangeWitness {
   isTimely(term: Term, monotonicMs: number, wallMs: number): boolean {
     if (isRecent(this.#current, monotonicMs, wallMs)) return true;
     const { raft } = this.#parts;
-    if (raft.loneReadIndex !== undefined) return true;
+    if (raft.singleVoterReadIndex !== undefined) return true;
     // No ReadIndex is served during an election, but the entries of a leader's own term are newer than that election.
     return raft.isLeader && term === raft.term && isRecent(this.#followed, monotonicMs, wallMs);
   }

@@ -30,7 +30,7 @@ export function leaderLeaseMs({ heartbeatMs }: Options): number {
  * @see Ongaro, Consensus: Bridging Theory and Practice, section 6.4.1.
  */
 export class LeaderLease {
-  readonly #raft: Pick<RaftNode, "isLeader" | "loneReadIndex">;
+  readonly #raft: Pick<RaftNode, "isLeader" | "singleVoterReadIndex">;
   readonly #inbox: Pick<Inbox, "stepNow">;
   readonly #policy: Policy | undefined;
   readonly #clock: Clock;
@@ -45,7 +45,11 @@ export class LeaderLease {
   #rounds: Round[] = [];
 
   constructor(
-    parts: { raft: Pick<RaftNode, "isLeader" | "loneReadIndex">; inbox: Pick<Inbox, "stepNow">; policy?: Policy },
+    parts: {
+      raft: Pick<RaftNode, "isLeader" | "singleVoterReadIndex">;
+      inbox: Pick<Inbox, "stepNow">;
+      policy?: Policy;
+    },
     options: Options,
     ports: { clock: Clock; turn: Turn },
   ) {
@@ -61,7 +65,7 @@ export class LeaderLease {
   /** True if no other leader can exist now. A lease in use is renewed early, so that steady requests never wait. */
   check(): boolean {
     if (!this.#raft.isLeader) return false;
-    if (this.#raft.loneReadIndex !== undefined) return true;
+    if (this.#raft.singleVoterReadIndex !== undefined) return true;
     if (this.#policy?.mayReuseLeaderConfirmation === false) return false;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#transferredAtMs < transferElections * this.#electionMs) return false;

@@ -39,7 +39,7 @@ function isDelayingClient({ index, reads }: Batch): boolean {
  * @see Ongaro, Consensus: Bridging Theory and Practice, section 6.4.
  */
 export class ReadGate {
-  readonly #raft: Pick<RaftNode, "loneReadIndex">;
+  readonly #raft: Pick<RaftNode, "singleVoterReadIndex">;
   readonly #inbox: Pick<Inbox, "stepNow">;
   readonly #progress: Pick<Progress, "applied">;
   readonly #spans: ReadSpans | undefined;
@@ -67,7 +67,7 @@ export class ReadGate {
 
   constructor(
     parts: {
-      raft: Pick<RaftNode, "loneReadIndex">;
+      raft: Pick<RaftNode, "singleVoterReadIndex">;
       inbox: Pick<Inbox, "stepNow">;
       progress: Pick<Progress, "applied">;
       spans?: ReadSpans;
@@ -109,7 +109,7 @@ export class ReadGate {
    * commits.
    */
   wait(read: WaitingRead): void {
-    const index = this.#raft.loneReadIndex;
+    const index = this.#raft.singleVoterReadIndex;
     if (index !== undefined && index <= this.#progress.applied.index) {
       this.#hasCaughtUp = true;
       this.#spans?.allowedAlone(index);

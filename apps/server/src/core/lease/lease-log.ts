@@ -93,7 +93,7 @@ class RaftLeaseLog implements LeaseLog {
   }
 
   isOnlyVoter(): boolean {
-    return this.#parts.raft.loneReadIndex !== undefined;
+    return this.#parts.raft.singleVoterReadIndex !== undefined;
   }
 
   /** During a migration an etcd member may become the leader, and it may never clear a checkpoint. */

@@ -85,7 +85,7 @@ export class ProposalSpans {
 
   /** True when no entry is traced right now. */
   get isQuiet(): boolean {
-    return this.#bySerial.size === 0 && this.#follower?.isQuiet !== false && this.raft?.isQuiet !== false;
+    return this.#bySerial.size === 0 && this.#follower?.isQuiet !== false && this.raft?.isIdle !== false;
   }
 
   /** This member's own requests that are not applied yet. */
@@ -95,7 +95,7 @@ export class ProposalSpans {
 
   /** These inputs are about to be stepped. */
   stepping(inputs: readonly RaftInput[]): void {
-    if (this.raft === undefined || this.raft.isQuiet) return;
+    if (this.raft === undefined || this.raft.isIdle) return;
     for (const input of inputs) this.raft.input(input);
   }
 

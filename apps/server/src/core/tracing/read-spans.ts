@@ -31,11 +31,11 @@ export class ReadSpans {
   readonly #waiting = new Map<number, Waiting>();
   /** The waiting reads for which no ReadIndex request has been sent yet. */
   readonly #unasked = new Map<number, SpanContext>();
-  readonly #raft: Pick<RaftSpans, "readRequested" | "readAlone"> | undefined;
+  readonly #raft: Pick<RaftSpans, "readRequested" | "traceSingleVoterRead"> | undefined;
 
   constructor(
     ports: { clock: Pick<Clock, "wallMs">; tracer?: Tracer | undefined; verboseTracer?: VerboseTracer | undefined },
-    raft?: Pick<RaftSpans, "readRequested" | "readAlone">,
+    raft?: Pick<RaftSpans, "readRequested" | "traceSingleVoterRead">,
   ) {
     this.#tracer = ports.tracer;
     this.#verbose = ports.verboseTracer ?? withoutVerboseSpans;
@@ -73,7 +73,7 @@ export class ReadSpans {
   /** The only voter knows the read index without a request. */
   allowedAlone(index: LogIndex): void {
     if (this.#unasked.size === 0) return;
-    for (const parent of this.#unasked.values()) this.#raft?.readAlone(parent, index);
+    for (const parent of this.#unasked.values()) this.#raft?.traceSingleVoterRead(parent, index);
     this.#unasked.clear();
   }
 

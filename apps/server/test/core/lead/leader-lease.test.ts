@@ -10,7 +10,7 @@ function buildLease() {
   const told: boolean[] = [];
   const lease = new LeaderLease(
     {
-      raft: { isLeader: true, loneReadIndex: undefined },
+      raft: { isLeader: true, singleVoterReadIndex: undefined },
       inbox: { stepNow: (input) => void (input?.kind === "read-index" && asked.push(input.context)) },
     },
     { heartbeatMs: 100, electionTicks: 10 },

@@ -38,7 +38,7 @@ function buildGate(seed = 1) {
   const ended: string[] = [];
   const counted: string[] = [];
   const progress = { applied: { index: index(0), term: 1 as Term } };
-  const raft: { loneReadIndex: LogIndex | undefined } = { loneReadIndex: undefined };
+  const raft: { singleVoterReadIndex: LogIndex | undefined } = { singleVoterReadIndex: undefined };
   const warned: string[] = [];
   let endTurn = (): void => {};
   const gate = new ReadGate(
@@ -85,10 +85,10 @@ describe("ReadGate", () => {
   it("serves a read at once where nobody needs to be asked, unless entries are still to be applied", () => {
     const { gate, raft, asked, ended, read, turn, apply, allow } = buildGate();
     apply(7);
-    raft.loneReadIndex = index(7);
+    raft.singleVoterReadIndex = index(7);
     gate.wait(read("a"));
     expect([ended, gate.size]).toEqual([["a"], 0]);
-    raft.loneReadIndex = index(8);
+    raft.singleVoterReadIndex = index(8);
     turn("b");
     expect([ended, asked.length]).toEqual([["a"], 1]);
     allow(0, 8);

@@ -23,7 +23,7 @@ it.each([
   };
   const observe = { readIndexSlow: () => {}, readIndexFailed: () => {} };
   const gate = new ReadGate(
-    { raft: { loneReadIndex: undefined }, inbox, progress, spans },
+    { raft: { singleVoterReadIndex: undefined }, inbox, progress, spans },
     { clock: new SimulatedClock(), random: new SimulatedRandom(1), turn: (run) => run(), observe },
   );
   spans.waiting(1, caller);

@@ -14,10 +14,11 @@ import type { Leader } from "./role.js";
  * Entries of older terms cannot be committed by counting replicas, so an entry of this term must be committed first.
  * @see Raft paper, section 5.4.2.
  */
-export function commitFor(raft: RaftState, leader: Leader, member: MemberId): LogIndex {
+export function commitIndexFor(raft: RaftState, leader: Leader, member: MemberId): LogIndex {
   const { committed } = raft.log;
   const progress = leader.progress.get(member);
-  if (progress === undefined || progress.awaited <= committed || progress.state !== "replicate") return committed;
+  if (progress === undefined || progress.lastForwardedIndex <= committed || progress.state !== "replicate")
+    return committed;
   if (!hasCommittedInTerm(raft)) return committed;
   const sent = (progress.next - 1) as LogIndex;
   // The leader rejects a conf change until it has applied the previous one, so a conf change is never committed early.
@@ -27,6 +28,6 @@ export function commitFor(raft: RaftState, leader: Leader, member: MemberId): Lo
 }
 
 /** The index that a linearizable read must wait for. It includes early commits, which a follower may have applied. */
-export function readIndexOf({ log, foretold }: RaftState): LogIndex {
-  return Math.max(log.committed, foretold) as LogIndex;
+export function readIndexOf({ log, earlyCommitIndex: earlyCommit }: RaftState): LogIndex {
+  return Math.max(log.committed, earlyCommit) as LogIndex;
 }

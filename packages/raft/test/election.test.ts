@@ -151,8 +151,8 @@ describe("answerVoteRequest", () => {
 
   it("makes a vote durable that is given in a term entered before", () => {
     const member = buildMember(id(3), three);
-    const refusal = { kind: "vote-response", term: term(4), isGranted: false } as const;
-    member.node.step({ kind: "message", from: id(2), message: refusal });
+    const rejection = { kind: "vote-response", term: term(4), isGranted: false } as const;
+    member.node.step({ kind: "message", from: id(2), message: rejection });
     expect(member.node.takeReady()?.persist).toMatchObject({ mustSync: true, hardState: { term: 4, vote: undefined } });
     member.node.step(ask(1, 4, [0, 0]));
     expect(member.node.takeReady()?.persist).toMatchObject({ mustSync: true, hardState: { term: 4, vote: 1n } });
@@ -214,8 +214,8 @@ describe("pre-vote (thesis, section 9.6)", () => {
     const member = buildMember(id(1), three, { isPreVoteOn: true });
     member.node.step({ kind: "campaign" });
     turn(member);
-    const refusal = { kind: "pre-vote-response", term: term(7), isGranted: false } as const;
-    member.node.step({ kind: "message", from: id(2), message: refusal });
+    const rejection = { kind: "pre-vote-response", term: term(7), isGranted: false } as const;
+    member.node.step({ kind: "message", from: id(2), message: rejection });
     expect(member.node.status()).toMatchObject({ role: "follower", term: 7 });
   });
 });
@@ -269,7 +269,7 @@ it("a candidate that was removed during its election becomes a follower when it 
 it("says why a vote is refused", () => {
   const vote = { kind: "vote", term: term(1), last: { index: at(0), term: term(0) }, isTransfer: false } as const;
   const heartbeat = { kind: "heartbeat", term: term(1), commit: at(0), read: undefined } as const;
-  for (const [first, refusal] of [
+  for (const [first, rejection] of [
     [vote, "already-voted"],
     [heartbeat, "leader-known"],
   ] as const) {
@@ -277,6 +277,6 @@ it("says why a vote is refused", () => {
     member.node.step({ kind: "message", from: id(2), message: first });
     member.node.step({ kind: "message", from: id(3), message: vote });
     drain(member);
-    expect(member.events.at(-1)).toMatchObject({ kind: "vote-answered", candidate: 3n, refusal });
+    expect(member.events.at(-1)).toMatchObject({ kind: "vote-answered", candidate: 3n, refusal: rejection });
   }
 });

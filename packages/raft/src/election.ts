@@ -1,5 +1,5 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
-import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./become.js";
+import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./role-transitions.js";
 import { isMember, votersOf } from "./conf-change.js";
 import type { EntryId } from "./entry.js";
 import { jointVote } from "./quorum.js";
@@ -14,7 +14,7 @@ export function electionTimedOut(raft: RaftState): void {
   const hadLeader = leaderOf(raft) !== undefined;
   startElection(raft, false, { isLastResort: !hadLeader });
   // A follower that still knew its leader would ignore candidates for another election timeout.
-  if (hadLeader && raft.stall !== undefined && raft.role.kind === "follower") {
+  if (hadLeader && raft.stalledOn !== undefined && raft.role.kind === "follower") {
     becomeFollower(raft, raft.term, undefined);
   }
 }
@@ -30,10 +30,10 @@ export function startElection(
 ): void {
   if (raft.role.kind === "leader") return;
   const { term, outbox } = raft;
-  const isUnfit = raft.stall === "persist" || (raft.stall === "apply" && !isLastResort);
+  const isTooStalled = raft.stalledOn === "persist" || (raft.stalledOn === "apply" && !isLastResort);
   if (!isPromotable(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "not-promotable" });
-  } else if (isUnfit && votersOf(raft.confState).length > 1) {
+  } else if (isTooStalled && votersOf(raft.confState).length > 1) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "stalled" });
   } else if (hasUnappliedConfChange(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "unapplied-conf-change" });
@@ -72,7 +72,7 @@ function campaign(raft: RaftState, kind: "pre-vote" | "vote" | "transfer"): void
     if (voter === raft.id) {
       // Like any other vote, the candidate's own vote counts only once it is persisted.
       const after = outbox.sendAfterPersist.length;
-      outbox.own.push({ kind: kind === "pre-vote" ? "pre-vote" : "vote", term, after });
+      outbox.selfAcks.push({ kind: kind === "pre-vote" ? "pre-vote" : "vote", term, after });
     } else if (kind === "pre-vote") {
       outbox.send(raft.id, voter, { kind: "pre-vote", term, last });
     } else {
@@ -86,17 +86,17 @@ function campaign(raft: RaftState, kind: "pre-vote" | "vote" | "transfer"): void
  * candidate may know a newer configuration in which they are voters.
  * @see Raft paper, sections 5.2 and 5.4.1; thesis, section 9.6.
  */
-export function answerVoteRequest(
+export function handleVoteRequest(
   raft: RaftState,
   candidate: MemberId,
   request: Readonly<{ kind: "vote" | "pre-vote"; term: Term; last: EntryId }>,
 ): void {
   const isPreVote = request.kind === "pre-vote";
-  const isFree =
+  const canVote =
     raft.vote === candidate ||
     (raft.vote === undefined && leaderOf(raft) === undefined) ||
     (isPreVote && request.term > raft.term);
-  const isGranted = isFree && raft.log.isUpToDate(request.last);
+  const isGranted = canVote && raft.log.isUpToDate(request.last);
   if (isGranted && !isPreVote) {
     raft.vote = candidate;
     raft.electionElapsedTicks = 0;
@@ -105,8 +105,8 @@ export function answerVoteRequest(
   const term = isGranted ? request.term : raft.term;
   raft.outbox.sendOncePersisted(raft.id, candidate, { kind, term, isGranted });
   const event = { kind: "vote-answered", term: raft.term, candidate, isGranted, isPreVote } as const;
-  const refusal = isFree ? "log-behind" : raft.vote === undefined ? "leader-known" : "already-voted";
-  raft.outbox.events.push(isGranted ? event : { ...event, refusal });
+  const rejection = canVote ? "log-behind" : raft.vote === undefined ? "leader-known" : "already-voted";
+  raft.outbox.events.push(isGranted ? event : { ...event, refusal: rejection });
 }
 
 /** Records a vote for or against this member, including its own. Only the first vote of each voter counts. */
@@ -126,10 +126,10 @@ export function countVote(
   if (role.kind === "pre-candidate") campaign(raft, "vote");
   // The others may be a quorum without this member. It still waits until its own vote is stored:
   // otherwise it would lead with a stalled disk, and after a crash it could win the same term again.
-  else if (votes.has(raft.id)) takeOffice(raft);
+  else if (votes.has(raft.id)) assumeLeadership(raft);
 }
 
-export function takeOffice(raft: RaftState): void {
+export function assumeLeadership(raft: RaftState): void {
   // A candidate that was removed from the cluster while the votes were in flight must not lead.
   if (!isMember(raft.confState, raft.id)) {
     becomeFollower(raft, raft.term, undefined);

@@ -20,14 +20,14 @@ export function drawElectionTimeout(raft: RaftState): void {
 }
 
 /** Changes the role and reports a change of the leader that comes with it. */
-function enter(raft: RaftState, role: Role): void {
+function setRole(raft: RaftState, role: Role): void {
   const before = leaderOf(raft);
   if (raft.role.kind === "leader" && raft.role.transferee !== undefined) {
     const to = raft.role.transferee;
     raft.outbox.events.push({ kind: "transfer-ended", term: raft.term, to, reason: "lost-leadership" });
   }
   raft.role = role;
-  raft.foretold = 0 as LogIndex;
+  raft.earlyCommitIndex = 0 as LogIndex;
   const leader = leaderOf(raft);
   if (leader !== before) raft.outbox.events.push({ kind: "leader-changed", term: raft.term, leader });
 }
@@ -35,13 +35,13 @@ function enter(raft: RaftState, role: Role): void {
 /** Follows `leader` in `term`. The vote survives when the term does. */
 export function becomeFollower(raft: RaftState, term: Term, leader: MemberId | undefined): void {
   reset(raft, term);
-  enter(raft, { kind: "follower", leader });
+  setRole(raft, { kind: "follower", leader });
   raft.outbox.events.push({ kind: "became-follower", term, leader });
 }
 
 /** A follower has heard from the leader of its term. */
 export function acceptLeader(raft: RaftState, leader: MemberId): void {
-  if (raft.role.kind === "follower" && raft.role.leader !== leader) enter(raft, { kind: "follower", leader });
+  if (raft.role.kind === "follower" && raft.role.leader !== leader) setRole(raft, { kind: "follower", leader });
 }
 
 /** A follower forgets its leader, if it has one, and may vote for another at once. Term, vote and timers stay. */
@@ -49,7 +49,7 @@ export function forgetLeader(raft: RaftState): void {
   // With lease-based reads, the leader relies on its followers not to vote while its lease lasts.
   if (raft.role.kind !== "follower" || raft.role.leader === undefined || raft.settings.reads === "lease-based") return;
   raft.outbox.events.push({ kind: "leader-forgotten", term: raft.term, leader: raft.role.leader });
-  enter(raft, { kind: "follower", leader: undefined });
+  setRole(raft, { kind: "follower", leader: undefined });
 }
 
 /**
@@ -57,7 +57,7 @@ export function forgetLeader(raft: RaftState): void {
  */
 export function becomePreCandidate(raft: RaftState): void {
   assert(raft.role.kind !== "leader", "a leader does not campaign");
-  enter(raft, { kind: "pre-candidate", votes: new Map() });
+  setRole(raft, { kind: "pre-candidate", votes: new Map() });
   raft.outbox.events.push({ kind: "became-pre-candidate", term: raft.term });
 }
 
@@ -65,7 +65,7 @@ export function becomeCandidate(raft: RaftState, isTransfer: boolean): void {
   assert(raft.role.kind !== "leader", "a leader does not campaign");
   reset(raft, (raft.term + 1) as Term);
   raft.vote = raft.id;
-  enter(raft, { kind: "candidate", votes: new Map() });
+  setRole(raft, { kind: "candidate", votes: new Map() });
   raft.outbox.events.push({ kind: "became-candidate", term: raft.term, isTransfer });
 }
 
@@ -77,8 +77,8 @@ export function becomeLeader(raft: RaftState): void {
   assert(raft.role.kind === "candidate", "only a candidate becomes leader");
   reset(raft, raft.term);
   const leader = createLeader(raft);
-  enter(raft, leader);
+  setRole(raft, leader);
   raft.outbox.events.push({ kind: "became-leader", term: raft.term });
-  const isTaken = appendOwnEntries(raft, leader, [{ kind: "normal", data: new Uint8Array(0) }]);
-  assert(isTaken, "an empty entry is never refused");
+  const isAppended = appendOwnEntries(raft, leader, [{ kind: "normal", data: new Uint8Array(0) }]);
+  assert(isAppended, "an empty entry is never refused");
 }

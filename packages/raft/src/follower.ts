@@ -21,14 +21,14 @@ export function receiveAppend(
     reject(raft, from, previous);
     return;
   }
-  takeEntries(raft, entries);
+  appendMissingEntries(raft, entries);
   const last = (previous.index + entries.length) as LogIndex;
   commitTo(raft, Math.min(append.commit, last) as LogIndex);
   acknowledge(raft, from, last);
 }
 
 /** Appends only the entries that the log lacks, because a delayed, shorter append must not truncate later entries. */
-function takeEntries(raft: RaftState, entries: readonly Entry[]): void {
+function appendMissingEntries(raft: RaftState, entries: readonly Entry[]): void {
   const { log } = raft;
   const first = entries.findIndex((entry) => !log.has(entry));
   const from = entries[first]?.index;

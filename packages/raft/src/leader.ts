@@ -1,5 +1,5 @@
 import { assert, type LogIndex, type MemberId, type Term } from "@quorate/common";
-import { becomeFollower } from "./become.js";
+import { becomeFollower } from "./role-transitions.js";
 import { advanceCommit } from "./commit.js";
 import { votersOf } from "./conf-change.js";
 import type { AppendRejection } from "./message.js";
@@ -7,7 +7,7 @@ import type { Progress, ProgressState } from "./progress.js";
 import { jointVote } from "./quorum.js";
 import { quorumVoters, type RaftState } from "./raft-state.js";
 import { confirmReads } from "./read-index.js";
-import { broadcastCommit, broadcastForetold, sendAppend, sendEntries } from "./replicate.js";
+import { broadcastCommit, broadcastEarlyCommit, sendAppend, sendEntries } from "./replicate.js";
 import type { Leader } from "./role.js";
 
 /** Handles a response to AppendEntries. @see Raft paper, section 5.3. */
@@ -15,20 +15,21 @@ export function receiveAppendResponse(
   raft: RaftState,
   leader: Leader,
   from: MemberId,
-  answer: Readonly<{ index: LogIndex; rejection: AppendRejection | undefined }>,
+  response: Readonly<{ index: LogIndex; rejection: AppendRejection | undefined }>,
 ): void {
   const progress = leader.progress.get(from);
   if (progress === undefined) return;
   progress.isActive = true;
-  if (answer.rejection === undefined) acceptAppend(raft, leader, { member: from, progress, index: answer.index });
-  else retreat(raft, leader, { member: from, progress, rejected: answer.index, ...answer.rejection });
+  if (response.rejection === undefined)
+    handleAppendAccepted(raft, leader, { member: from, progress, index: response.index });
+  else handleAppendRejection(raft, leader, { member: from, progress, rejected: response.index, ...response.rejection });
 }
 
 /** Lowers the follower's next index after a rejection, skipping every index at which the logs cannot match. */
-function retreat(
+function handleAppendRejection(
   raft: RaftState,
   leader: Leader,
-  answer: Readonly<{
+  response: Readonly<{
     member: MemberId;
     progress: Progress;
     rejected: LogIndex;
@@ -36,23 +37,23 @@ function retreat(
     hintTerm: Term | undefined;
   }>,
 ): void {
-  const { member, progress, rejected, hintTerm } = answer;
+  const { member, progress, rejected, hintTerm } = response;
   const before = progress.state;
   const hint =
-    hintTerm === undefined ? answer.hint : raft.log.findConflict(answer.hint, hintTerm, raft.compacted).index;
-  if (!progress.retreat(rejected, hint)) return;
+    hintTerm === undefined ? response.hint : raft.log.findConflict(response.hint, hintTerm, raft.compacted).index;
+  if (!progress.maybeDecrementTo(rejected, hint)) return;
   raft.outbox.events.push({ kind: "append-rejected", term: raft.term, peer: member, rejected, hint });
   if (progress.state === "replicate") progress.becomeProbe();
-  reportChange(raft, member, progress, before);
+  reportStateChange(raft, member, progress, before);
   sendAppend(raft, leader, member);
 }
 
-function acceptAppend(
+function handleAppendAccepted(
   raft: RaftState,
   leader: Leader,
-  answer: Readonly<{ member: MemberId; progress: Progress; index: LogIndex }>,
+  response: Readonly<{ member: MemberId; progress: Progress; index: LogIndex }>,
 ): void {
-  const { member, progress, index } = answer;
+  const { member, progress, index } = response;
   const before = progress.state;
   if (!progress.acknowledge(index) && !(index === progress.match && before === "probe")) return;
   if (before === "probe") progress.becomeReplicate();
@@ -62,11 +63,11 @@ function acceptAppend(
     progress.becomeProbe();
     progress.becomeReplicate();
   }
-  reportChange(raft, member, progress, before);
+  reportStateChange(raft, member, progress, before);
   if (advanceCommit(raft, leader, member)) broadcastCommit(raft, leader);
   else {
-    if (member !== raft.id && progress.isCommitNews(raft.log.committed)) sendAppend(raft, leader, member);
-    broadcastForetold(raft, leader);
+    if (member !== raft.id && progress.canBumpCommit(raft.log.committed)) sendAppend(raft, leader, member);
+    broadcastEarlyCommit(raft, leader);
   }
   if (member === raft.id) return;
   // The acknowledgement may have freed capacity for several appends, and no other event would send them.
@@ -79,7 +80,7 @@ export function sendTimeoutNow(raft: RaftState, to: MemberId): void {
   raft.outbox.send(raft.id, to, { kind: "timeout-now", term: raft.term });
 }
 
-function reportChange(raft: RaftState, peer: MemberId, progress: Progress, before: ProgressState): void {
+function reportStateChange(raft: RaftState, peer: MemberId, progress: Progress, before: ProgressState): void {
   const { state } = progress;
   if (state !== before) raft.outbox.events.push({ kind: "peer-changed", term: raft.term, peer, state });
 }
@@ -100,15 +101,15 @@ export function receiveHeartbeatResponse(
 }
 
 /** The transport reports that a message to `peer` may be lost. Probes the peer before replicating further. */
-export function noteUnreachable(raft: RaftState, peer: MemberId): void {
+export function handleUnreachable(raft: RaftState, peer: MemberId): void {
   const progress = raft.role.kind === "leader" ? raft.role.progress.get(peer) : undefined;
   if (progress?.state !== "replicate") return;
   progress.becomeProbe();
-  reportChange(raft, peer, progress, "replicate");
+  reportStateChange(raft, peer, progress, "replicate");
 }
 
 /** Compacted entries that `peer` waits for can be sent now. */
-export function noteEntriesLoaded(raft: RaftState, peer: MemberId): void {
+export function handleEntriesLoaded(raft: RaftState, peer: MemberId): void {
   const { role } = raft;
   if (role.kind !== "leader" || !role.progress.has(peer)) return;
   while (sendEntries(raft, role, peer)) {}
@@ -118,7 +119,7 @@ export function noteEntriesLoaded(raft: RaftState, peer: MemberId): void {
  * Records the outcome of a snapshot transfer. Appends pause until the next response, which shows whether it was
  * applied.
  */
-export function noteSnapshotStatus(
+export function handleSnapshotStatus(
   raft: RaftState,
   { peer, isDelivered, index }: Readonly<{ peer: MemberId; isDelivered: boolean; index?: LogIndex | undefined }>,
 ): void {
@@ -128,14 +129,14 @@ export function noteSnapshotStatus(
   else if (index !== undefined) progress.becomeSnapshot(index);
   progress.becomeProbe();
   progress.pause();
-  reportChange(raft, peer, progress, "snapshot");
+  reportStateChange(raft, peer, progress, "snapshot");
 }
 
 /** Steps down if no quorum has responded within an election timeout. @see thesis, section 6.2. */
 export function checkQuorum(raft: RaftState, leader: Leader): void {
   const voters = votersOf(raft.confState);
-  const isHeard = (voter: MemberId): boolean => voter === raft.id || leader.progress.get(voter)?.isActive === true;
-  const result = jointVote(quorumVoters(raft, leader), isHeard);
+  const isActive = (voter: MemberId): boolean => voter === raft.id || leader.progress.get(voter)?.isActive === true;
+  const result = jointVote(quorumVoters(raft, leader), isActive);
   assert(voters.length > 0, "a leader has voters");
   for (const [member, progress] of leader.progress) if (member !== raft.id) progress.isActive = false;
   if (result === "won") return;

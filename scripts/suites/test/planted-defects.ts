@@ -15,7 +15,7 @@ const defects = [
     "!== crc32c(bytes, at + 4, at + batchRecordBytes, previousChain)",
     "=== -previousChain - 1",
   ],
-  ["packages/raft/src/elect.ts", "raft.log.isUpToDate(request.last)", "request.last.index >= 0"],
+  ["packages/raft/src/election.ts", "raft.log.isUpToDate(request.last)", "request.last.index >= 0"],
   ["packages/auth/src/auth-store.ts", "!root.roles.includes(rootName)", 'root.roles.includes("")'],
   [
     "packages/state-machine/src/apply/apply-request.ts",

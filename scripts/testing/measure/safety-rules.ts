@@ -42,19 +42,19 @@ export const safetyRules: readonly SafetyRule[] = [
   },
   {
     rule: "A member votes once in a term.",
-    file: "packages/raft/src/elect.ts",
+    file: "packages/raft/src/election.ts",
     breach: ["raft.vote === candidate ||", "raft.vote !== undefined ||"],
     test: "elect",
   },
   {
     rule: "A member votes only for a candidate whose log is at least as up to date.",
-    file: "packages/raft/src/elect.ts",
+    file: "packages/raft/src/election.ts",
     breach: ["raft.log.isUpToDate(request.last)", "true"],
     test: "elect",
   },
   {
     rule: "A vote is sent only after it is durable.",
-    file: "packages/raft/src/elect.ts",
+    file: "packages/raft/src/election.ts",
     breach: ["raft.outbox.sendOncePersisted(raft.id, candidate,", "raft.outbox.send(raft.id, candidate,"],
     test: "elect",
   },

@@ -84,7 +84,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "a linearizable read is served from what this member has, without asking the leader",
   },
   "read-behind-foretold": {
-    file: "/packages/raft/dist/foretell.js",
+    file: "/packages/raft/dist/early-commit.js",
     from: "return Math.max(log.committed, foretold);",
     to: "return log.committed;",
     why: "a read does not see what a member was told ahead to be committed, and has shown",

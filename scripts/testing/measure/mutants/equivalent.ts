@@ -31,7 +31,7 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   e83c823462: "The next line encodes the same bytes, with one more copy.",
   // raft/codec/message-codec.ts: message.kind === "snapshot" -> false
   "2d8edb85b8": "It is the initial size of a buffer that grows.",
-  // raft/lead.ts: leader.progress.get(voter)?.isActive -> leader.progress.get(voter).isActive
+  // raft/leader.ts: leader.progress.get(voter)?.isActive -> leader.progress.get(voter).isActive
   d5e5519032: "A leader has a progress for every voter.",
   // raft/outbox.ts: events.length > 0 -> events.length >= 0
   "97c9216922": "An empty list is replaced by another empty list.",

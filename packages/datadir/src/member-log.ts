@@ -12,7 +12,7 @@ import {
   type HardState,
   type MemberChange,
 } from "@quorate/raft";
-import { type LogReading, readLog, RealDisk } from "@quorate/wal/internal";
+import { type LogReadResult, readLog, RealDisk } from "@quorate/wal/internal";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { readEtcdLog } from "./etcd-log/read-etcd-log.js";
 import { splitContext } from "./etcd-log/translate-entry.js";
@@ -43,7 +43,7 @@ export function readMemberLog(directory: string, logger: Logger = silentLogger):
     const snapshot = log.snapshots.findLast(({ index }) => index > 0);
     return { ...log, kind: "etcd", snapshot, tornBytes: 0 };
   }
-  const reading = readLog({ directory, wantsCovered: true }, { disk: new RealDisk(), logger }) as LogReading;
+  const reading = readLog({ directory, wantsCovered: true }, { disk: new RealDisk(), logger }) as LogReadResult;
   const { tail, entries, torn } = reading;
   const { NodeID, ClusterID } = Metadata.decode(tail.metadata);
   return {

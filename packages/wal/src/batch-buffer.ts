@@ -101,8 +101,8 @@ export class BatchBuffer {
   }
 }
 
-function checkedLength(data: Uint8Array, headBytes = 0): number {
-  const pendingBytes = headBytes + data.length;
+function checkedLength(data: Uint8Array, prefixBytes = 0): number {
+  const pendingBytes = prefixBytes + data.length;
   if (pendingBytes < recordDataBytesMax) return pendingBytes;
   throw new WalError({ code: "wal/too-much-pending", pendingBytes, pendingBytesMax: recordDataBytesMax });
 }

@@ -1,13 +1,13 @@
 import type { Disk } from "@quorate/common";
 import { parseSegmentName, RecordType, segmentHeaderBytes } from "./format.js";
-import { FoundRecords } from "./found-records.js";
+import { VerifiedRecords } from "./verified-records.js";
 import { SegmentReader } from "./segment-reader.js";
 import { WalError } from "./wal-error.js";
 
-const pieceBytes = 262_144;
+const chunkBytes = 262_144;
 
 /** Where the batches of a segment end, which the next segment's header repeats. */
-type SegmentEnd = Readonly<{ reader: SegmentReader; offset: number; chain: number }>;
+type SegmentEnd = Readonly<{ reader: SegmentReader; offset: number; checksum: number }>;
 
 /**
  * Verifies all segments of a log that may be in use, in bounded memory. Yields the size of each batch.
@@ -17,40 +17,41 @@ type SegmentEnd = Readonly<{ reader: SegmentReader; offset: number; chain: numbe
  */
 export function* checkSegments(directory: string, { disk }: { disk: Disk }): Generator<number, boolean> {
   const names = disk.list(directory).filter((name) => parseSegmentName(name) !== undefined);
-  let isWhole = parseSegmentName(names[0] ?? "")?.sequence === 0;
+  let isComplete = parseSegmentName(names[0] ?? "")?.sequence === 0;
   let previous: SegmentEnd | undefined;
   for (const name of names) {
     const reader = openIfPresent(disk, `${directory}/${name}`);
     if (reader === undefined) {
-      isWhole = false;
+      isComplete = false;
       previous = undefined;
       continue;
     }
     try {
-      const { previousChain, previousEnd } = reader.header;
-      if (previous !== undefined && (previous.chain !== previousChain || previous.offset !== previousEnd)) {
+      const { previousChecksum, previousEnd } = reader.header;
+      if (previous !== undefined && (previous.checksum !== previousChecksum || previous.offset !== previousEnd)) {
         throw previous.reader.corrupt(previous.offset, "the next segment does not continue this one");
       }
-      let [offset, chain] = [segmentHeaderBytes, reader.firstChain];
+      let [offset, checksum] = [segmentHeaderBytes, reader.firstChecksum];
       for (;;) {
-        const found = new FoundRecords();
-        const batch = reader.readBatch(offset, chain, found);
-        if (batch.kind === "broken" && (name !== names.at(-1) || staysBroken(disk, { reader, offset, chain }))) {
+        const records = new VerifiedRecords();
+        const batch = reader.readBatch(offset, checksum, records);
+        if (batch.kind === "broken" && (name !== names.at(-1) || staysBroken(disk, { reader, offset, checksum }))) {
           throw reader.corrupt(batch.at, batch.reason);
         }
         if (batch.kind !== "batch") break;
-        for (let record = 0; record < found.length; record++) isWhole &&= found.typeAt(record) !== RecordType.reset;
+        for (let record = 0; record < records.length; record++)
+          isComplete &&= records.typeAt(record) !== RecordType.reset;
         yield batch.end - offset;
-        [offset, chain] = [batch.end, batch.chain];
+        [offset, checksum] = [batch.end, batch.checksum];
       }
-      previous = { reader, offset, chain };
+      previous = { reader, offset, checksum };
     } catch (error) {
       throw asBadSector(error, reader.path);
     } finally {
       reader.close();
     }
   }
-  return isWhole;
+  return isComplete;
 }
 
 /** Other errors, such as a lack of file descriptors, say nothing about the segment. */
@@ -62,7 +63,7 @@ function asBadSector(cause: unknown, file: string): unknown {
 /** The writer may have deleted the segment since the directory was listed. */
 function openIfPresent(disk: Disk, path: string): SegmentReader | undefined {
   try {
-    return new SegmentReader(disk, path, pieceBytes);
+    return new SegmentReader(disk, path, chunkBytes);
   } catch (error) {
     if (disk.exists(path)) throw asBadSector(error, path);
     return undefined;
@@ -70,11 +71,11 @@ function openIfPresent(disk: Disk, path: string): SegmentReader | undefined {
 }
 
 /** Whether a batch is still unreadable after a later one has proved that it was written and synced. */
-function staysBroken(disk: Disk, { reader, offset, chain }: SegmentEnd): boolean {
+function staysBroken(disk: Disk, { reader, offset, checksum }: SegmentEnd): boolean {
   if (!reader.wasSyncedAt(offset)) return false;
   const again = openIfPresent(disk, reader.path);
   try {
-    return again?.readBatch(offset, chain, new FoundRecords()).kind === "broken";
+    return again?.readBatch(offset, checksum, new VerifiedRecords()).kind === "broken";
   } finally {
     again?.close();
   }

@@ -37,15 +37,15 @@ export type LockOptions = Readonly<{
  */
 export async function lockDirectory(
   directory: string,
-  given: { clock?: Clock; logger?: Logger; lockFile?: LockFile | undefined } = {},
+  givenPorts: { clock?: Clock; logger?: Logger; lockFile?: LockFile | undefined } = {},
   options: LockOptions = {},
 ): Promise<DirectoryLock> {
   checkNodeVersion("@quorate/wal");
   checkPath(directory, "directory");
   checkOptions(options, "options", { wait: "boolean" });
-  const ports = withDefaultPorts(given);
+  const ports = withDefaultPorts(givenPorts);
   const path = `${directory}/${lockFileName}`;
-  if (options.wait === false) return lockNow(path, given.lockFile);
+  if (options.wait === false) return lockNow(path, givenPorts.lockFile);
   const { signal } = options;
   const startedMs = ports.clock.monotonicMs();
   let isReported = false;
@@ -55,10 +55,10 @@ export async function lockDirectory(
       reject(new WalError({ code: "wal/lock-aborted", path }, { cause: signal?.reason }));
     };
     let timer: { cancel(): void } | undefined;
-    const look = (): void => {
+    const attempt = (): void => {
       let lock: DirectoryLock | undefined;
       try {
-        lock = tryLock(path, given.lockFile);
+        lock = tryLock(path, givenPorts.lockFile);
       } catch (error) {
         signal?.removeEventListener("abort", aborted);
         reject(error);
@@ -74,16 +74,17 @@ export async function lockDirectory(
         isReported = true;
         const fields = { path: options.reportedPath ?? path, took: `${waitedMs / 1000}s` };
         ports.logger.info("db file is flocked by another process, or taking too long", fields);
-        if (given.logger === undefined) process.emitWarning(`lockDirectory is waiting for another owner of ${path}`);
+        if (givenPorts.logger === undefined)
+          process.emitWarning(`lockDirectory is waiting for another owner of ${path}`);
       }
-      timer = ports.clock.after(retryMs, look);
+      timer = ports.clock.after(retryMs, attempt);
     };
     if (signal?.aborted === true) {
       aborted();
       return;
     }
     signal?.addEventListener("abort", aborted, { once: true });
-    look();
+    attempt();
   });
 }
 

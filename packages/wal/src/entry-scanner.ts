@@ -1,15 +1,15 @@
 import type { Disk } from "@quorate/common";
 import { parseSegmentName, RecordType, segmentHeaderBytes } from "./format.js";
-import { FoundRecords } from "./found-records.js";
+import { VerifiedRecords } from "./verified-records.js";
 import { SegmentReader } from "./segment-reader.js";
 import type { WalEntry } from "./wal.js";
 
 /** The start of a batch, where a later scan can resume: segment number, byte offset and running checksum. */
-export type ScanPlace = Readonly<{ sequence: number; offset: number; chain: number }>;
+export type ScanPosition = Readonly<{ sequence: number; offset: number; checksum: number }>;
 
 /** The entries of one batch. One whose index does not follow the previous one replaces the log from there on. */
 export type ScannedBatch = Readonly<{
-  place: ScanPlace;
+  position: ScanPosition;
   bytes: number;
   /** A snapshot has replaced all earlier entries, which may never have been committed. */
   isReset: boolean;
@@ -24,37 +24,39 @@ export type ScannedBatch = Readonly<{
  * @throws WalError, and the disk's errors.
  */
 export function* scanEntries(
-  options: Readonly<{ directory: string; from: number; place?: ScanPlace | undefined; pieceBytes?: number }>,
+  options: Readonly<{ directory: string; from: number; position?: ScanPosition | undefined; chunkBytes?: number }>,
   ports: { disk: Disk },
 ): Generator<ScannedBatch> {
-  const { directory, from, place, pieceBytes } = options;
+  const { directory, from, position, chunkBytes } = options;
   const segments = ports.disk.list(directory).flatMap((name) => {
     const parsed = parseSegmentName(name);
     return parsed === undefined ? [] : [{ ...parsed, name }];
   });
   const first = segments.findLastIndex(({ firstIndex }) => firstIndex <= from);
   for (const { name, sequence } of first === -1 ? [] : segments.slice(first)) {
-    const reader = new SegmentReader(ports.disk, `${directory}/${name}`, pieceBytes);
+    const reader = new SegmentReader(ports.disk, `${directory}/${name}`, chunkBytes);
     try {
       let at =
-        place?.sequence === sequence ? place : { sequence, offset: segmentHeaderBytes, chain: reader.firstChain };
+        position?.sequence === sequence
+          ? position
+          : { sequence, offset: segmentHeaderBytes, checksum: reader.firstChecksum };
       for (;;) {
-        const found = new FoundRecords();
-        const batch = reader.readBatch(at.offset, at.chain, found);
+        const records = new VerifiedRecords();
+        const batch = reader.readBatch(at.offset, at.checksum, records);
         if (batch.kind === "broken") return;
         if (batch.kind === "end") break;
         const entries: WalEntry[] = [];
         let isReset = false;
-        for (let record = 0; record < found.length; record++) {
-          if (found.typeAt(record) === RecordType.reset) {
+        for (let record = 0; record < records.length; record++) {
+          if (records.typeAt(record) === RecordType.reset) {
             isReset = true;
             entries.length = 0;
           }
-          if (found.typeAt(record) !== RecordType.entry) continue;
-          entries.push({ index: found.indexAt(record), data: found.dataAt(record) });
+          if (records.typeAt(record) !== RecordType.entry) continue;
+          entries.push({ index: records.indexAt(record), data: records.dataAt(record) });
         }
-        yield { place: at, bytes: batch.end - at.offset, isReset, entries };
-        at = { sequence, offset: batch.end, chain: batch.chain };
+        yield { position: at, bytes: batch.end - at.offset, isReset, entries };
+        at = { sequence, offset: batch.end, checksum: batch.checksum };
       }
     } finally {
       reader.close();

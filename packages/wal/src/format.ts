@@ -67,18 +67,18 @@ export function putRecord(
   type: number,
   index: number,
   data: Uint8Array,
-  head?: Uint8Array,
+  header?: Uint8Array,
 ): number {
-  const headBytes = head === undefined ? 0 : head.length;
-  const dataBytes = headBytes + data.length;
+  const prefixBytes = header === undefined ? 0 : header.length;
+  const dataBytes = prefixBytes + data.length;
   const end = at + recordBytes(dataBytes);
   const start = at + recordHeaderBytes;
   putUint32(bytes, at, 0);
   putUint32(bytes, at + 4, dataBytes);
   putUint32(bytes, at + 8, type);
   putUint53(bytes, at + 12, index);
-  if (head !== undefined) bytes.set(head, start);
-  copyData(bytes, start + headBytes, data);
+  if (header !== undefined) bytes.set(header, start);
+  copyData(bytes, start + prefixBytes, data);
   const padding = end - start - dataBytes;
   for (let i = end - padding; i < end; i++) bytes[i] = padding; // cheaper than `fill` for so few bytes
   return end;
@@ -98,7 +98,7 @@ function copyData(bytes: Uint8Array, at: number, data: Uint8Array): void {
 }
 
 /** The contents of the header record of a batch. */
-export type BatchHead = {
+export type BatchHeader = {
   /** The sequence number of the batch within the log. */
   number: number;
   /** The segment's bytes below this offset had been synced when the batch was written. */
@@ -106,21 +106,21 @@ export type BatchHead = {
   /** Bytes of the whole batch, this record included. */
   batchBytes: number;
   /** The running checksum before this batch. */
-  previousChain: number;
+  previousChecksum: number;
   /** Where the batch lies in its segment. */
   offset: number;
 };
 
 /** Writes the header record of a batch, except for its checksum. */
-export function putBatchHead(bytes: Uint8Array, at: number, head: BatchHead, salt: number): void {
+export function putBatchHeader(bytes: Uint8Array, at: number, header: BatchHeader, salt: number): void {
   putUint32(bytes, at, 0);
   putUint32(bytes, at + 4, batchDataBytes);
   putUint32(bytes, at + 8, RecordType.batch);
-  putUint53(bytes, at + 12, head.number);
-  putUint53(bytes, at + 20, head.durableOffset);
-  putUint32(bytes, at + 28, head.batchBytes);
-  putUint32(bytes, at + 32, head.previousChain);
-  putUint32(bytes, at + 36, head.offset);
+  putUint53(bytes, at + 12, header.number);
+  putUint53(bytes, at + 20, header.durableOffset);
+  putUint32(bytes, at + 28, header.batchBytes);
+  putUint32(bytes, at + 32, header.previousChecksum);
+  putUint32(bytes, at + 36, header.offset);
   putUint32(bytes, at + 40, salt);
   bytes.fill(4, at + 44, at + 48);
 }
@@ -129,16 +129,16 @@ export function putBatchHead(bytes: Uint8Array, at: number, head: BatchHead, sal
  * Reads the header record of a batch. It can be verified on its own, because it stores the preceding checksum.
  * @returns undefined if the bytes are not a valid batch header.
  */
-export function getBatchHead(bytes: Uint8Array, at: number, salt: number): BatchHead | undefined {
+export function getBatchHeader(bytes: Uint8Array, at: number, salt: number): BatchHeader | undefined {
   if (getUint32(bytes, at + 8) !== RecordType.batch || getUint32(bytes, at + 4) !== batchDataBytes) return undefined;
   if (getUint32(bytes, at + 40) !== salt) return undefined;
-  const previousChain = getUint32(bytes, at + 32);
-  if (getUint32(bytes, at) !== crc32c(bytes, at + 4, at + batchRecordBytes, previousChain)) return undefined;
+  const previousChecksum = getUint32(bytes, at + 32);
+  if (getUint32(bytes, at) !== crc32c(bytes, at + 4, at + batchRecordBytes, previousChecksum)) return undefined;
   return {
     number: getUint53(bytes, at + 12),
     durableOffset: getUint53(bytes, at + 20),
     batchBytes: getUint32(bytes, at + 28),
-    previousChain,
+    previousChecksum,
     offset: getUint32(bytes, at + 36),
   };
 }
@@ -149,14 +149,14 @@ export type SegmentHeader = {
   /** The index the next new entry had when the segment was begun. */
   firstIndex: LogIndex;
   /** The final running checksum and the end offset of the previous segment. Both are 0 in a log's first segment. */
-  previousChain: number;
+  previousChecksum: number;
   previousEnd: number;
   /** A random number that every batch header of the segment repeats, so that client data cannot imitate a batch. */
   salt: number;
 };
 
 /** Encodes a segment header. Its CRC is the initial value of the segment's running checksum. */
-export function encodeSegmentHeader(header: SegmentHeader): { bytes: Uint8Array; chain: number } {
+export function encodeSegmentHeader(header: SegmentHeader): { bytes: Uint8Array; checksum: number } {
   const bytes = new Uint8Array(segmentHeaderBytes);
   bytes.set(magic);
   putUint32(bytes, 8, formatVersion);
@@ -164,46 +164,46 @@ export function encodeSegmentHeader(header: SegmentHeader): { bytes: Uint8Array;
   putUint53(bytes, 16, header.sequence);
   putUint53(bytes, 24, header.firstIndex);
   putUint53(bytes, 32, header.previousEnd);
-  putUint32(bytes, 40, header.previousChain);
+  putUint32(bytes, 40, header.previousChecksum);
   putUint32(bytes, 44, header.salt);
-  const chain = crc32c(bytes, 0, segmentHeaderBytes - 4, 0);
-  putUint32(bytes, segmentHeaderBytes - 4, chain);
-  return { bytes, chain };
+  const checksum = crc32c(bytes, 0, segmentHeaderBytes - 4, 0);
+  putUint32(bytes, segmentHeaderBytes - 4, checksum);
+  return { bytes, checksum };
 }
 
 /** The result of decoding a segment header. "foreign" means that the file is not a segment of this format. */
-export type HeaderReading =
-  | { kind: "header"; header: SegmentHeader; chain: number }
+export type HeaderDecodeResult =
+  | { kind: "header"; header: SegmentHeader; checksum: number }
   | { kind: "foreign" }
   | { kind: "newer"; version: number }
   | { kind: "damaged" };
 
 /** Decodes a segment header from the first `segmentHeaderBytes` bytes of a file, or from all of a shorter file. */
-export function decodeSegmentHeader(bytes: Uint8Array): HeaderReading {
+export function decodeSegmentHeader(bytes: Uint8Array): HeaderDecodeResult {
   const length = Math.min(bytes.length, magic.length);
   let isBlank = true;
   for (let at = 0; at < length; at++) if (bytes[at] !== 0) isBlank = false;
-  if (isBlank || hasDamagedFront(bytes)) return { kind: "damaged" };
+  if (isBlank || hasCorruptMagicOrVersion(bytes)) return { kind: "damaged" };
   for (let at = 0; at < length; at++) if (bytes[at] !== magic[at]) return { kind: "foreign" };
   if (bytes.length < segmentHeaderBytes) return { kind: "damaged" };
   const version = getUint32(bytes, 8);
   if (version > formatVersion) return { kind: "newer", version };
-  const chain = crc32c(bytes, 0, segmentHeaderBytes - 4, 0);
-  if (getUint32(bytes, segmentHeaderBytes - 4) !== chain || version === 0) return { kind: "damaged" };
+  const checksum = crc32c(bytes, 0, segmentHeaderBytes - 4, 0);
+  if (getUint32(bytes, segmentHeaderBytes - 4) !== checksum || version === 0) return { kind: "damaged" };
   const header: SegmentHeader = {
     sequence: getUint53(bytes, 16),
     firstIndex: getUint53(bytes, 24) as LogIndex,
     previousEnd: getUint53(bytes, 32),
-    previousChain: getUint32(bytes, 40),
+    previousChecksum: getUint32(bytes, 40),
     salt: getUint32(bytes, 44),
   };
-  return { kind: "header", header, chain };
+  return { kind: "header", header, checksum };
 }
 
 /**
  * Whether the CRC matches once our magic and version are substituted. The header is then corrupt, not foreign or newer.
  */
-function hasDamagedFront(bytes: Uint8Array): boolean {
+function hasCorruptMagicOrVersion(bytes: Uint8Array): boolean {
   if (bytes.length < segmentHeaderBytes) return false;
   const written = new Uint8Array(bytes.subarray(0, segmentHeaderBytes - 4));
   written.set(magic);

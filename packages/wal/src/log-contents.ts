@@ -1,7 +1,7 @@
 import type { LogIndex } from "@quorate/common";
 import { equalBytes } from "@quorate/common/internal";
 import { RecordType, segmentHeaderBytes } from "./format.js";
-import type { FoundRecords } from "./found-records.js";
+import type { VerifiedRecords } from "./verified-records.js";
 import type { LogTail } from "./segment-log.js";
 import type { SegmentReader } from "./segment-reader.js";
 import type { WalEntry, WalSnapshot } from "./wal.js";
@@ -26,38 +26,38 @@ export class LogContents {
    * Replays a segment. Its first batch repeats the metadata, state and snapshot of earlier ones. @throws WalError
    * "wal/corrupt".
    */
-  addSegment(source: SegmentReader, found: FoundRecords): void {
+  addSegment(reader: SegmentReader, records: VerifiedRecords): void {
     // The header of the first segment that is read determines the first index.
-    this.#lastIndex ??= Math.max(0, source.header.firstIndex - 1) as LogIndex;
-    for (let record = 0; record < found.length; record++) this.#add(source, found, record);
-    if (this.#metadata === undefined) throw source.corrupt(segmentHeaderBytes, "the segment has no metadata");
+    this.#lastIndex ??= Math.max(0, reader.header.firstIndex - 1) as LogIndex;
+    for (let record = 0; record < records.length; record++) this.#add(reader, records, record);
+    if (this.#metadata === undefined) throw reader.corrupt(segmentHeaderBytes, "the segment has no metadata");
   }
 
-  #add(source: SegmentReader, found: FoundRecords, record: number): void {
-    const at = found.batchAt(record);
-    const type = found.typeAt(record);
+  #add(reader: SegmentReader, records: VerifiedRecords, record: number): void {
+    const at = records.batchOffsetAt(record);
+    const type = records.typeAt(record);
     if (type === RecordType.metadata && at === segmentHeaderBytes) {
-      this.#setMetadata(source, found.dataAt(record));
+      this.#setMetadata(reader, records.dataAt(record));
       return;
     }
     switch (type) {
       case RecordType.entry:
-        this.#addEntry(source, found, record);
+        this.#addEntry(reader, records, record);
         return;
       case RecordType.state:
-        this.#state = found.dataAt(record).slice();
+        this.#state = records.dataAt(record).slice();
         return;
       case RecordType.snapshot:
       case RecordType.reset:
-        this.#addSnapshot(type, { index: found.indexAt(record), data: found.dataAt(record).slice() });
+        this.#addSnapshot(type, { index: records.indexAt(record), data: records.dataAt(record).slice() });
         return;
       default:
-        throw source.corrupt(at, `a record has the unknown type ${type}`);
+        throw reader.corrupt(at, `a record has the unknown type ${type}`);
     }
   }
 
   /** The values that the next segment must repeat at its start. */
-  last(): Pick<LogTail, "lastIndex" | "metadata" | "state" | "snapshot"> {
+  carriedState(): Pick<LogTail, "lastIndex" | "metadata" | "state" | "snapshot"> {
     return {
       lastIndex: this.#lastIndex ?? (0 as LogIndex),
       metadata: this.#metadata as Uint8Array,
@@ -84,18 +84,18 @@ export class LogContents {
     return first !== undefined && first.index > needed ? undefined : this.#entries;
   }
 
-  #addEntry(source: SegmentReader, found: FoundRecords, record: number): void {
-    const index = found.indexAt(record);
-    const last = this.#lastIndex as LogIndex;
-    if (index > last + 1 || index === 0) {
-      throw source.corrupt(found.batchAt(record), `entry ${index} follows entry ${last}`);
+  #addEntry(reader: SegmentReader, records: VerifiedRecords, record: number): void {
+    const index = records.indexAt(record);
+    const carriedState = this.#lastIndex as LogIndex;
+    if (index > carriedState + 1 || index === 0) {
+      throw reader.corrupt(records.batchOffsetAt(record), `entry ${index} follows entry ${carriedState}`);
     }
-    if (index <= last) {
+    if (index <= carriedState) {
       const first = this.#entries[0]?.index ?? index;
       this.#entries.length = Math.max(0, Math.min(this.#entries.length, index - first));
     }
     if (this.#coveredUpTo === undefined || index > this.#coveredUpTo) {
-      this.#entries.push({ index, data: found.dataAt(record) });
+      this.#entries.push({ index, data: records.dataAt(record) });
     }
     this.#lastIndex = index;
   }
@@ -118,9 +118,9 @@ export class LogContents {
     this.#entries = this.#entries.slice(covered - first + 1);
   }
 
-  #setMetadata(source: SegmentReader, metadata: Uint8Array): void {
+  #setMetadata(reader: SegmentReader, metadata: Uint8Array): void {
     if (this.#metadata !== undefined && !equalBytes(this.#metadata, metadata)) {
-      throw source.corrupt(segmentHeaderBytes, "the segment belongs to another log");
+      throw reader.corrupt(segmentHeaderBytes, "the segment belongs to another log");
     }
     this.#metadata = metadata.slice();
   }

@@ -6,8 +6,8 @@ import { segmentName } from "./format.js";
 import { identifyFile, RealDisk } from "./real-disk.js";
 import { type Segment, SegmentLog, type SegmentLogPorts } from "./segment-log.js";
 import { SharedReportsWriter } from "./shared-reports.js";
-import { SharedBatchesTaker } from "./shared-batches.js";
-import type { FromLogThread, LogThreadData, ToLogThread } from "./threaded-wal.js";
+import { SharedBatchesConsumer } from "./shared-batches.js";
+import type { FromWalThread, WalThreadData, ToWalThread } from "./threaded-wal.js";
 import { ioError, removedError } from "./wal-error.js";
 
 /** Preallocation that is not urgent starts only after the log has been idle for this long. */
@@ -16,23 +16,23 @@ const quietMs = 20;
 /** The interval at which an idle log checks that its segment file has not been removed or replaced. */
 const idleCheckMs = 1000;
 
-const pause = new Int32Array(new SharedArrayBuffer(4));
+const sleepCell = new Int32Array(new SharedArrayBuffer(4));
 
 /** The main loop of the WAL thread. It uses no event loop, but blocks on disk I/O and on the appender's signal. */
-class LogThread {
-  readonly #data: LogThreadData;
-  readonly #batches: SharedBatchesTaker;
+class WalThread {
+  readonly #data: WalThreadData;
+  readonly #batches: SharedBatchesConsumer;
   readonly #reports: SharedReportsWriter;
   /** The operation to repeat because the disk was full. */
   #retry: (() => void) | undefined;
-  #isOver = false;
+  #isStopped = false;
   #isClosing = false;
   #isRetiring = false;
   #releaseUpTo: LogIndex | undefined;
 
-  constructor(data: LogThreadData) {
+  constructor(data: WalThreadData) {
     this.#data = data;
-    this.#batches = new SharedBatchesTaker(data.control);
+    this.#batches = new SharedBatchesConsumer(data.control);
     this.#reports = new SharedReportsWriter(data.reports);
   }
 
@@ -40,12 +40,12 @@ class LogThread {
     try {
       this.#loop(this.#open());
     } catch (error) {
-      if (!this.#isOver) this.#fail(error);
+      if (!this.#isStopped) this.#fail(error);
     }
   }
 
   #open(): SegmentLog {
-    const { options, tail, spaceUpTo } = this.#data;
+    const { options, tail, preallocatedUpTo } = this.#data;
     const disk = new RealDisk();
     const last = tail.segments.at(-1) as Segment;
     const path = `${options.directory}/${segmentName(last.sequence, last.firstIndex)}`;
@@ -64,15 +64,15 @@ class LogThread {
       spaceChanged: ({ isFull }) => send({ kind: "space", isFull }),
       failed: (error) => this.#fail(error),
     };
-    return new SegmentLog(options, ports, tail, { file, spaceUpTo });
+    return new SegmentLog(options, ports, tail, { file, preallocatedUpTo });
   }
 
   #loop(log: SegmentLog): void {
     const receive = (): void => this.#receive();
     // Do not preallocate before the first batch: on a nearly full disk, the database needs the space to open.
-    let hasSpaceToPrepare = false;
-    let patienceMs = quietMs;
-    while (!this.#isOver) {
+    let needsPreallocation = false;
+    let idleWaitMs = quietMs;
+    while (!this.#isStopped) {
       const { signal } = this.#batches;
       receive();
       if (this.#retry !== undefined) {
@@ -84,18 +84,18 @@ class LogThread {
         this.#isRetiring = false;
         log.retire(() => {});
       } else if (this.#writeNext(log, receive)) {
-        hasSpaceToPrepare = log.hasSpaceToPrepare;
-        patienceMs = quietMs;
-        if (!log.isDiskFull && log.isSpaceShort) log.prepareSpace();
+        needsPreallocation = log.needsPreallocation;
+        idleWaitMs = quietMs;
+        if (!log.isDiskFull && log.isPreallocationBehind) log.preallocateSlice();
       } else if (this.#releaseUpTo !== undefined) {
         log.release(this.#releaseUpTo);
         this.#releaseUpTo = undefined;
       } else if (this.#isClosing) {
         log.sync(() => this.#finish(log));
-      } else if (!this.#batches.wait(signal, hasSpaceToPrepare ? patienceMs : idleCheckMs)) {
-        if (hasSpaceToPrepare) hasSpaceToPrepare = log.prepareSpace();
-        else log.checkName();
-        patienceMs = 0;
+      } else if (!this.#batches.wait(signal, needsPreallocation ? idleWaitMs : idleCheckMs)) {
+        if (needsPreallocation) needsPreallocation = log.preallocateSlice();
+        else log.checkSegmentPath();
+        idleWaitMs = 0;
       }
     }
   }
@@ -106,14 +106,14 @@ class LogThread {
     if (this.#releaseUpTo !== undefined) log.release(this.#releaseUpTo);
     this.#releaseUpTo = undefined;
     // New appends do not shorten the pause.
-    Atomics.wait(pause, 0, 0, noSpaceRetryMs);
+    Atomics.wait(sleepCell, 0, 0, noSpaceRetryMs);
     this.#retry = undefined;
     retry();
   }
 
   #receive(): void {
     for (;;) {
-      const message = receiveMessageOnPort(this.#data.port)?.message as ToLogThread | undefined;
+      const message = receiveMessageOnPort(this.#data.port)?.message as ToWalThread | undefined;
       if (message === undefined) return;
       if (message.kind === "memory") this.#batches.setMemory(message);
       else if (message.kind === "release") this.#releaseUpTo = message.upTo;
@@ -139,20 +139,20 @@ class LogThread {
   }
 
   #finish(log: SegmentLog): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     log.close();
     send({ kind: "closed" });
   }
 
   #fail(error: unknown): void {
-    this.#isOver = true;
-    const { fault, cause } = ioError("log thread", this.#data.options.directory, error);
-    send({ kind: "failed", fault, cause });
+    this.#isStopped = true;
+    const { fault: errorDetail, cause } = ioError("log thread", this.#data.options.directory, error);
+    send({ kind: "failed", errorDetail, cause });
   }
 }
 
-function send(message: FromLogThread): void {
+function send(message: FromWalThread): void {
   parentPort?.postMessage(message);
 }
 
-new LogThread(workerData as LogThreadData).run();
+new WalThread(workerData as WalThreadData).run();

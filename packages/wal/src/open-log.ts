@@ -24,7 +24,7 @@ export async function openLog(
 ): Promise<Log> {
   checkPath(directory, "directory");
   checkType(options, "options", "object");
-  let log: PromisedLog | undefined;
+  let log: PromiseLog | undefined;
   const fatal = (error: Error): void => {
     log?.fail(error);
     ports.fatal?.(error);
@@ -44,7 +44,7 @@ export async function openLog(
     data: Buffer.from(recovered.snapshot.data),
   };
   const spans = new OperationSpans("@quorate/wal", ports.tracer);
-  log = new PromisedLog(
+  log = new PromiseLog(
     { wal, spans },
     settings.directory,
     recovered.entries.at(-1)?.index ?? snapshot?.index ?? 0,
@@ -53,7 +53,7 @@ export async function openLog(
   return log;
 }
 
-class PromisedLog implements Log {
+class PromiseLog implements Log {
   readonly #wal: Wal;
   readonly #spans: OperationSpans;
   readonly #directory: string;

@@ -12,18 +12,18 @@ import { withCode } from "@quorate/common/internal";
 import { checkWalOptions } from "./check-arguments.js";
 import { lockNow } from "./directory-lock.js";
 import { logSpaceChange, noSpaceRetryMs } from "./disk-space.js";
-import { encodeSegmentHeader, ownerLockName, putBatchHead, segmentHeaderBytes, segmentName } from "./format.js";
+import { encodeSegmentHeader, ownerLockName, putBatchHeader, segmentHeaderBytes, segmentName } from "./format.js";
 import { InlineWal } from "./inline-wal.js";
 import { Instruments } from "./instruments.js";
-import { type LogReading, readLog } from "./read-log.js";
+import { type LogReadResult, readLog } from "./read-log.js";
 import { identifyFile, RealDisk, RealDiskFile } from "./real-disk.js";
 import { rewriteTail } from "./rewrite-tail.js";
-import { type LogTail, openingBatch, type Segment, SegmentLog, type SegmentLogOptions } from "./segment-log.js";
-import { nextSegmentFile, SpaceAhead } from "./space-ahead.js";
+import { type LogTail, segmentPreamble, type Segment, SegmentLog, type SegmentLogOptions } from "./segment-log.js";
+import { nextSegmentFile, Preallocator } from "./preallocator.js";
 import { ThreadedWal } from "./threaded-wal.js";
 import type { Recovered, Wal, WalOptions, WalPorts } from "./wal.js";
 import { ioError } from "./wal-error.js";
-import { sealRecords } from "./write-place.js";
+import { sealRecords } from "./write-position.js";
 
 /** The size at which a new segment is started, as in etcd. */
 export const defaultSegmentBytesMax = 64_000_000;
@@ -39,11 +39,11 @@ const defaultPendingBytesMax = 256 * 1024 * 1024;
  */
 export async function openWal(
   options: WalOptions,
-  given: Partial<WalPorts> = {},
+  givenPorts: Partial<WalPorts> = {},
 ): Promise<{ wal: Wal; recovered: Recovered }> {
   checkNodeVersion("@quorate/wal");
   checkWalOptions(options);
-  const ports = withDefaultPorts(given);
+  const ports = withDefaultPorts(givenPorts);
   const disk = options.thread === true ? new RealDisk() : (ports.disk ?? new RealDisk());
   return options.lock !== false && disk instanceof RealDisk
     ? openLocked({ ...options, directory: resolvePath(options.directory) }, ports, disk)
@@ -85,27 +85,27 @@ async function open(options: WalOptions, ports: WalPorts, disk: Disk): ReturnTyp
     segmentBytesMax: options.segmentBytesMax ?? defaultSegmentBytesMax,
     segmentsKept: options.segmentsKept ?? defaultSegmentsKept,
     unsafeNoSync: options.unsafeNoSync ?? false,
-    fillAhead: options.thread === true,
+    preallocates: options.thread === true,
     pendingBytesMax: options.pendingBytesMax ?? defaultPendingBytesMax,
   };
-  const drawn = drawSalt(ports);
-  const reading = readLog({ directory, isWhole: options.isWhole }, { disk, logger: ports.logger });
+  const salt = randomSalt(ports);
+  const readResult = readLog({ directory, isWhole: options.isWhole }, { disk, logger: ports.logger });
   const opened =
-    reading === undefined
-      ? await createLog({ ...settings, metadata, salt: drawn }, disk)
-      : await settle(reading, settings, { disk, logger: ports.logger });
+    readResult === undefined
+      ? await createLog({ ...settings, metadata, salt }, disk)
+      : await repairAndSync(readResult, settings, { disk, logger: ports.logger });
   const recovered: Recovered = {
-    isNew: reading === undefined,
+    isNew: readResult === undefined,
     metadata: opened.tail.metadata,
     state: opened.tail.state,
-    snapshot: reading?.isWhole === true ? undefined : opened.tail.snapshot,
-    entries: reading?.entries ?? [],
-    repairedBytes: reading?.torn?.bytes ?? 0,
+    snapshot: readResult?.isWhole === true ? undefined : opened.tail.snapshot,
+    entries: readResult?.entries ?? [],
+    repairedBytes: readResult?.torn?.bytes ?? 0,
   };
   return { wal: start(settings, ports, disk, opened), recovered };
 }
 
-function drawSalt({ random = new RealRandom() }: WalPorts): number {
+function randomSalt({ random = new RealRandom() }: WalPorts): number {
   return random.integer(0, 0xffffffff);
 }
 
@@ -119,13 +119,13 @@ function start(
 ): Wal {
   const instruments = new Instruments(ports);
   const { tail, file } = opened;
-  if (settings.fillAhead) {
+  if (settings.preallocates) {
     assert(file instanceof RealDiskFile, "a log with its own thread is on the machine's disk");
-    const spaceUpTo = prepareSpace(settings, tail, { disk, file });
+    const preallocatedUpTo = preallocate(settings, tail, { disk, file });
     file.close(); // The thread opens it again.
-    return new ThreadedWal(settings, { tail, spaceUpTo }, { ...ports, instruments });
+    return new ThreadedWal(settings, { tail, preallocatedUpTo }, { ...ports, instruments });
   }
-  const randomUint32 = (): number => drawSalt(ports);
+  const randomUint32 = (): number => randomSalt(ports);
   const failed = (error: Error): void => {
     wal.fail();
     ports.fatal(error);
@@ -146,14 +146,14 @@ function start(
       failed,
     },
     tail,
-    { file, spaceUpTo: tail.offset },
+    { file, preallocatedUpTo: tail.offset },
   );
   const wal = new InlineWal({ pendingBytesMax: settings.pendingBytesMax, lastIndex: tail.lastIndex }, log, instruments);
   return wal;
 }
 
 /** Preallocates space for the first batches. @returns the offset at which that space ends. */
-function prepareSpace(
+function preallocate(
   settings: SegmentLogOptions,
   tail: LogTail,
   { disk, file }: { disk: Disk; file: RealDiskFile },
@@ -163,16 +163,16 @@ function prepareSpace(
   const { directory } = settings;
   const { sequence, firstIndex } = tail.segments.at(-1) as Segment;
   const path = `${directory}/${segmentName(sequence, firstIndex)}`;
-  const ahead = new SpaceAhead(settings, disk);
-  ahead.begin(file, path, tail.offset);
+  const preallocator = new Preallocator(settings, disk);
+  preallocator.begin(file, path, tail.offset);
   try {
-    ahead.prepareSlice(tail.offset);
-    return ahead.filledUpTo;
+    preallocator.prepareSlice(tail.offset);
+    return preallocator.filledUpTo;
   } catch (error) {
     file.close();
     throw ioError("prepare", path, error);
   } finally {
-    ahead.close();
+    preallocator.close();
   }
 }
 
@@ -185,50 +185,50 @@ async function createLog(
   const segment: Segment = { sequence: 0, firstIndex: 0 as LogIndex };
   const isInPlace = disk.exists(directory);
   // Leftovers in this directory are deleted, so its name must not be one that an operator might give to an old log.
-  const home = isInPlace ? directory : `${directory}.quorate-tmp`;
+  const buildDirectory = isInPlace ? directory : `${directory}.quorate-tmp`;
   const name = segmentName(segment.sequence, segment.firstIndex);
-  const header = encodeSegmentHeader({ ...segment, salt, previousChain: 0, previousEnd: 0 });
-  const opening = openingBatch(metadata, undefined, undefined);
-  const { used } = opening;
-  const head = {
+  const header = encodeSegmentHeader({ ...segment, salt, previousChecksum: 0, previousEnd: 0 });
+  const preamble = segmentPreamble(metadata, undefined, undefined);
+  const { used } = preamble;
+  const batchHeader = {
     number: 1,
     durableOffset: 0,
     batchBytes: used,
-    previousChain: header.chain,
+    previousChecksum: header.checksum,
     offset: segmentHeaderBytes,
   };
-  putBatchHead(opening.bytes, 0, head, salt);
-  const chain = sealRecords(opening.bytes, used, header.chain);
+  putBatchHeader(preamble.bytes, 0, batchHeader, salt);
+  const checksum = sealRecords(preamble.bytes, used, header.checksum);
   let file: DiskFile | undefined;
   try {
-    disk.makeDirectory(home);
-    removeLeftovers(home, disk, (found) => !isInPlace || found === nextSegmentFile);
-    const temporary = `${home}/${isInPlace ? nextSegmentFile : name}`;
+    disk.makeDirectory(buildDirectory);
+    removeLeftovers(buildDirectory, disk, (found) => !isInPlace || found === nextSegmentFile);
+    const temporary = `${buildDirectory}/${isInPlace ? nextSegmentFile : name}`;
     file = disk.open(temporary, "create");
     file.allocate(options.segmentBytesMax);
-    file.write(0, [header.bytes, opening.bytes.subarray(0, used)]);
+    file.write(0, [header.bytes, preamble.bytes.subarray(0, used)]);
     await synced(file);
-    if (isInPlace) disk.rename(temporary, `${home}/${name}`);
-    disk.syncDirectory(home);
-    if (!isInPlace) disk.rename(home, directory);
-    syncNames(directory, disk);
+    if (isInPlace) disk.rename(temporary, `${buildDirectory}/${name}`);
+    disk.syncDirectory(buildDirectory);
+    if (!isInPlace) disk.rename(buildDirectory, directory);
+    syncParentDirectories(directory, disk);
   } catch (error) {
     file?.close();
     throw ioError("create", directory, error);
   }
   const offset = segmentHeaderBytes + used;
   const lastIndex = 0 as LogIndex;
-  const rest = { state: undefined, snapshot: undefined, batchNumber: 1, lastIndex, metadata, salt, chain, offset };
+  const rest = { state: undefined, snapshot: undefined, batchNumber: 1, lastIndex, metadata, salt, checksum, offset };
   return { tail: { segments: [segment], ...rest }, file };
 }
 
 /** Makes the disk match the recovered log: truncates a torn tail, and rewrites and syncs the unsynced part. */
-async function settle(
-  reading: LogReading,
+async function repairAndSync(
+  readResult: LogReadResult,
   options: { directory: string; segmentBytesMax: number },
   ports: Pick<WalPorts, "logger"> & { disk: Disk },
 ): Promise<Opened> {
-  const { tail, torn } = reading;
+  const { tail, torn } = readResult;
   const { disk } = ports;
   const last = tail.segments.at(-1) as Segment;
   const path = `${options.directory}/${segmentName(last.sequence, last.firstIndex)}`;
@@ -244,14 +244,14 @@ async function settle(
       ports.logger.info("repaired WAL", fields);
     }
     file.allocate(options.segmentBytesMax);
-    if (!rewriteTail(file, reading.synced, tail)) {
+    if (!rewriteTail(file, readResult.synced, tail)) {
       throw withCode(
         "wal/write-failed",
         new Error("the end of the log is not the same when it is read again: a write of it had failed"),
       );
     }
     await synced(file);
-    syncNames(options.directory, disk);
+    syncParentDirectories(options.directory, disk);
   } catch (error) {
     file?.close();
     throw ioError("repair", path, error);
@@ -269,7 +269,7 @@ function synced(file: DiskFile): Promise<void> {
  * Syncs the log's directory and all its ancestors, because the process that created them may have been killed before
  * syncing them. Stops at an unreadable ancestor, which this user cannot have created.
  */
-function syncNames(directory: string, disk: Disk): void {
+function syncParentDirectories(directory: string, disk: Disk): void {
   disk.syncDirectory(directory);
   for (let at = directory; dirname(at) !== at; at = dirname(at)) {
     try {

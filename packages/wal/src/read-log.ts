@@ -1,6 +1,6 @@
 import type { Disk, Logger, LogIndex } from "@quorate/common";
 import { ownerPrefix, parseSegmentName, RecordType, segmentHeaderBytes, segmentName } from "./format.js";
-import { FoundRecords } from "./found-records.js";
+import { VerifiedRecords } from "./verified-records.js";
 import { LogContents } from "./log-contents.js";
 import type { LogTail, Segment } from "./segment-log.js";
 import { type ReadBatch, SegmentReader } from "./segment-reader.js";
@@ -8,19 +8,19 @@ import type { WalEntry } from "./wal.js";
 import { ioError, WalError } from "./wal-error.js";
 
 /** What a log holds, and where it ends. */
-export type LogReading = Readonly<{
+export type LogReadResult = Readonly<{
   tail: LogTail;
   entries: readonly WalEntry[];
   /** True if the entries start at index 1, so that no snapshot is needed. */
   isWhole: boolean;
   /** The position in the last segment up to which the bytes are known to be synced. */
-  synced: SyncedPart;
+  synced: SegmentPosition;
   /** Set if the last segment ends with a torn batch, which must be truncated at `offset`. */
   torn: Readonly<{ file: string; offset: number; bytes: number; reason: string }> | undefined;
 }>;
 
 /** A byte offset in a segment, and the running checksum at that offset. */
-export type SyncedPart = Readonly<{ offset: number; chain: number }>;
+export type SegmentPosition = Readonly<{ offset: number; checksum: number }>;
 
 /**
  * `isWhole` requests the complete log, including entries that a snapshot covers. If the first entries have been
@@ -33,7 +33,7 @@ type ReadOptions = Readonly<{ directory: string; isWhole?: boolean | undefined; 
  * @returns undefined when the directory does not exist or holds no segment.
  * @throws WalError "wal/corrupt", "wal/missing-segment", "wal/foreign", "wal/newer-version", "wal/io".
  */
-export function readLog(options: ReadOptions, ports: { disk: Disk; logger: Logger }): LogReading | undefined {
+export function readLog(options: ReadOptions, ports: { disk: Disk; logger: Logger }): LogReadResult | undefined {
   try {
     return readSegments(options, ports);
   } catch (error) {
@@ -45,22 +45,22 @@ export function readLog(options: ReadOptions, ports: { disk: Disk; logger: Logge
 export function readMetadata(directory: string, disk: Disk): Uint8Array | undefined {
   const names = disk.exists(directory) ? disk.list(directory) : [];
   for (const name of names.filter((one) => parseSegmentName(one) !== undefined)) {
-    let source: SegmentReader | undefined;
+    let reader: SegmentReader | undefined;
     try {
-      source = new SegmentReader(disk, `${directory}/${name}`);
-      const found = new FoundRecords();
-      source.readBatch(segmentHeaderBytes, source.firstChain, found);
-      if (found.length > 0 && found.typeAt(0) === RecordType.metadata) return found.dataAt(0).slice();
+      reader = new SegmentReader(disk, `${directory}/${name}`);
+      const records = new VerifiedRecords();
+      reader.readBatch(segmentHeaderBytes, reader.firstChecksum, records);
+      if (records.length > 0 && records.typeAt(0) === RecordType.metadata) return records.dataAt(0).slice();
     } catch (error) {
       if (!(error instanceof WalError)) throw error;
     } finally {
-      source?.close();
+      reader?.close();
     }
   }
   return undefined;
 }
 
-function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger }): LogReading | undefined {
+function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger }): LogReadResult | undefined {
   const { disk } = ports;
   if (!disk.exists(options.directory)) return undefined;
   const segments = listSegments(options.directory, ports);
@@ -70,7 +70,7 @@ function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger 
     `${options.directory}/${segmentName(segment.sequence, segment.firstIndex)}`;
   const last = readSegment(disk, pathOf(newest), newest, { isLast: true });
   const isWhole = options.isWhole === true || options.wantsCovered === true;
-  const covered = last.found.lastCovered();
+  const covered = last.records.lastSnapshotIndex();
   const needed = isWhole ? 0 : firstNeeded(segments, covered);
   const log = new LogContents(isWhole ? undefined : covered);
   const { torn, synced } = last;
@@ -82,17 +82,17 @@ function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger 
       continue;
     }
     const read = segment === newest ? last : readSegment(disk, pathOf(segment), segment, { isLast: false });
-    if (previous !== undefined) checkFollows(read, previous);
-    log.addSegment(read.source, read.found);
+    if (previous !== undefined) checkContinuity(read, previous);
+    log.addSegment(read.reader, read.records);
     previous = read;
   }
   if (isWhole && log.hasAllEntries) {
-    return { tail: { segments, ...last.tail, ...log.last() }, entries: log.entries, isWhole, synced, torn };
+    return { tail: { segments, ...last.tail, ...log.carriedState() }, entries: log.entries, isWhole, synced, torn };
   }
   const entries = options.wantsCovered === true ? log.entries : log.entriesAfterSnapshot();
   const oldest = segments[0] as Segment;
   if (entries === undefined) throw missingSegment(options.directory, oldest, oldest.sequence - 1);
-  return { tail: { segments, ...last.tail, ...log.last() }, entries, isWhole: false, synced, torn };
+  return { tail: { segments, ...last.tail, ...log.carriedState() }, entries, isWhole: false, synced, torn };
 }
 
 /**
@@ -120,64 +120,68 @@ function listSegments(directory: string, ports: { disk: Disk; logger: Logger }):
   return segments;
 }
 
-function missingSegment(directory: string, follower: Segment, sequence: number): WalError {
-  const file = `${directory}/${segmentName(follower.sequence, follower.firstIndex)}`;
+function missingSegment(directory: string, nextSegment: Segment, sequence: number): WalError {
+  const file = `${directory}/${segmentName(nextSegment.sequence, nextSegment.firstIndex)}`;
   return new WalError({ code: "wal/missing-segment", file, sequence });
 }
 
 /** A segment whose checksums have been verified. */
 type ReadSegment = Readonly<{
-  source: SegmentReader;
-  found: FoundRecords;
-  tail: Readonly<{ salt: number; offset: number; chain: number; batchNumber: number }>;
-  synced: SyncedPart;
-  torn: LogReading["torn"];
+  reader: SegmentReader;
+  records: VerifiedRecords;
+  tail: Readonly<{ salt: number; offset: number; checksum: number; batchNumber: number }>;
+  synced: SegmentPosition;
+  torn: LogReadResult["torn"];
 }>;
 
 function readSegment(disk: Disk, path: string, name: Segment, options: { isLast: boolean }): ReadSegment {
-  const source = new SegmentReader(disk, path);
+  const reader = new SegmentReader(disk, path);
   try {
-    const { header } = source;
+    const { header } = reader;
     if (header.sequence !== name.sequence || header.firstIndex !== name.firstIndex) {
-      throw source.corrupt(0, "the segment has another segment's name");
+      throw reader.corrupt(0, "the segment has another segment's name");
     }
-    const found = new FoundRecords();
+    const records = new VerifiedRecords();
     let durableOffset = 0;
-    let chain = source.firstChain;
+    let checksum = reader.firstChecksum;
     let offset = segmentHeaderBytes;
     let batchNumber = 0;
     for (;;) {
-      const batch = source.readBatch(offset, chain, found);
+      const batch = reader.readBatch(offset, checksum, records);
       if (batch.kind === "batch") {
-        ({ durableOffset } = batch.head);
-        ({ chain, end: offset } = batch);
-        batchNumber = batch.head.number;
+        ({ durableOffset } = batch.header);
+        ({ checksum, end: offset } = batch);
+        batchNumber = batch.header.number;
         continue;
       }
       // The first batch was synced before the segment was renamed into place, so it cannot be torn.
-      if (found.length === 0) throw source.corrupt(offset, "the segment's first batch is missing or damaged");
-      if (!options.isLast && batch.kind === "broken") throw source.corrupt(batch.at, batch.reason);
-      const torn = options.isLast ? tornTail(source, offset, batch) : undefined;
-      const syncedChain = source.chainBefore(durableOffset);
+      if (records.length === 0) throw reader.corrupt(offset, "the segment's first batch is missing or damaged");
+      if (!options.isLast && batch.kind === "broken") throw reader.corrupt(batch.at, batch.reason);
+      const torn = options.isLast ? tornTail(reader, offset, batch) : undefined;
+      const syncedChecksum = reader.checksumBefore(durableOffset);
       const synced =
-        syncedChain === undefined
-          ? { offset: segmentHeaderBytes, chain: source.firstChain }
-          : { offset: durableOffset, chain: syncedChain };
-      return { source, found, tail: { salt: header.salt, offset, chain, batchNumber }, synced, torn };
+        syncedChecksum === undefined
+          ? { offset: segmentHeaderBytes, checksum: reader.firstChecksum }
+          : { offset: durableOffset, checksum: syncedChecksum };
+      return { reader, records, tail: { salt: header.salt, offset, checksum, batchNumber }, synced, torn };
     }
   } finally {
-    source.close();
+    reader.close();
   }
 }
 
-function checkFollows(read: ReadSegment, { source, tail }: ReadSegment): void {
-  const { header } = read.source;
-  if (header.previousChain === tail.chain && header.previousEnd === tail.offset) return;
-  throw source.corrupt(tail.offset, "the segment is not what the one after it goes on from");
+function checkContinuity(read: ReadSegment, { reader, tail }: ReadSegment): void {
+  const { header } = read.reader;
+  if (header.previousChecksum === tail.checksum && header.previousEnd === tail.offset) return;
+  throw reader.corrupt(tail.offset, "the segment is not what the one after it goes on from");
 }
 
 /** Decides whether the bytes after the last complete batch are a torn write or corruption. Throws for corruption. */
-function tornTail(reader: SegmentReader, at: number, batch: Exclude<ReadBatch, { kind: "batch" }>): LogReading["torn"] {
+function tornTail(
+  reader: SegmentReader,
+  at: number,
+  batch: Exclude<ReadBatch, { kind: "batch" }>,
+): LogReadResult["torn"] {
   if (batch.kind === "end") return undefined;
   if (reader.wasSyncedAt(at)) throw reader.corrupt(batch.at, batch.reason);
   if (!reader.looksTorn(at, batch.claimedEnd)) throw reader.corrupt(batch.at, batch.reason);

@@ -96,7 +96,7 @@ export class RealDiskFile implements DiskFile {
   }
 
   /** The file descriptor, or undefined while a change of size is not synced, when fdatasync would not be enough. */
-  get settledDescriptor(): number | undefined {
+  get descriptorIfSizeSynced(): number | undefined {
     return this.#isSizeChanged ? undefined : this.#descriptor;
   }
 

@@ -1,7 +1,7 @@
 import type { DiskFile } from "@quorate/common";
 import { crc32c } from "./crc32c.js";
 import { getUint32, recordBytes, recordHeaderBytes } from "./format.js";
-import type { SyncedPart } from "./read-log.js";
+import type { SegmentPosition } from "./read-log.js";
 
 /** The file system's allocation unit. Writing beyond the last block would need free space, which a full disk lacks. */
 const blockBytes = 4096;
@@ -16,9 +16,9 @@ const blockBytes = 4096;
  * @param tail the end of the log, and the running checksum there.
  * @returns false if the bytes differ from those read earlier, because the page cache has evicted them since.
  */
-export function rewriteTail(file: DiskFile, synced: SyncedPart, tail: SyncedPart): boolean {
+export function rewriteTail(file: DiskFile, synced: SegmentPosition, tail: SegmentPosition): boolean {
   const bytes = file.read(synced.offset, tail.offset - synced.offset);
-  if (chainOver(bytes, synced.chain) !== tail.chain) return false;
+  if (checksumOfRecords(bytes, synced.checksum) !== tail.checksum) return false;
   // The zeros that replaced a truncated torn batch in the last block may have missed the disk too.
   const blockEnd = Math.min(Math.ceil(tail.offset / blockBytes) * blockBytes, file.size());
   file.write(synced.offset, [bytes, new Uint8Array(blockEnd - tail.offset)]);
@@ -26,14 +26,14 @@ export function rewriteTail(file: DiskFile, synced: SyncedPart, tail: SyncedPart
 }
 
 /** The running checksum after the records in `bytes`, or undefined if `bytes` does not end at a record boundary. */
-function chainOver(bytes: Uint8Array, initialChain: number): number | undefined {
-  let chain = initialChain;
+function checksumOfRecords(bytes: Uint8Array, initialChecksum: number): number | undefined {
+  let checksum = initialChecksum;
   for (let at = 0; at < bytes.length; ) {
     if (at + recordHeaderBytes > bytes.length) return undefined;
     const end = at + recordBytes(getUint32(bytes, at + 4));
     if (end > bytes.length) return undefined;
-    chain = crc32c(bytes, at + 4, end, chain);
+    checksum = crc32c(bytes, at + 4, end, checksum);
     at = end;
   }
-  return chain;
+  return checksum;
 }

@@ -2,10 +2,10 @@ import type { Disk, DiskFile, LogIndex } from "@quorate/common";
 import { isNoSpace } from "@quorate/common/internal";
 import { BatchBuffer } from "./batch-buffer.js";
 import { batchRecordBytes, encodeSegmentHeader, segmentHeaderBytes, segmentName } from "./format.js";
-import { SpaceAhead } from "./space-ahead.js";
+import { Preallocator } from "./preallocator.js";
 import type { WalSnapshot } from "./wal.js";
 import { ioError, removedError, type WalError } from "./wal-error.js";
-import { WritePlace, type WrittenBatch } from "./write-place.js";
+import { WritePosition, type BatchToWrite } from "./write-position.js";
 
 /** A segment on disk. */
 export type Segment = Readonly<{ sequence: number; firstIndex: LogIndex }>;
@@ -18,7 +18,7 @@ export type LogTail = Readonly<{
   /** `salt`, `offset` and the running checksum `chain` belong to the last segment. */
   salt: number;
   offset: number;
-  chain: number;
+  checksum: number;
   batchNumber: number;
   lastIndex: LogIndex;
   metadata: Uint8Array;
@@ -32,7 +32,7 @@ export type SegmentLogOptions = Readonly<{
   segmentsKept: number;
   unsafeNoSync: boolean;
   /** Write zeros ahead of the batches, so that a sync need not record new extents. */
-  fillAhead: boolean;
+  preallocates: boolean;
 }>;
 
 export type SegmentLogPorts = Readonly<{
@@ -50,7 +50,7 @@ export type SegmentLogPorts = Readonly<{
 }>;
 
 /** A batch is acknowledged only if the segment's path was verified at most this long ago. */
-const nameCheckMs = 5;
+const pathCheckIntervalMs = 5;
 
 /** The size and timing of a batch. The object is reused, so read it before the next batch is written. */
 export type BatchOutcome = { bytes: number; writeMs: number; syncMs: number | undefined };
@@ -62,9 +62,9 @@ export type BatchOutcome = { bytes: number; writeMs: number; syncMs: number | un
 export class SegmentLog {
   readonly #options: SegmentLogOptions;
   readonly #ports: SegmentLogPorts;
-  readonly #ahead: SpaceAhead;
+  readonly #preallocator: Preallocator;
   readonly #metadata: Uint8Array;
-  readonly #place: WritePlace;
+  readonly #position: WritePosition;
   readonly #outcome: BatchOutcome = { bytes: 0, writeMs: 0, syncMs: undefined };
   #segments: Segment[];
   #file: DiskFile;
@@ -77,27 +77,27 @@ export class SegmentLog {
   #hasFailed = false;
   #isDiskFull = false;
   /** The result of `identify` for the last segment when it was opened. */
-  #identity: string | undefined;
-  #nameCheckedMs = Number.NEGATIVE_INFINITY;
+  #fileIdentity: string | undefined;
+  #pathCheckedMs = Number.NEGATIVE_INFINITY;
 
   /** `last.file` is the last segment. It is synced up to `tail.offset` and preallocated up to `last.spaceUpTo`. */
   constructor(
     options: SegmentLogOptions,
     ports: SegmentLogPorts,
     tail: LogTail,
-    last: Readonly<{ file: DiskFile; spaceUpTo: number }>,
+    last: Readonly<{ file: DiskFile; preallocatedUpTo: number }>,
   ) {
     this.#options = options;
     this.#ports = ports;
     this.#metadata = tail.metadata;
     this.#segments = [...tail.segments];
     this.#file = last.file;
-    this.#place = new WritePlace(tail);
+    this.#position = new WritePosition(tail);
     this.#snapshot = tail.snapshot;
     this.#coveredUpTo = tail.snapshot?.index ?? 0;
-    this.#ahead = new SpaceAhead(options, ports.disk);
-    this.#ahead.begin(last.file, this.#fileName(), last.spaceUpTo);
-    this.#identity = ports.identify?.(this.#fileName());
+    this.#preallocator = new Preallocator(options, ports.disk);
+    this.#preallocator.begin(last.file, this.#lastSegmentPath(), last.preallocatedUpTo);
+    this.#fileIdentity = ports.identify?.(this.#lastSegmentPath());
   }
 
   /** True while a write waits for free space. */
@@ -111,40 +111,40 @@ export class SegmentLog {
 
   /** Bytes used in the last segment. */
   get offset(): number {
-    return this.#place.offset;
+    return this.#position.offset;
   }
 
   /**
    * Writes one batch. `done` runs once it is written and, with `mustSync`, synced. `ready` runs when the next batch may
    * be written, after a cut if one was due.
    */
-  write(batch: WrittenBatch, mustSync: boolean, done: (outcome: BatchOutcome) => void, ready: () => void): void {
+  write(batch: BatchToWrite, mustSync: boolean, done: (outcome: BatchOutcome) => void, ready: () => void): void {
     if (this.#hasFailed) return;
     const began = this.#ports.monotonicMs();
     this.#seal(batch);
-    const write = (): void => this.#file.write(this.#place.offset, [batch.bytes.subarray(0, batch.used)]);
-    this.#whenSpace("write", undefined, write, () => this.#finishBatch(batch, mustSync, began, done, ready));
+    const write = (): void => this.#file.write(this.#position.offset, [batch.bytes.subarray(0, batch.used)]);
+    this.#retryWhileDiskFull("write", undefined, write, () => this.#finishBatch(batch, mustSync, began, done, ready));
   }
 
   #finishBatch(
-    batch: WrittenBatch,
+    batch: BatchToWrite,
     mustSync: boolean,
     began: number,
     done: (outcome: BatchOutcome) => void,
     ready: () => void,
   ): void {
     const outcome = this.#outcome;
-    this.#place.offset += batch.used;
-    this.#ahead.wrote(batch.used);
+    this.#position.offset += batch.used;
+    this.#preallocator.recordBatch(batch.used);
     outcome.bytes = batch.used;
     const written = this.#ports.monotonicMs();
     outcome.writeMs = written - began;
     outcome.syncMs = undefined;
     const finish = (): void => {
-      this.checkName();
+      this.checkSegmentPath();
       if (this.#hasFailed) return;
       done(outcome);
-      if (this.#place.offset >= this.#options.segmentBytesMax) this.#cut(ready);
+      if (this.#position.offset >= this.#options.segmentBytesMax) this.#cut(ready);
       else ready();
     };
     if (!mustSync || this.#options.unsafeNoSync) {
@@ -161,19 +161,19 @@ export class SegmentLog {
    * Fails the log if the last segment's path no longer refers to the open file. Writes and syncs of such a file
    * succeed, but the next start would not find them.
    */
-  checkName(): void {
+  checkSegmentPath(): void {
     const { identify, monotonicMs } = this.#ports;
     if (identify === undefined) return;
     const nowMs = monotonicMs();
-    if (nowMs - this.#nameCheckedMs < nameCheckMs) return;
-    this.#nameCheckedMs = nowMs;
-    if (this.#isRemoved()) this.#end(removedError(this.#fileName()));
+    if (nowMs - this.#pathCheckedMs < pathCheckIntervalMs) return;
+    this.#pathCheckedMs = nowMs;
+    if (this.#isRemoved()) this.#stopWithError(removedError(this.#lastSegmentPath()));
   }
 
   /** Makes everything written durable. */
   sync(done: () => void): void {
     if (this.#hasFailed) return;
-    if (this.#place.durable === this.#place.offset || this.#options.unsafeNoSync) {
+    if (this.#position.durableOffset === this.#position.offset || this.#options.unsafeNoSync) {
       done();
       return;
     }
@@ -215,49 +215,49 @@ export class SegmentLog {
   }
 
   /** Whether the batches are about to reach the end of the preallocated space. */
-  get isSpaceShort(): boolean {
-    return this.#ahead.isShort(this.#place.offset);
+  get isPreallocationBehind(): boolean {
+    return this.#preallocator.isBehind(this.#position.offset);
   }
 
-  get hasSpaceToPrepare(): boolean {
-    return this.#ahead.hasWork(this.#place.offset);
+  get needsPreallocation(): boolean {
+    return this.#preallocator.hasWork(this.#position.offset);
   }
 
   /** Preallocates one slice. Batches may be written between calls. @returns whether to call it again. */
-  prepareSpace(): boolean {
+  preallocateSlice(): boolean {
     if (this.#hasFailed) return false;
     try {
-      return this.#ahead.prepareSlice(this.#place.offset);
+      return this.#preallocator.prepareSlice(this.#position.offset);
     } catch (error) {
-      this.#fail("prepare", this.#fileName(), error);
+      this.#fail("prepare", this.#lastSegmentPath(), error);
       return false;
     }
   }
 
   /** Closes the files. */
   close(): void {
-    this.#ahead.close();
+    this.#preallocator.close();
     this.#file.close();
     this.#hasFailed = true;
   }
 
   #sync(done: () => void, file: DiskFile = this.#file): void {
-    const upTo = this.#place.offset;
+    const upTo = this.#position.offset;
     const covered = this.#snapshot?.index ?? 0;
     file.sync((failure) => {
       if (failure !== undefined) {
-        this.#fail("sync", this.#fileName(), failure);
+        this.#fail("sync", this.#lastSegmentPath(), failure);
         return;
       }
       if (this.#hasFailed) return;
-      this.#place.durable = upTo;
+      this.#position.durableOffset = upTo;
       this.#coveredUpTo = covered;
       done();
     });
   }
 
-  #seal(batch: WrittenBatch): void {
-    this.#snapshot = this.#place.seal(batch) ?? this.#snapshot;
+  #seal(batch: BatchToWrite): void {
+    this.#snapshot = this.#position.seal(batch) ?? this.#snapshot;
   }
 
   /**
@@ -267,52 +267,53 @@ export class SegmentLog {
   #cut(ready: () => void): void {
     this.sync(() => {
       // Do not create the next segment in a directory that has replaced the log's.
-      if (this.#isRemoved()) return this.#end(removedError(this.#fileName()));
+      if (this.#isRemoved()) return this.#stopWithError(removedError(this.#lastSegmentPath()));
       const segment: Segment = {
         sequence: this.#last().sequence + 1,
-        firstIndex: (this.#place.lastIndex + 1) as LogIndex,
+        firstIndex: (this.#position.lastIndex + 1) as LogIndex,
       };
       const salt = this.#ports.randomUint32();
       const header = encodeSegmentHeader({
         ...segment,
         salt,
-        previousChain: this.#place.chain,
-        previousEnd: this.#place.offset,
+        previousChecksum: this.#position.checksum,
+        previousEnd: this.#position.offset,
       });
       const create = (): { path: string; file: DiskFile } => {
-        const temporary = this.#ahead.takeNext();
+        const temporary = this.#preallocator.takeNext();
         temporary.file.write(0, [header.bytes]);
         return temporary;
       };
-      this.#whenSpace("cut", this.#options.directory, create, (temporary) => {
-        this.#place.salt = salt;
-        this.#place.chain = header.chain;
-        this.#place.offset = segmentHeaderBytes;
-        this.#place.durable = 0;
-        this.#writeOpening(temporary, segment, ready);
+      this.#retryWhileDiskFull("cut", this.#options.directory, create, (temporary) => {
+        this.#position.salt = salt;
+        this.#position.checksum = header.checksum;
+        this.#position.offset = segmentHeaderBytes;
+        this.#position.durableOffset = 0;
+        this.#writePreamble(temporary, segment, ready);
       });
     });
   }
 
-  #writeOpening(temporary: { path: string; file: DiskFile }, segment: Segment, ready: () => void): void {
+  #writePreamble(temporary: { path: string; file: DiskFile }, segment: Segment, ready: () => void): void {
     const { file } = temporary;
     const path = this.#path(segmentName(segment.sequence, segment.firstIndex));
-    const named = (): void => {
+    const afterRename = (): void => {
       if (!this.#syncDirectory("cut", path)) return;
       this.#file.close();
       this.#file = file;
       this.#segments.push(segment);
-      this.#ahead.begin(file, path, this.#place.offset);
-      this.#identity = this.#ports.identify?.(path);
+      this.#preallocator.begin(file, path, this.#position.offset);
+      this.#fileIdentity = this.#ports.identify?.(path);
       this.#purge();
       ready();
     };
-    const name = (): void => this.#whenSpace("cut", path, () => this.#ports.disk.rename(temporary.path, path), named);
-    const opening = openingBatch(this.#metadata, this.#place.state, this.#snapshot);
-    this.#seal(opening);
-    const write = (): void => file.write(this.#place.offset, [opening.bytes.subarray(0, opening.used)]);
-    this.#whenSpace("cut", path, write, () => {
-      this.#place.offset += opening.used;
+    const name = (): void =>
+      this.#retryWhileDiskFull("cut", path, () => this.#ports.disk.rename(temporary.path, path), afterRename);
+    const preamble = segmentPreamble(this.#metadata, this.#position.state, this.#snapshot);
+    this.#seal(preamble);
+    const write = (): void => file.write(this.#position.offset, [preamble.bytes.subarray(0, preamble.used)]);
+    this.#retryWhileDiskFull("cut", path, write, () => {
+      this.#position.offset += preamble.used;
       if (this.#options.unsafeNoSync) name();
       else this.#sync(name, file);
     });
@@ -323,15 +324,15 @@ export class SegmentLog {
    * repeated with the same bytes. A crash in between leaves a torn batch that was never acknowledged.
    * @param path named in an error; undefined for the last segment.
    */
-  #whenSpace<T>(operation: string, path: string | undefined, step: () => T, next: (result: T) => void): void {
+  #retryWhileDiskFull<T>(operation: string, path: string | undefined, step: () => T, next: (result: T) => void): void {
     if (this.#hasFailed) return;
     let result: T;
     try {
       result = step();
     } catch (error) {
-      if (!isNoSpace(error) || this.#isRemoved()) return this.#fail(operation, path ?? this.#fileName(), error);
+      if (!isNoSpace(error) || this.#isRemoved()) return this.#fail(operation, path ?? this.#lastSegmentPath(), error);
       this.#setDiskFull(true);
-      this.#ports.waitForSpace(() => this.#whenSpace(operation, path, step, next));
+      this.#ports.waitForSpace(() => this.#retryWhileDiskFull(operation, path, step, next));
       return;
     }
     this.#setDiskFull(false);
@@ -341,7 +342,7 @@ export class SegmentLog {
   #setDiskFull(isFull: boolean): void {
     if (isFull === this.#isDiskFull) return;
     this.#isDiskFull = isFull;
-    if (!isFull) this.#ahead.resume();
+    if (!isFull) this.#preallocator.resume();
     this.#ports.spaceChanged({ isFull });
   }
 
@@ -358,7 +359,7 @@ export class SegmentLog {
 
   #isRemoved(): boolean {
     try {
-      return this.#ports.identify?.(this.#fileName()) !== this.#identity;
+      return this.#ports.identify?.(this.#lastSegmentPath()) !== this.#fileIdentity;
     } catch {
       return false; // A lookup that is denied or fails does not show that the file is gone.
     }
@@ -368,7 +369,7 @@ export class SegmentLog {
     return this.#segments.at(-1) as Segment;
   }
 
-  #fileName(): string {
+  #lastSegmentPath(): string {
     const last = this.#last();
     return this.#path(segmentName(last.sequence, last.firstIndex));
   }
@@ -378,10 +379,10 @@ export class SegmentLog {
   }
 
   #fail(operation: string, file: string, cause: unknown): void {
-    this.#end(this.#isRemoved() ? removedError(this.#fileName()) : ioError(operation, file, cause));
+    this.#stopWithError(this.#isRemoved() ? removedError(this.#lastSegmentPath()) : ioError(operation, file, cause));
   }
 
-  #end(error: WalError): void {
+  #stopWithError(error: WalError): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#ports.failed(error);
@@ -392,7 +393,7 @@ export class SegmentLog {
  * Builds the first batch of a segment. It repeats the metadata, state and snapshot, so that older segments can be
  * deleted.
  */
-export function openingBatch(
+export function segmentPreamble(
   metadata: Uint8Array,
   state: Uint8Array | undefined,
   snapshot: WalSnapshot | undefined,

@@ -1,12 +1,12 @@
 import type { Disk, DiskFile } from "@quorate/common";
 import { crc32c } from "./crc32c.js";
-import type { FoundRecords } from "./found-records.js";
+import type { VerifiedRecords } from "./verified-records.js";
 import {
-  type BatchHead,
+  type BatchHeader,
   batchRecordBytes,
   decodeSegmentHeader,
   formatVersion,
-  getBatchHead,
+  getBatchHeader,
   getUint32,
   RecordType,
   recordBytes,
@@ -17,7 +17,7 @@ import {
 import { WalError } from "./wal-error.js";
 
 /** Bytes read from a file at once. Entries are views into such a piece. */
-const pieceBytesDefault = 4 << 20;
+const chunkBytesDefault = 4 << 20;
 /** A torn write leaves whole sectors, or the end of one, with their previous contents, which are zeros. */
 const sectorBytes = 512;
 
@@ -28,7 +28,7 @@ const comparedBytes = 8 * zeros.length;
 
 /** The result of reading a batch. */
 export type ReadBatch =
-  | { kind: "batch"; end: number; chain: number; head: BatchHead }
+  | { kind: "batch"; end: number; checksum: number; header: BatchHeader }
   /** Nothing but zeros from there on. */
   | { kind: "end" }
   /** An incomplete or corrupt batch. `claimedEnd` is its end according to its header, if that is readable. */
@@ -39,29 +39,29 @@ export class SegmentReader {
   readonly path: string;
   readonly header: SegmentHeader;
   /** The initial value of the running checksum, which is the CRC of the segment header. */
-  readonly firstChain: number;
+  readonly firstChecksum: number;
   readonly size: number;
   readonly #file: DiskFile;
-  readonly #pieceBytes: number;
-  #piece: Uint8Array = new Uint8Array(0);
-  #pieceStart = 0;
+  readonly #chunkBytes: number;
+  #chunk: Uint8Array = new Uint8Array(0);
+  #chunkStart = 0;
 
   /** @throws WalError "wal/foreign", "wal/newer-version", "wal/corrupt". */
-  constructor(disk: Disk, path: string, pieceBytes: number = pieceBytesDefault) {
+  constructor(disk: Disk, path: string, chunkBytes: number = chunkBytesDefault) {
     this.path = path;
-    this.#pieceBytes = pieceBytes;
+    this.#chunkBytes = chunkBytes;
     this.#file = disk.open(path, "read");
     try {
       this.size = this.#file.size();
-      const reading = decodeSegmentHeader(this.#file.read(0, segmentHeaderBytes));
-      if (reading.kind === "foreign") throw new WalError({ code: "wal/foreign", file: path });
-      if (reading.kind === "newer") {
-        const { version } = reading;
+      const readResult = decodeSegmentHeader(this.#file.read(0, segmentHeaderBytes));
+      if (readResult.kind === "foreign") throw new WalError({ code: "wal/foreign", file: path });
+      if (readResult.kind === "newer") {
+        const { version } = readResult;
         throw new WalError({ code: "wal/newer-version", file: path, version, supported: formatVersion });
       }
-      if (reading.kind === "damaged") throw this.corrupt(0, "the segment's header is damaged");
-      this.header = reading.header;
-      this.firstChain = reading.chain;
+      if (readResult.kind === "damaged") throw this.corrupt(0, "the segment's header is damaged");
+      this.header = readResult.header;
+      this.firstChecksum = readResult.checksum;
     } catch (error) {
       this.#file.close();
       throw error;
@@ -73,41 +73,43 @@ export class SegmentReader {
   }
 
   /** Reads the batch at `at`, which must continue the running checksum `chain`, and adds its records to `found`. */
-  readBatch(at: number, chain: number, found: FoundRecords): ReadBatch {
-    const front = this.#bytes(at, batchRecordBytes);
-    if (front.length < batchRecordBytes) return this.#endOrBroken(at, "the batch ends before its front does");
-    const head = getBatchHead(front, 0, this.header.salt);
-    if (head === undefined) return this.#endOrBroken(at, "a batch's front is damaged");
-    const claimedEnd = at + head.batchBytes;
-    const foundBefore = found.length;
+  readBatch(at: number, checksum: number, records: VerifiedRecords): ReadBatch {
+    const headerBytes = this.#bytes(at, batchRecordBytes);
+    if (headerBytes.length < batchRecordBytes) return this.#endOrBroken(at, "the batch ends before its front does");
+    const header = getBatchHeader(headerBytes, 0, this.header.salt);
+    if (header === undefined) return this.#endOrBroken(at, "a batch's front is damaged");
+    const claimedEnd = at + header.batchBytes;
+    const recordsBefore = records.length;
     const broken = (where: number, reason: string): ReadBatch => {
-      found.cut(foundBefore);
+      records.truncate(recordsBefore);
       return { kind: "broken", at: where, reason, claimedEnd };
     };
-    if (head.previousChain !== chain) return broken(at, "a batch does not go on from the one before it");
-    if (head.offset !== at) return broken(at, "a batch lies in another place than it was written to");
+    if (header.previousChecksum !== checksum) return broken(at, "a batch does not go on from the one before it");
+    if (header.offset !== at) return broken(at, "a batch lies in another place than it was written to");
     if (claimedEnd > this.size) return broken(at, "a batch goes past the end of its file");
-    let next = getUint32(front, 0);
+    let nextChecksum = getUint32(headerBytes, 0);
     let position = at + batchRecordBytes;
     while (position < claimedEnd) {
       const dataBytes =
         position + recordHeaderBytes <= claimedEnd ? this.#uint32(position + 4) : Number.POSITIVE_INFINITY;
       const end = position + recordBytes(dataBytes);
       if (end > claimedEnd) return broken(position, "a record goes past the end of its batch");
-      const from = this.#hold(position, end - position);
-      const piece = this.#piece;
-      next = crc32c(piece, from + 4, from + end - position, next);
-      if (getUint32(piece, from) !== next) return broken(position, "a record's checksum does not match");
-      found.add(at, piece, from);
+      const from = this.#load(position, end - position);
+      const chunk = this.#chunk;
+      nextChecksum = crc32c(chunk, from + 4, from + end - position, nextChecksum);
+      if (getUint32(chunk, from) !== nextChecksum) return broken(position, "a record's checksum does not match");
+      records.add(at, chunk, from);
       position = end;
     }
-    return { kind: "batch", end: claimedEnd, chain: next, head };
+    return { kind: "batch", end: claimedEnd, checksum: nextChecksum, header };
   }
 
   /** The running checksum before the batch at `at`, or undefined if no batch starts there. */
-  chainBefore(at: number): number | undefined {
-    const front = this.#file.read(at, batchRecordBytes);
-    return front.length < batchRecordBytes ? undefined : getBatchHead(front, 0, this.header.salt)?.previousChain;
+  checksumBefore(at: number): number | undefined {
+    const headerBytes = this.#file.read(at, batchRecordBytes);
+    return headerBytes.length < batchRecordBytes
+      ? undefined
+      : getBatchHeader(headerBytes, 0, this.header.salt)?.previousChecksum;
   }
 
   /**
@@ -115,7 +117,7 @@ export class SegmentReader {
    * error in them is corruption and not a torn write.
    */
   wasSyncedAt(at: number): boolean {
-    for (const head of this.#headsAfter(at)) if (head.durableOffset > at) return true;
+    for (const header of this.#batchHeadersAfter(at)) if (header.durableOffset > at) return true;
     return false;
   }
 
@@ -136,20 +138,20 @@ export class SegmentReader {
 
   /** Estimates the end of a batch with an unreadable header: the start of the next batch, or the last nonzero byte. */
   #likelyEnd(at: number): number {
-    for (const head of this.#headsAfter(at)) return head.offset;
+    for (const header of this.#batchHeadersAfter(at)) return header.offset;
     const written = Math.max(this.#lastNonZero(at) + 1, at + batchRecordBytes);
     return Math.ceil(written / 8) * 8;
   }
 
   /** Finds the valid batch headers after `at` whose recorded offset matches their position. */
-  *#headsAfter(at: number): Iterable<BatchHead> {
+  *#batchHeadersAfter(at: number): Iterable<BatchHeader> {
     const last = this.#lastNonZero(at);
     for (let from = at + 8; from + batchRecordBytes <= last + 1; from += 8) {
       const bytes = this.#bytes(from, batchRecordBytes);
       // A cheap test that rules out almost every offset before a CRC is computed.
       if (bytes[8] !== RecordType.batch || bytes[4] === 0) continue;
-      const head = getBatchHead(bytes, 0, this.header.salt);
-      if (head !== undefined && head.offset === from) yield head;
+      const header = getBatchHeader(bytes, 0, this.header.salt);
+      if (header !== undefined && header.offset === from) yield header;
     }
   }
 
@@ -159,7 +161,7 @@ export class SegmentReader {
   }
 
   close(): void {
-    this.#piece = new Uint8Array(0);
+    this.#chunk = new Uint8Array(0);
     this.#file.close();
   }
 
@@ -170,10 +172,10 @@ export class SegmentReader {
 
   /** The offset of the last byte from `from` on that is not zero; `from - 1` when there is none. */
   #lastNonZero(from: number): number {
-    const spare = new Uint8Array(Math.min(comparedBytes, Math.max(0, this.size - from)));
+    const scratch = new Uint8Array(Math.min(comparedBytes, Math.max(0, this.size - from)));
     for (let end = this.size; end > from; ) {
-      const start = Math.max(from, end - spare.length);
-      const bytes = this.#file.read(start, end - start, spare);
+      const start = Math.max(from, end - scratch.length);
+      const bytes = this.#file.read(start, end - start, scratch);
       // Every start scans up to a whole segment of zeros before V8 has optimized this loop, so compare in native code.
       for (let to = bytes.length; to > 0; ) {
         const at = Math.max(0, to - zeros.length);
@@ -189,23 +191,23 @@ export class SegmentReader {
   }
 
   #uint32(at: number): number {
-    const from = this.#hold(at, 4);
-    return getUint32(this.#piece, from);
+    const from = this.#load(at, 4);
+    return getUint32(this.#chunk, from);
   }
 
   /** At most `length` bytes from `at`, as a view. */
   #bytes(at: number, length: number): Uint8Array {
-    const from = this.#hold(at, length);
-    return this.#piece.subarray(from, from + length);
+    const from = this.#load(at, length);
+    return this.#chunk.subarray(from, from + length);
   }
 
   /** Loads `length` bytes at `at`, or the rest of the file, into `#piece`. @returns their offset in it. */
-  #hold(at: number, length: number): number {
-    const from = at - this.#pieceStart;
-    if (from >= 0 && from + length <= this.#piece.length) return from;
-    const wanted = Math.min(Math.max(length, this.#pieceBytes), Math.max(this.size - at, 0));
-    this.#piece = this.#file.read(at, wanted);
-    this.#pieceStart = at;
+  #load(at: number, length: number): number {
+    const from = at - this.#chunkStart;
+    if (from >= 0 && from + length <= this.#chunk.length) return from;
+    const wanted = Math.min(Math.max(length, this.#chunkBytes), Math.max(this.size - at, 0));
+    this.#chunk = this.#file.read(at, wanted);
+    this.#chunkStart = at;
     return 0;
   }
 }

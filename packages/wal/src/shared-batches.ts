@@ -7,7 +7,7 @@ import type { WalBatch, WalSnapshot } from "./wal.js";
  * Indexes into the shared control array. The WAL thread waits on `signal`. `filling` is the slot that the appender
  * fills, `takes` counts the batches taken, and `waiting` counts the threads that wait for `lock`.
  */
-const Word = { signal: 0, lock: 1, filling: 2, takes: 3, waiting: 4, slots: 8 } as const;
+const Word = { signal: 0, lock: 1, filling: 2, takeCount: 3, waiting: 4, slots: 8 } as const;
 const SlotWord = { used: 0, appends: 1, mustSync: 2, generation: 3, size: 4 } as const;
 const Lock = { free: 0, owner: 1, thread: 2 } as const;
 const controlBytes = 128;
@@ -43,13 +43,13 @@ function unlock(words: Int32Array): void {
  * The appender's side of a double buffer in shared memory. The appender fills one slot while the WAL thread writes the
  * other. The WAL thread swaps the slots as soon as its sync ends, without waiting for the appender's event loop.
  */
-export class SharedBatchesOwner {
+export class SharedBatchesProducer {
   readonly control: SharedArrayBuffer = new SharedArrayBuffer(controlBytes);
   readonly #words: Int32Array = new Int32Array(this.control);
   readonly #slots: readonly BatchBuffer[];
   readonly #appends = [0, 0];
-  #takesSeen = 0;
-  #isGathering = false;
+  #takeCountSeen = 0;
+  #isWakeDeferred = false;
   #isWakeDue = false;
 
   constructor(options: { pendingBytesMax: number }, send: (message: SlotMemory) => void) {
@@ -83,20 +83,20 @@ export class SharedBatchesOwner {
   }
 
   /** Defers `wake` until `run` has returned, so that its appends form one batch. */
-  gather(run: () => void): void {
-    this.#isGathering = true;
+  withDeferredWake(run: () => void): void {
+    this.#isWakeDeferred = true;
     try {
       run();
     } finally {
-      this.#isGathering = false;
+      this.#isWakeDeferred = false;
       if (this.#isWakeDue) this.wake();
     }
   }
 
   /** Wakes the thread. */
   wake(): void {
-    this.#isWakeDue = this.#isGathering;
-    if (this.#isGathering) return;
+    this.#isWakeDue = this.#isWakeDeferred;
+    if (this.#isWakeDeferred) return;
     Atomics.add(this.#words, Word.signal, 1);
     Atomics.notify(this.#words, Word.signal);
   }
@@ -107,10 +107,10 @@ export class SharedBatchesOwner {
     try {
       const slot = Atomics.load(words, Word.filling);
       const buffer = this.#slots[slot] as BatchBuffer;
-      const takes = Atomics.load(words, Word.takes);
-      if (takes !== this.#takesSeen) {
+      const takeCount = Atomics.load(words, Word.takeCount);
+      if (takeCount !== this.#takeCountSeen) {
         // The thread has taken the other slot, so it has written this one.
-        this.#takesSeen = takes;
+        this.#takeCountSeen = takeCount;
         this.#appends[slot] = 0;
         buffer.reset();
       }
@@ -142,7 +142,7 @@ function takeFilled(words: Int32Array): Filled | undefined {
   Atomics.store(words, slotWord(other, SlotWord.used), 0);
   Atomics.store(words, slotWord(other, SlotWord.mustSync), 0);
   Atomics.store(words, Word.filling, other);
-  Atomics.add(words, Word.takes, 1);
+  Atomics.add(words, Word.takeCount, 1);
   unlock(words);
   return { slot, used, appends, mustSync, generation };
 }
@@ -151,7 +151,7 @@ function takeFilled(words: Int32Array): Filled | undefined {
 export type TakenBatch = { bytes: Uint8Array; used: number; appends: number; mustSync: boolean };
 
 /** The WAL thread's side of the double buffer. */
-export class SharedBatchesTaker {
+export class SharedBatchesConsumer {
   readonly #words: Int32Array;
   readonly #memory: { generation: number; bytes: Uint8Array }[] = [];
   #replacedBytes = 0;

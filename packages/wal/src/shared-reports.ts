@@ -11,14 +11,14 @@ export type ThreadReport = {
 };
 
 const slots = 256;
-const slotNumbers = 8;
+const numbersPerSlot = 8;
 /** Indexes of the two counters in the header: reports written and reports read. Both wrap around at 32 bits. */
 const Word = { written: 0, read: 1 } as const;
-const headBytes = 64;
+const headerBytes = 64;
 
 /** Allocates the ring buffer. */
 export function createReportMemory(): SharedArrayBuffer {
-  return new SharedArrayBuffer(headBytes + slots * slotNumbers * Float64Array.BYTES_PER_ELEMENT);
+  return new SharedArrayBuffer(headerBytes + slots * numbersPerSlot * Float64Array.BYTES_PER_ELEMENT);
 }
 
 /** The appender's side of the ring buffer. */
@@ -27,20 +27,20 @@ export class SharedReportsReader {
   readonly #numbers: Float64Array;
   readonly #handle: (report: ThreadReport) => void;
   #read = 0;
-  #isOver = false;
+  #isClosed = false;
 
   /** `handle` is called asynchronously for each report, in order. */
   constructor(memory: SharedArrayBuffer, handle: (report: ThreadReport) => void) {
-    this.#words = new Int32Array(memory, 0, headBytes / Int32Array.BYTES_PER_ELEMENT);
-    this.#numbers = new Float64Array(memory, headBytes);
+    this.#words = new Int32Array(memory, 0, headerBytes / Int32Array.BYTES_PER_ELEMENT);
+    this.#numbers = new Float64Array(memory, headerBytes);
     this.#handle = handle;
     this.#listen();
   }
 
   /** Handles what has been written so far. */
   drain(): void {
-    while (!this.#isOver && this.#read !== Atomics.load(this.#words, Word.written)) {
-      const at = (this.#read & (slots - 1)) * slotNumbers;
+    while (!this.#isClosed && this.#read !== Atomics.load(this.#words, Word.written)) {
+      const at = (this.#read & (slots - 1)) * numbersPerSlot;
       const numbers = this.#numbers;
       const syncMs = numbers[at + 3] as number;
       const report: ThreadReport = {
@@ -62,13 +62,13 @@ export class SharedReportsReader {
 
   /** Stops handling reports. */
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     Atomics.notify(this.#words, Word.written);
   }
 
   #listen(): void {
     for (;;) {
-      if (this.#isOver) return;
+      if (this.#isClosed) return;
       const wait = Atomics.waitAsync(this.#words, Word.written, this.#read);
       if (wait.async) {
         void wait.value.then(() => {
@@ -89,8 +89,8 @@ export class SharedReportsWriter {
   #written = 0;
 
   constructor(memory: SharedArrayBuffer) {
-    this.#words = new Int32Array(memory, 0, headBytes / Int32Array.BYTES_PER_ELEMENT);
-    this.#numbers = new Float64Array(memory, headBytes);
+    this.#words = new Int32Array(memory, 0, headerBytes / Int32Array.BYTES_PER_ELEMENT);
+    this.#numbers = new Float64Array(memory, headerBytes);
   }
 
   /**
@@ -102,7 +102,7 @@ export class SharedReportsWriter {
       if (((this.#written - read) | 0) < slots) break;
       Atomics.wait(this.#words, Word.read, read);
     }
-    const at = (this.#written & (slots - 1)) * slotNumbers;
+    const at = (this.#written & (slots - 1)) * numbersPerSlot;
     const numbers = this.#numbers;
     numbers[at] = report.appends;
     numbers[at + 1] = report.bytes;

@@ -7,25 +7,25 @@ import type { Instruments } from "./instruments.js";
 import { PendingAppends } from "./pending-appends.js";
 import type { LogTail, SegmentLogOptions } from "./segment-log.js";
 import { createReportMemory, SharedReportsReader, type ThreadReport } from "./shared-reports.js";
-import { SharedBatchesOwner, type SlotMemory } from "./shared-batches.js";
+import { SharedBatchesProducer, type SlotMemory } from "./shared-batches.js";
 import type { Wal, WalBatch, WalSnapshot, WalStats } from "./wal.js";
 import { WalError, type WalFault } from "./wal-error.js";
 
 /** Messages from the appender to the WAL thread. */
-export type ToLogThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { kind: "retire" } | { kind: "close" };
+export type ToWalThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { kind: "retire" } | { kind: "close" };
 
 /** Messages from the WAL thread to the appender. Batch reports use shared memory instead. */
-export type FromLogThread =
+export type FromWalThread =
   | { kind: "space"; isFull: boolean }
-  | { kind: "failed"; fault: WalFault; cause: unknown }
+  | { kind: "failed"; errorDetail: WalFault; cause: unknown }
   | { kind: "closed" };
 
 /** What the log thread starts with. */
-export type LogThreadData = Readonly<{
+export type WalThreadData = Readonly<{
   options: SegmentLogOptions;
   tail: LogTail;
   /** The end of the preallocated space in the last segment. */
-  spaceUpTo: number;
+  preallocatedUpTo: number;
   control: SharedArrayBuffer;
   reports: SharedArrayBuffer;
   port: MessagePort;
@@ -57,7 +57,7 @@ export class ThreadedWal implements Wal {
   readonly #directory: string;
   readonly #ports: ThreadedPorts;
   readonly #pending: PendingAppends;
-  readonly #batches: SharedBatchesOwner;
+  readonly #batches: SharedBatchesProducer;
   readonly #reports: SharedReportsReader;
   readonly #port: MessagePort;
   readonly #worker: Worker;
@@ -71,7 +71,7 @@ export class ThreadedWal implements Wal {
 
   constructor(
     options: SegmentLogOptions & { pendingBytesMax: number },
-    opened: Pick<LogThreadData, "tail" | "spaceUpTo">,
+    opened: Pick<WalThreadData, "tail" | "preallocatedUpTo">,
     ports: ThreadedPorts,
   ) {
     const { tail } = opened;
@@ -83,8 +83,8 @@ export class ThreadedWal implements Wal {
     this.#segments = tail.segments.length;
     this.#segmentBytes = tail.offset;
     this.#pending = new PendingAppends(tail.lastIndex, ports.instruments);
-    this.#batches = new SharedBatchesOwner(options, (memory) => this.#send(memory));
-    this.#reports = new SharedReportsReader(reports, (report) => this.#written(report));
+    this.#batches = new SharedBatchesProducer(options, (memory) => this.#send(memory));
+    this.#reports = new SharedReportsReader(reports, (report) => this.#handleReport(report));
     this.#worker = this.#startThread({ ...opened, options, control: this.#batches.control, reports, port: port2 });
   }
 
@@ -135,10 +135,10 @@ export class ThreadedWal implements Wal {
     return { segments: this.#segments, segmentBytes: this.#segmentBytes, pendingAppends, ...totals, isDiskFull };
   }
 
-  #startThread(workerData: LogThreadData): Worker {
+  #startThread(workerData: WalThreadData): Worker {
     const resourceLimits = { maxYoungGenerationSizeMb };
     const worker = new Worker(threadFile, { workerData, transferList: [workerData.port], name: "wal", resourceLimits });
-    worker.on("message", (message: FromLogThread) => this.#receive(message));
+    worker.on("message", (message: FromWalThread) => this.#receive(message));
     worker.on("error", (error) =>
       this.#fail(error instanceof Error ? error : withCode("wal/thread-failed", new Error(String(error)))),
     );
@@ -146,7 +146,7 @@ export class ThreadedWal implements Wal {
     return worker;
   }
 
-  #send(message: ToLogThread): void {
+  #send(message: ToWalThread): void {
     this.#port.postMessage(message);
   }
 
@@ -155,41 +155,41 @@ export class ThreadedWal implements Wal {
     return !this.#hasFailed;
   }
 
-  #written(report: ThreadReport): void {
+  #handleReport(report: ThreadReport): void {
     if (this.#hasFailed) return;
     this.#segments = report.segments;
     this.#segmentBytes = report.segmentBytes;
     // Completion callbacks often append again. Wake the thread only after all have run, so that they share a sync.
-    this.#batches.gather(() => this.#pending.complete(report.appends, report));
+    this.#batches.withDeferredWake(() => this.#pending.complete(report.appends, report));
     if (this.#pending.count === 0) this.#batches.shrink();
   }
 
-  #receive(message: FromLogThread): void {
+  #receive(message: FromWalThread): void {
     // Handle the batch reports that preceded this message first.
     this.#reports.drain();
     if (message.kind === "space") {
       this.#isDiskFull = message.isFull;
       logSpaceChange(this.#ports.logger, this.#directory, message);
     } else if (message.kind === "closed") this.#finishClosing();
-    else this.#fail(new WalError(message.fault, { cause: message.cause }));
+    else this.#fail(new WalError(message.errorDetail, { cause: message.cause }));
   }
 
   #finishClosing(): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#letGo();
+    this.#closeChannels();
     void this.#worker.terminate().then(() => this.#closing?.());
   }
 
   #fail(error: Error): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#letGo();
+    this.#closeChannels();
     this.#closing?.();
     this.#ports.fatal(error);
   }
 
-  #letGo(): void {
+  #closeChannels(): void {
     this.#reports.close();
     this.#port.close();
   }

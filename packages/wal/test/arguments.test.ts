@@ -8,7 +8,7 @@ const bad = null as never;
 const done = (): void => {};
 const snapshot = { index: 0 as LogIndex, data: bytes("") };
 
-const refusal = (text: string, code = "argument/invalid") =>
+const rejection = (text: string, code = "argument/invalid") =>
   expect.objectContaining({ code, message: expect.stringContaining(text) });
 
 it.each([
@@ -18,19 +18,21 @@ it.each([
   ["metadata", "a Uint8Array"],
 ])("openWal requires options.%s to be %s", async (name, expected) => {
   const opening = mustOpen({ directory: temporaryDirectory(), [name]: bad });
-  await expect(opening).rejects.toThrow(refusal(`options.${name} must be ${expected}`));
+  await expect(opening).rejects.toThrow(rejection(`options.${name} must be ${expected}`));
 });
 
 it("the functions that open or lock a directory name an invalid argument", async () => {
   const directory = temporaryDirectory();
-  await expect(openWal(bad)).rejects.toThrow(refusal("options must be an object"));
+  await expect(openWal(bad)).rejects.toThrow(rejection("options must be an object"));
   await expect(mustOpen({ directory, segmentBytesMax: 1.5 })).rejects.toThrow(
     "options.segmentBytesMax must be an integer",
   );
-  await expect(openLog("")).rejects.toThrow(refusal("directory must be a path"));
-  await expect(openLog(directory, bad)).rejects.toThrow(refusal("options must be an object"));
-  await expect(lockDirectory("")).rejects.toThrow(refusal("directory must be a path"));
-  await expect(lockDirectory(directory, {}, { wait: bad })).rejects.toThrow(refusal("options.wait must be a boolean"));
+  await expect(openLog("")).rejects.toThrow(rejection("directory must be a path"));
+  await expect(openLog(directory, bad)).rejects.toThrow(rejection("options must be an object"));
+  await expect(lockDirectory("")).rejects.toThrow(rejection("directory must be a path"));
+  await expect(lockDirectory(directory, {}, { wait: bad })).rejects.toThrow(
+    rejection("options.wait must be a boolean"),
+  );
 });
 
 const appendWith = (wal: Wal, fields: object) =>
@@ -57,7 +59,7 @@ const walCalls: [message: string, call: (wal: Wal) => unknown][] = [
 it.each([false, true])("a WAL refuses invalid calls before any effect (thread: %s)", async (thread) => {
   const directory = temporaryDirectory();
   const { wal } = await mustOpen({ directory, thread });
-  for (const [message, call] of walCalls) expect(() => call(wal)).toThrow(refusal(message));
+  for (const [message, call] of walCalls) expect(() => call(wal)).toThrow(rejection(message));
   await append(wal, [], "state");
   await wal.close();
   const reopened = await mustOpen({ directory });
@@ -70,11 +72,11 @@ it("a log with promises refuses invalid calls before any effect", async () => {
   await log.append(["a", "b", "c"]);
   await log.saveSnapshot(2);
   const outOfRange = "argument/out-of-range";
-  await expect(Reflect.apply(log.append, log, ["d", "e"])).rejects.toThrow(refusal("append takes one argument"));
-  await expect(log.append(bad)).rejects.toThrow(refusal("data must"));
-  await expect(log.saveSnapshot(3, bad)).rejects.toThrow(refusal("data must"));
-  await expect(log.saveSnapshot(1)).rejects.toThrow(refusal("index must be at least 2", outOfRange));
-  await expect(log.saveSnapshot(4)).rejects.toThrow(refusal("index must be at most 3", outOfRange));
-  expect(() => log.entries(2)).toThrow(refusal("from must be at least 3", outOfRange));
+  await expect(Reflect.apply(log.append, log, ["d", "e"])).rejects.toThrow(rejection("append takes one argument"));
+  await expect(log.append(bad)).rejects.toThrow(rejection("data must"));
+  await expect(log.saveSnapshot(3, bad)).rejects.toThrow(rejection("data must"));
+  await expect(log.saveSnapshot(1)).rejects.toThrow(rejection("index must be at least 2", outOfRange));
+  await expect(log.saveSnapshot(4)).rejects.toThrow(rejection("index must be at most 3", outOfRange));
+  expect(() => log.entries(2)).toThrow(rejection("from must be at least 3", outOfRange));
   expect([log.lastIndex, log.snapshot]).toEqual([3, { index: 2, data: Buffer.alloc(0) }]);
 });

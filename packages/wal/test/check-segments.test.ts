@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { LogIndex } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
 import { segmentHeaderBytes } from "../src/format.js";
-import { FoundRecords } from "../src/found-records.js";
+import { VerifiedRecords } from "../src/verified-records.js";
 import { checkSegments } from "../src/index.js";
 import { RealDisk } from "../src/real-disk.js";
 import { SegmentReader } from "../src/segment-reader.js";
@@ -91,7 +91,7 @@ describe("a segment", () => {
     const content = readFileSync(file);
     writeFileSync(file, content.copyWithin(segmentHeaderBytes + 8, segmentHeaderBytes));
     const reader = new SegmentReader(new RealDisk(), file);
-    const batch = reader.readBatch(segmentHeaderBytes + 8, reader.firstChain, new FoundRecords());
+    const batch = reader.readBatch(segmentHeaderBytes + 8, reader.firstChecksum, new VerifiedRecords());
     reader.close();
     expect(batch).toMatchObject({ kind: "broken", reason: "a batch lies in another place than it was written to" });
   });

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { expect, it, vi } from "vitest";
 import { parseSegmentName } from "../src/format.js";
 import { RealDisk } from "../src/real-disk.js";
-import { SpaceAhead } from "../src/space-ahead.js";
+import { Preallocator } from "../src/preallocator.js";
 import { append, buildEntry, mustOpen, saveSnapshot, temporaryDirectory } from "./fixtures.js";
 
 function failWith(code: string): never {
@@ -30,7 +30,7 @@ it("names the step of a start that fails", async () => {
   await expect(openBelow("EIO", directory)).rejects.toMatchObject(failure("repair"));
   const disk = Object.assign(new RealDisk(), { list: () => failWith("EIO") });
   await expect(mustOpen({ directory }, { disk })).rejects.toMatchObject(failure("read"));
-  vi.spyOn(SpaceAhead.prototype, "prepareSlice").mockImplementation(() => failWith("EIO"));
+  vi.spyOn(Preallocator.prototype, "prepareSlice").mockImplementation(() => failWith("EIO"));
   await expect(mustOpen({ directory, thread: true })).rejects.toMatchObject(failure("prepare"));
 });
 

@@ -8,18 +8,18 @@ import {
   batchRecordBytes,
   decodeSegmentHeader,
   encodeSegmentHeader,
-  getBatchHead,
+  getBatchHeader,
   getUint32,
   getUint53,
   parseSegmentName,
-  putBatchHead,
+  putBatchHeader,
   putRecord,
   putUint53,
   RecordType,
   recordBytes,
   segmentName,
 } from "../src/format.js";
-import { sealRecords } from "../src/write-place.js";
+import { sealRecords } from "../src/write-position.js";
 import { bytes, writtenWith } from "./fixtures.js";
 
 describe("crc32c", () => {
@@ -66,9 +66,9 @@ describe("records", () => {
   });
 
   it("hold a head and data in a row, as if they had been joined, however they lie in shared memory", () => {
-    const piece = fc.uint8Array({ maxLength: 20, size: "max" });
+    const chunk = fc.uint8Array({ maxLength: 20, size: "max" });
     fc.assert(
-      fc.property(piece, piece, fc.constantFrom(0, 4095, 4096, 9001), fc.nat(7), (head, tail, more, shift) => {
+      fc.property(chunk, chunk, fc.constantFrom(0, 4095, 4096, 9001), fc.nat(7), (head, tail, more, shift) => {
         const data = new Uint8Array(shift + tail.length + more).fill(7).subarray(shift);
         data.set(tail, more);
         const joined = new Uint8Array([...head, ...data]);
@@ -95,32 +95,32 @@ describe("records", () => {
       number: 7,
       durableOffset: 640,
       batchBytes: batchRecordBytes,
-      previousChain: 0xdeadbeef,
+      previousChecksum: 0xdeadbeef,
       offset: 1024,
     };
     const buffer = new Uint8Array(batchRecordBytes);
-    putBatchHead(buffer, 0, head, 0x12345678);
-    expect(getBatchHead(buffer, 0, 0x12345678)).toBeUndefined();
-    sealRecords(buffer, buffer.length, head.previousChain);
-    expect(getBatchHead(buffer, 0, 0x12345678)).toEqual(head);
-    expect(getBatchHead(buffer, 0, 0x12345679)).toBeUndefined();
+    putBatchHeader(buffer, 0, head, 0x12345678);
+    expect(getBatchHeader(buffer, 0, 0x12345678)).toBeUndefined();
+    sealRecords(buffer, buffer.length, head.previousChecksum);
+    expect(getBatchHeader(buffer, 0, 0x12345678)).toEqual(head);
+    expect(getBatchHeader(buffer, 0, 0x12345679)).toBeUndefined();
     for (let bit = 0; bit < buffer.length * 8; bit++) {
-      const damaged = buffer.slice();
-      damaged[bit >> 3] = (damaged[bit >> 3] as number) ^ (1 << (bit & 7));
-      expect(getBatchHead(damaged, 0, 0x12345678), `bit ${bit}`).toBeUndefined();
+      const corrupt = buffer.slice();
+      corrupt[bit >> 3] = (corrupt[bit >> 3] as number) ^ (1 << (bit & 7));
+      expect(getBatchHeader(corrupt, 0, 0x12345678), `bit ${bit}`).toBeUndefined();
     }
     buffer[8] = RecordType.batch + 1;
-    sealRecords(buffer, buffer.length, head.previousChain);
-    expect(getBatchHead(buffer, 0, 0x12345678), "a sound record of another type").toBeUndefined();
+    sealRecords(buffer, buffer.length, head.previousChecksum);
+    expect(getBatchHeader(buffer, 0, 0x12345678), "a sound record of another type").toBeUndefined();
   });
 });
 
 describe("segment header", () => {
-  const header = { sequence: 3, firstIndex: 9 as LogIndex, previousChain: 5, previousEnd: 64_000_123, salt: 77 };
+  const header = { sequence: 3, firstIndex: 9 as LogIndex, previousChecksum: 5, previousEnd: 64_000_123, salt: 77 };
 
   it("is read back", () => {
-    const { bytes: encoded, chain } = encodeSegmentHeader(header);
-    expect(decodeSegmentHeader(encoded)).toEqual({ kind: "header", header, chain });
+    const { bytes: encoded, checksum } = encodeSegmentHeader(header);
+    expect(decodeSegmentHeader(encoded)).toEqual({ kind: "header", header, checksum });
   });
 
   it("has the released layout", () => {

@@ -5,7 +5,7 @@ import { putUint32 } from "../src/format.js";
 import { checkSegments } from "../src/index.js";
 import { readLog, readMetadata } from "../src/read-log.js";
 import { scanEntries } from "../src/entry-scanner.js";
-import { sealRecords } from "../src/write-place.js";
+import { sealRecords } from "../src/write-position.js";
 import { bytes, shown, text, writtenWith } from "./fixtures.js";
 import { directory, entry, type HandRecord, metadata, reset, snapshot, WatchedDisk } from "./watched-disk.js";
 
@@ -189,14 +189,14 @@ describe("scanEntries", () => {
       ...scanEntries({ directory, ...options }, { disk }),
     ];
     const places = (options: Parameters<typeof scan>[0]) =>
-      scan(options).map(({ place }) => `${place.sequence}:${place.offset}`);
+      scan(options).map(({ position }) => `${position.sequence}:${position.offset}`);
     return { disk, first, last, scan, places };
   }
 
   it("yields each batch with its size, and without the entries before a reset", () => {
     const { disk, scan } = build();
     expect(
-      scan({ from: 1, pieceBytes: 16 }).map((batch) => [batch.bytes, batch.isReset, shown(batch.entries)]),
+      scan({ from: 1, chunkBytes: 16 }).map((batch) => [batch.bytes, batch.isReset, shown(batch.entries)]),
     ).toEqual([
       [80, false, []],
       [72, false, ["1=e"]],
@@ -209,9 +209,9 @@ describe("scanEntries", () => {
 
   it("begins in the segment of the entry, at the given place only if that is in the segment", () => {
     const { scan, places } = build();
-    const place = scan({ from: 1 })[2]?.place;
-    expect(places({ from: 2, place })).toEqual(["0:216", "1:64", "1:144"]);
-    expect(places({ from: 3, place })).toEqual(["1:64", "1:144"]);
+    const position = scan({ from: 1 })[2]?.position;
+    expect(places({ from: 2, position })).toEqual(["0:216", "1:64", "1:144"]);
+    expect(places({ from: 3, position })).toEqual(["1:64", "1:144"]);
   });
 
   it("ends at an incomplete batch, and yields nothing from a deleted segment", () => {

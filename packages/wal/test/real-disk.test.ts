@@ -92,10 +92,10 @@ describe("the system calls of RealDisk", () => {
     const sync = () => file.sync((failure) => failure && calls.push(failure));
     sync();
     file.allocate(10);
-    expect(file.settledDescriptor).toBeUndefined();
+    expect(file.descriptorIfSizeSynced).toBeUndefined();
     sync();
     file.allocate(10);
-    expect(file.settledDescriptor).toBeTypeOf("number");
+    expect(file.descriptorIfSizeSynced).toBeTypeOf("number");
     sync();
     file.truncate(5);
     const error = new Error("EIO");

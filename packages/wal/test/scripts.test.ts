@@ -54,9 +54,9 @@ class LogScript implements ScriptRunner {
           .map((name) => `${name} ${this.#used(name)} bytes used`)
           .join("\n");
       case "chop":
-        return this.#damage(first, (contents, used) => contents.fill(0, used - Number(second)));
+        return this.#corruption(first, (contents, used) => contents.fill(0, used - Number(second)));
       case "flip":
-        return this.#damage(first, (contents) =>
+        return this.#corruption(first, (contents) =>
           contents.with(Number(second), (contents[Number(second)] as number) ^ 1),
         );
       case "remove":
@@ -104,7 +104,7 @@ class LogScript implements ScriptRunner {
     return isDone ? "ok" : "not acknowledged";
   }
 
-  #damage(sequence: string, change: (contents: Uint8Array, used: number) => Uint8Array): string {
+  #corruption(sequence: string, change: (contents: Uint8Array, used: number) => Uint8Array): string {
     const path = this.#path(sequence);
     const contents = this.#disk.contents(path);
     this.#disk.setContents(path, change(contents, this.#used(path.slice(directory.length + 1))));

@@ -3,14 +3,14 @@ import { describe, expect, it, vi } from "vitest";
 import { BatchBuffer } from "../src/batch-buffer.js";
 import { parseSegmentName } from "../src/format.js";
 import type { WalOptions } from "../src/index.js";
-import { type LogReading, readLog } from "../src/read-log.js";
+import { type LogReadResult, readLog } from "../src/read-log.js";
 import { rewriteTail } from "../src/rewrite-tail.js";
 import { SegmentLog, type SegmentLogPorts } from "../src/segment-log.js";
 import { buildEntry, bytes, mustOpen } from "./fixtures.js";
 import { directory, entry, metadata, snapshot, WatchedDisk } from "./watched-disk.js";
 
 const sequences = (disk: WatchedDisk) => disk.list(directory).flatMap((name) => parseSegmentName(name)?.sequence ?? []);
-const mustRead = (disk: WatchedDisk) => readLog({ directory }, { disk, logger: silentLogger }) as LogReading;
+const mustRead = (disk: WatchedDisk) => readLog({ directory }, { disk, logger: silentLogger }) as LogReadResult;
 
 async function start(disk: WatchedDisk, options: Partial<WalOptions> = {}) {
   const { clock } = disk;
@@ -195,7 +195,7 @@ it("accepts the entry after a snapshot, but none that would leave a gap", async 
 });
 
 describe("SegmentLog", () => {
-  function build(identify: SegmentLogPorts["identify"], fillAhead = false) {
+  function build(identify: SegmentLogPorts["identify"], preallocates = false) {
     const disk = new WatchedDisk();
     const file = disk.open(disk.addSegment(0, [metadata()]), "write");
     const time = { nowMs: 100, stepMs: 0 };
@@ -204,10 +204,10 @@ describe("SegmentLog", () => {
       return time.nowMs;
     };
     const failed = vi.fn();
-    const options = { directory, segmentBytesMax: 1000, segmentsKept: 0, unsafeNoSync: false, fillAhead };
+    const options = { directory, segmentBytesMax: 1000, segmentsKept: 0, unsafeNoSync: false, preallocates };
     const unused = { waitForSpace: () => expect.unreachable(), spaceChanged: () => expect.unreachable() };
     const ports = { disk, identify, failed, monotonicMs, randomUint32: () => 1, ...unused };
-    const log = new SegmentLog(options, ports, mustRead(disk).tail, { file, spaceUpTo: 0 });
+    const log = new SegmentLog(options, ports, mustRead(disk).tail, { file, preallocatedUpTo: 0 });
     const batch = new BatchBuffer({ pendingBytesMax: 1000 }, () => new Uint8Array(1000));
     batch.add({ entries: [buildEntry(1, "e")], mustSync: true });
     const done = vi.fn();
@@ -227,7 +227,7 @@ describe("SegmentLog", () => {
     const identify = vi.fn(() => "same");
     const { log, time, failures } = build(identify);
     identify.mockClear().mockImplementation(() => expect.unreachable("EACCES"));
-    for (time.nowMs = 100; time.nowMs <= 110; time.nowMs++) log.checkName();
+    for (time.nowMs = 100; time.nowMs <= 110; time.nowMs++) log.checkSegmentPath();
     expect([identify.mock.calls.length, failures]).toEqual([3, []]);
   });
 
@@ -238,7 +238,7 @@ describe("SegmentLog", () => {
     disk.isFull = step === "write";
     if (step === "write") write();
     else log.retire(() => expect.unreachable());
-    log.checkName();
+    log.checkSegmentPath();
     log.sync(() => expect.unreachable());
     const fault = { code: "wal/removed", reason: expect.stringMatching(/in use; put it back before the next start/) };
     expect([failures, sequences(disk)]).toMatchObject([[[{ fault }]], [0]]);
@@ -246,11 +246,11 @@ describe("SegmentLog", () => {
 
   it("prepares space until that fails, and closes the files that it opened for it", () => {
     const { disk, log, failures } = build(undefined, true);
-    expect([log.isSpaceShort, log.hasSpaceToPrepare]).toEqual([true, true]);
+    expect([log.isPreallocationBehind, log.needsPreallocation]).toEqual([true, true]);
     disk.failWhen(() => "EIO");
-    expect(log.prepareSpace()).toBe(false);
+    expect(log.preallocateSlice()).toBe(false);
     disk.failWhen(() => expect.unreachable());
-    expect([log.prepareSpace(), failures]).toMatchObject([false, [[{ fault: { operation: "prepare" } }]]]);
+    expect([log.preallocateSlice(), failures]).toMatchObject([false, [[{ fault: { operation: "prepare" } }]]]);
     log.close();
     expect(disk.openFiles.size).toBe(0);
   });

@@ -2,17 +2,17 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { BatchBuffer, batchBufferBytes } from "../src/batch-buffer.js";
 import { batchRecordBytes, getUint32, getUint53, recordBytes, recordHeaderBytes } from "../src/format.js";
-import { SharedBatchesOwner, SharedBatchesTaker, type SlotMemory } from "../src/shared-batches.js";
+import { SharedBatchesProducer, SharedBatchesConsumer, type SlotMemory } from "../src/shared-batches.js";
 import { buildEntry } from "./fixtures.js";
 
 function build(pendingBytesMax = 1 << 25): {
-  owner: SharedBatchesOwner;
-  taker: SharedBatchesTaker;
+  owner: SharedBatchesProducer;
+  taker: SharedBatchesConsumer;
   receive: () => void;
 } {
   const sent: SlotMemory[] = [];
-  const owner = new SharedBatchesOwner({ pendingBytesMax }, (memory) => sent.push(memory));
-  const taker = new SharedBatchesTaker(owner.control);
+  const owner = new SharedBatchesProducer({ pendingBytesMax }, (memory) => sent.push(memory));
+  const taker = new SharedBatchesConsumer(owner.control);
   const receive = (): void => {
     for (const message of sent.splice(0)) taker.setMemory(message);
   };
@@ -106,14 +106,14 @@ describe("SharedBatches", () => {
 
 it("wakes the thread once for all appends of one round of acknowledgements, also if one throws", () => {
   const { owner, taker } = build();
-  owner.gather(() => {});
+  owner.withDeferredWake(() => {});
   const round = (): void => {
     owner.wake();
     owner.wake();
     throw new Error(`signal ${taker.signal}`);
   };
-  expect(() => owner.gather(round)).toThrow("signal 0");
-  owner.gather(() => {});
+  expect(() => owner.withDeferredWake(round)).toThrow("signal 0");
+  owner.withDeferredWake(() => {});
   expect(taker.signal).toBe(1);
   owner.wake();
   expect(taker.signal).toBe(2);

@@ -3,14 +3,14 @@ import { SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit
 import {
   batchRecordBytes,
   encodeSegmentHeader,
-  putBatchHead,
+  putBatchHeader,
   putRecord,
   RecordType,
   recordBytes,
   segmentHeaderBytes,
   segmentName,
 } from "../src/format.js";
-import { sealRecords } from "../src/write-place.js";
+import { sealRecords } from "../src/write-position.js";
 import { bytes } from "./fixtures.js";
 
 export const directory = "/wal";
@@ -25,7 +25,7 @@ export const reset = (index: number): HandRecord => [RecordType.reset, index, "r
 export class WatchedDisk extends SimulatedDisk {
   readonly clock: SimulatedClock;
   readonly openFiles = new Set<DiskFile>();
-  #end = { sequence: 0, previousChain: 0, previousEnd: 0 };
+  #end = { sequence: 0, previousChecksum: 0, previousEnd: 0 };
 
   constructor(clock = new SimulatedClock()) {
     super({}, { clock, random: new SimulatedRandom(1) });
@@ -45,18 +45,18 @@ export class WatchedDisk extends SimulatedDisk {
     const salt = 7;
     const header = encodeSegmentHeader({ ...this.#end, firstIndex: firstIndex as LogIndex, salt });
     const chunks = [header.bytes];
-    let [offset, chain] = [segmentHeaderBytes, header.chain];
+    let [offset, chain] = [segmentHeaderBytes, header.checksum];
     for (const [number, records] of batches.entries()) {
       const batchBytes = records.reduce((sum, [, , data]) => sum + recordBytes(data.length), batchRecordBytes);
       const batch = new Uint8Array(batchBytes);
-      putBatchHead(batch, 0, { number, durableOffset: offset, batchBytes, previousChain: chain, offset }, salt);
+      putBatchHeader(batch, 0, { number, durableOffset: offset, batchBytes, previousChecksum: chain, offset }, salt);
       records.reduce((at, [type, index, data]) => putRecord(batch, at, type, index, bytes(data)), batchRecordBytes);
       [offset, chain] = [offset + batchBytes, sealRecords(batch, batchBytes, chain)];
       chunks.push(batch);
     }
     const path = `${directory}/${segmentName(this.#end.sequence, firstIndex as LogIndex)}`;
     this.put(path, Buffer.concat(chunks));
-    this.#end = { sequence: this.#end.sequence + 1, previousChain: chain, previousEnd: offset };
+    this.#end = { sequence: this.#end.sequence + 1, previousChecksum: chain, previousEnd: offset };
     return path;
   }
 

@@ -2,7 +2,7 @@ import type { Clock, Disk, LogIndex, Term } from "@quorate/common";
 import type { Entry, MemoryLog } from "@quorate/raft";
 import { entryBytes } from "@quorate/raft/internal";
 import type { Wal } from "@quorate/wal";
-import type { ScanPlace } from "@quorate/wal/internal";
+import type { ScanPosition } from "@quorate/wal/internal";
 import { readWal } from "./read-wal.js";
 import { countBefore } from "@quorate/mvcc/internal";
 
@@ -18,7 +18,7 @@ type Run = {
   /** The cumulative size of all entries up to here, from an arbitrary start. */
   bytes: number;
   /** The position of that entry in the WAL, once it has been read. */
-  place: ScanPlace | undefined;
+  place: ScanPosition | undefined;
 };
 
 type Parts = Readonly<{ log: MemoryLog; wal: Pick<Wal, "release">; walDirectory: string; disk: Disk }>;

@@ -1,6 +1,6 @@
 import type { Clock, Disk } from "@quorate/common";
 import { decodeEntry, type Entry } from "@quorate/raft";
-import { scanEntries, type ScanPlace } from "@quorate/wal/internal";
+import { scanEntries, type ScanPosition } from "@quorate/wal/internal";
 
 /** The read yields to the event loop after this much of the WAL. */
 const sliceBytes = 2_097_152;
@@ -14,7 +14,7 @@ export type WalRead = Readonly<{
   /** An applied entry, at or after `to`. */
   end: Readonly<{ index: number; term: number }>;
   /** Where an earlier read found an entry before `from`. Without it the scan starts with the segment. */
-  place: ScanPlace | undefined;
+  place: ScanPosition | undefined;
   /** The read fails once the entries exceed `bytesMax`. Each counts as its data plus `overheadBytes`. */
   limit?: Readonly<{ bytesMax: number; overheadBytes: number }>;
   signal: AbortSignal;
@@ -30,10 +30,10 @@ export type WalRead = Readonly<{
 export async function readWal(
   { directory, from, to, end, place, limit, signal }: WalRead,
   ports: Readonly<{ clock: Clock; disk: Disk }>,
-): Promise<{ entries: Entry[]; place: ScanPlace } | undefined> {
+): Promise<{ entries: Entry[]; place: ScanPosition } | undefined> {
   const entries: Entry[] = [];
   let [bytes, sliced, reached] = [0, 0, Number.POSITIVE_INFINITY];
-  for (const batch of scanEntries({ directory, from, place, pieceBytes }, ports)) {
+  for (const batch of scanEntries({ directory, from, position: place, chunkBytes: pieceBytes }, ports)) {
     if (batch.isReset) entries.length = 0;
     for (const { index, data } of batch.entries) {
       reached = index;
@@ -43,7 +43,7 @@ export async function readWal(
         bytes += data.length + (limit?.overheadBytes ?? 0);
       }
       if (index !== end.index || decodeEntry(data).term !== end.term) continue;
-      return entries.length === to - from + 1 ? { entries, place: batch.place } : undefined;
+      return entries.length === to - from + 1 ? { entries, place: batch.position } : undefined;
     }
     if (limit !== undefined && bytes > limit.bytesMax) return undefined;
     sliced += batch.bytes;

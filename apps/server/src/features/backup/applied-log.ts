@@ -2,7 +2,7 @@ import type { Departures } from "@quorate/backup/internal";
 import type { Clock, Disk } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { type DepartureLog, withoutCredentials } from "@quorate/state-machine";
-import type { ScanPlace } from "@quorate/wal/internal";
+import type { ScanPosition } from "@quorate/wal/internal";
 import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
 import { entryOverheadBytes, type Journal, type Point } from "./journal.js";
@@ -25,7 +25,7 @@ export class AppliedLog {
   readonly #directory: string;
   readonly #ports: Readonly<{ clock: Clock; disk: Disk }>;
   /** The last entry of the previous WAL read and the position of its batch, from which the next read can continue. */
-  #cursor: Readonly<{ index: number; place: ScanPlace }> | undefined;
+  #cursor: Readonly<{ index: number; place: ScanPosition }> | undefined;
 
   constructor(
     { journal, departures }: Readonly<{ journal: Journal; departures: DepartureLog }>,

@@ -6,7 +6,7 @@ import type { MemberRecord } from "@quorate/datadir";
 import { decodeMark } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
-import { type LogReading, readLog } from "@quorate/wal/internal";
+import { type LogReadResult, readLog } from "@quorate/wal/internal";
 import { isConflict, type OriginClaim, type PeerHistory } from "../../origin/claim.js";
 import { claimBeforeStart, isBeforeElection } from "../../origin/machine.js";
 import { pause } from "../join/retry-endpoints.js";
@@ -101,7 +101,7 @@ export function answerOf(peer: PeerHistory | undefined, question: Question, wall
 }
 
 function readOwn({ walDirectory: directory }: MemberSettings, { files, logDisk, logger }: StartPorts) {
-  const { tail, entries } = readLog({ directory }, { disk: logDisk, logger }) as LogReading;
+  const { tail, entries } = readLog({ directory }, { disk: logDisk, logger }) as LogReadResult;
   const { NodeID, ClusterID = 0n } = Metadata.decode(tail.metadata);
   const [mark, newest] = [tail.snapshot && decodeMark(tail.snapshot), entries.at(-1)];
   const { index, term } = (newest && decodeEntry(newest.data)) ?? mark ?? { index: 0, term: 0 };

@@ -9,7 +9,7 @@ import { inspectDatabase } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
-import { type LogReading, readLog, readMetadata } from "@quorate/wal/internal";
+import { type LogReadResult, readLog, readMetadata } from "@quorate/wal/internal";
 import { isReceived } from "../../core/snapshot/received-file.js";
 import { readDamageNote } from "../../features/integrity/damage-note.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
@@ -120,7 +120,7 @@ export type ReadLog = LogContents & RepairSources & Readonly<{ firstKept: number
 /** Reads the whole log, which a healthy start leaves to the step that opens it. @throws WalError. */
 export function inspectLog({ walDirectory: directory }: Settings, ports: InspectPorts): ReadLog {
   const read = (isWhole: boolean) => readLog({ directory, isWhole }, { disk: ports.logDisk, logger: ports.logger });
-  const { tail, entries } = read(false) as LogReading;
+  const { tail, entries } = read(false) as LogReadResult;
   const mark = tail.snapshot && decodeMark(tail.snapshot);
   const found = peersOf({ tail, entries }, mark, ports.files);
   if (mark === undefined) return { ...found, entries: entries.length === 0 ? "none" : "all", firstKept: 1 };
@@ -135,7 +135,7 @@ export function inspectLog({ walDirectory: directory }: Settings, ports: Inspect
 }
 
 function peersOf(
-  { tail, entries }: Pick<LogReading, "tail" | "entries">,
+  { tail, entries }: Pick<LogReadResult, "tail" | "entries">,
   mark: LogMark | undefined,
   files: MemberFiles,
 ): RepairSources & Pick<LogContents, "hasPeers"> {

@@ -4,7 +4,7 @@ import { decodeMark } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState, encodeHardState, type HardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
-import { type LogReading, readLog } from "@quorate/wal/internal";
+import { type LogReadResult, readLog } from "@quorate/wal/internal";
 import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { openLog } from "../member/open-log.js";
@@ -95,11 +95,15 @@ export class RepairLog {
   }
 }
 
-function read(settings: MemberSettings, ports: StartPorts, options: { wantsCovered: boolean }): LogReading | undefined {
+function read(
+  settings: MemberSettings,
+  ports: StartPorts,
+  options: { wantsCovered: boolean },
+): LogReadResult | undefined {
   return readLog({ directory: settings.walDirectory, ...options }, { disk: ports.logDisk, logger: ports.logger });
 }
 
-function termsOf({ entries, tail }: LogReading): Terms {
+function termsOf({ entries, tail }: LogReadResult): Terms {
   return {
     firstIndex: entries[0]?.index ?? tail.lastIndex + 1,
     terms: entries.map(({ data }) => decodeEntry(data).term),

@@ -3,25 +3,25 @@ import type { Disk, DiskFile } from "@quorate/common";
 import { systemError } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { RealDisk } from "../src/real-disk.js";
-import { nextSegmentFile, SpaceAhead } from "../src/space-ahead.js";
+import { nextSegmentFile, Preallocator } from "../src/preallocator.js";
 import { mustOpen, temporaryDirectory } from "./fixtures.js";
 
 const mib = 1024 * 1024;
 const segmentBytesMax = 16 * mib;
 
 /** A log that has been written up to `offset`, with a new segment. */
-function buildLog(): { ahead: SpaceAhead; allocated(file: string): number } {
+function buildLog(): { ahead: Preallocator; allocated(file: string): number } {
   const directory = temporaryDirectory();
   const disk = new RealDisk();
   const file = disk.open(`${directory}/current`, "create");
   file.allocate(segmentBytesMax);
-  const ahead = new SpaceAhead({ directory, segmentBytesMax, fillAhead: true }, disk);
+  const ahead = new Preallocator({ directory, segmentBytesMax, preallocates: true }, disk);
   ahead.begin(file, `${directory}/current`, 0);
   return { ahead, allocated: (name) => statSync(`${directory}/${name}`).blocks * 512 };
 }
 
 /** Prepares all that a quiet log wants. @returns how many slices that took. */
-function prepareAll(ahead: SpaceAhead, offset: number): number {
+function prepareAll(ahead: Preallocator, offset: number): number {
   let slices = 0;
   while (ahead.prepareSlice(offset)) slices += 1;
   return slices;
@@ -32,14 +32,14 @@ describe("SpaceAhead", () => {
     const { ahead, allocated } = buildLog();
     expect(prepareAll(ahead, 0)).toBe(16);
     expect(allocated("current")).toBe(4 * mib);
-    expect(ahead.isShort(0)).toBe(false);
-    expect(ahead.isShort(3 * mib + 1)).toBe(true);
+    expect(ahead.isBehind(0)).toBe(false);
+    expect(ahead.isBehind(3 * mib + 1)).toBe(true);
   });
 
   it("has space in the next segment before this one ends", () => {
     const { ahead, allocated } = buildLog();
     for (let offset = 0; offset < segmentBytesMax; offset += mib / 8) {
-      if (ahead.isShort(offset)) ahead.prepareSlice(offset);
+      if (ahead.isBehind(offset)) ahead.prepareSlice(offset);
     }
     expect(allocated("current")).toBe(segmentBytesMax);
     expect(allocated(nextSegmentFile)).toBeGreaterThan(4 * mib);
@@ -47,20 +47,20 @@ describe("SpaceAhead", () => {
 
   it("writes no zeros while batches are longer than what it writes at a time", () => {
     const { ahead, allocated } = buildLog();
-    ahead.wrote(mib);
-    expect(ahead.isShort(mib)).toBe(false);
+    ahead.recordBatch(mib);
+    expect(ahead.isBehind(mib)).toBe(false);
     expect(prepareAll(ahead, mib)).toBe(0);
     expect(allocated("current")).toBe(0);
-    ahead.wrote(88); // says only how far the log is committed
+    ahead.recordBatch(88); // says only how far the log is committed
     expect(prepareAll(ahead, mib)).toBe(0);
-    ahead.wrote(4096);
-    expect(ahead.isShort(mib)).toBe(true);
+    ahead.recordBatch(4096);
+    expect(ahead.isBehind(mib)).toBe(true);
     expect(prepareAll(ahead, mib)).toBe(16);
   });
 });
 
 /** A disk that only notes the calls that it gets. */
-function buildRecorded(bytesMax = segmentBytesMax, fillAhead = true) {
+function buildRecorded(bytesMax = segmentBytesMax, preallocates = true) {
   const calls: string[] = [];
   const failures: Record<string, string> = {};
   const note = (kind: string, text: string): Error | undefined => {
@@ -80,7 +80,7 @@ function buildRecorded(bytesMax = segmentBytesMax, fillAhead = true) {
     return file as DiskFile;
   };
   const disk: Partial<Disk> = { open, exists: () => "stale" in failures, remove: (path) => note("remove", path) };
-  const ahead = new SpaceAhead({ directory: "", segmentBytesMax: bytesMax, fillAhead }, disk as Disk);
+  const ahead = new Preallocator({ directory: "", segmentBytesMax: bytesMax, preallocates }, disk as Disk);
   const begin = (spaceUpTo: number) => ahead.begin({} as DiskFile, "a", spaceUpTo);
   begin(0);
   return { ahead, begin, failures, taken: () => calls.splice(0) };
@@ -91,8 +91,8 @@ describe("the calls of SpaceAhead", () => {
     const { ahead, taken } = buildRecorded(10_000);
     expect(prepareAll(ahead, 5000)).toBe(1);
     expect(taken()).toEqual(["open a", "write a 5000+4096", "write a 9096+904", "sync a"]);
-    expect([ahead.filledUpTo, ahead.isShort(5000), ahead.isShort(5001)]).toEqual([10_000, false, true]);
-    ahead.wrote(4097);
+    expect([ahead.filledUpTo, ahead.isBehind(5000), ahead.isBehind(5001)]).toEqual([10_000, false, true]);
+    ahead.recordBatch(4097);
     expect(prepareAll(ahead, 5001)).toBe(1);
     expect(taken()).toEqual([
       "create /next.tmp",
@@ -100,11 +100,11 @@ describe("the calls of SpaceAhead", () => {
       "write /next.tmp 0+10000",
       "sync /next.tmp",
     ]);
-    expect([ahead.isShort(20_000), ahead.hasWork(20_000)]).toEqual([false, false]);
+    expect([ahead.isBehind(20_000), ahead.hasWork(20_000)]).toEqual([false, false]);
     const { path, file } = ahead.takeNext();
     ahead.begin(file, "b", 100);
     expect([path, ahead.filledUpTo, taken()]).toEqual(["/next.tmp", 10_000, ["close a"]]);
-    expect(ahead.isShort(5001)).toBe(true);
+    expect(ahead.isBehind(5001)).toBe(true);
     ahead.close();
     expect(taken()).toEqual([]);
   });
@@ -114,7 +114,7 @@ describe("the calls of SpaceAhead", () => {
     [4097, "write a 0+16384", 16],
   ])("after a batch of %i bytes begin with %s", (batchBytes, first, count) => {
     const { ahead, taken } = buildRecorded();
-    ahead.wrote(batchBytes);
+    ahead.recordBatch(batchBytes);
     ahead.prepareSlice(0);
     const writes = taken().filter((call) => call.startsWith("write"));
     expect([writes[0], writes.length]).toEqual([first, count]);
@@ -123,28 +123,28 @@ describe("the calls of SpaceAhead", () => {
   it("keep 1 MiB ahead of a busy log and 4 MiB ahead of a quiet one", () => {
     const { ahead, begin } = buildRecorded();
     begin(4 * mib);
-    expect([ahead.hasWork(0), ahead.hasWork(1), ahead.isShort(3 * mib)]).toEqual([false, true, false]);
+    expect([ahead.hasWork(0), ahead.hasWork(1), ahead.isBehind(3 * mib)]).toEqual([false, true, false]);
     begin(segmentBytesMax);
     expect([prepareAll(ahead, 8 * mib), prepareAll(ahead, 9 * mib)]).toEqual([0, 24]);
-    expect([ahead.isShort(11 * mib), ahead.isShort(11 * mib + 1)]).toEqual([false, true]);
+    expect([ahead.isBehind(11 * mib), ahead.isBehind(11 * mib + 1)]).toEqual([false, true]);
   });
 
   it("stop while batches are long on average, and without `fillAhead`", () => {
     const { ahead } = buildRecorded();
     const after = (batchBytes: number): boolean => {
-      ahead.wrote(batchBytes);
+      ahead.recordBatch(batchBytes);
       return ahead.hasWork(0);
     };
     expect([mib / 4, mib / 4, 95, 96, 96].map(after)).toEqual([true, false, false, false, false]);
     expect(Array.from({ length: 9 }, () => after(96)).indexOf(true)).toBe(8);
     const never = buildRecorded(segmentBytesMax, false).ahead;
-    expect([never.isShort(0), never.hasWork(0)]).toEqual([false, false]);
+    expect([never.isBehind(0), never.hasWork(0)]).toEqual([false, false]);
   });
 
   it.each(["resume", "takeNext"] as const)("stop on a full disk until %s", (method) => {
     const { ahead, failures } = buildRecorded();
     failures.write = "ENOSPC";
-    expect([ahead.prepareSlice(0), ahead.hasWork(0), ahead.isShort(0)]).toEqual([false, false, false]);
+    expect([ahead.prepareSlice(0), ahead.hasWork(0), ahead.isBehind(0)]).toEqual([false, false, false]);
     ahead[method]();
     expect(ahead.hasWork(0)).toBe(true);
   });

@@ -8,7 +8,7 @@ const sliceBytes = 256 * 1024;
 /** Preallocated bytes to keep ahead of the write position while the log is busy. */
 const leadBytes = 1024 * 1024;
 /** The same while the log is idle. It is limited so that a member without writes does not fill a whole segment. */
-const quietLeadBytes = 4 * leadBytes;
+const idleLeadBytes = 4 * leadBytes;
 const zeros = new Uint8Array(sliceBytes);
 /**
  * Linux caches the data of one write call as one folio, and visits all pages of a folio whenever one of them is written
@@ -29,44 +29,44 @@ export const nextSegmentFile = "next.tmp";
  * that only overwrites data. Zeros are written in slices: first in the current segment and, once half of that is used,
  * in the next one.
  */
-export class SpaceAhead {
+export class Preallocator {
   readonly #directory: string;
   readonly #segmentBytesMax: number;
-  readonly #fills: boolean;
+  readonly #isEnabled: boolean;
   readonly #disk: Disk;
-  #current: string | undefined;
+  #currentPath: string | undefined;
   /**
    * A second descriptor of the current segment. A write error is reported once per descriptor, and a sync of zeros must
    * not consume the report that the batch writer needs.
    */
-  #filler: DiskFile | undefined;
+  #fillFile: DiskFile | undefined;
   /** The end of the preallocated space in the current segment. */
   #filled = 0;
-  #next: DiskFile | undefined;
+  #nextFile: DiskFile | undefined;
   #nextFilled = 0;
   /** Set when preallocation finds the disk full. The log continues until a batch itself does not fit. */
-  #hasGivenUp = false;
+  #isDiskFull = false;
   #averageBatchBytes = 0;
   /** The last batch with entries was longer than a slice, or batches are long on average. */
-  #isOvertaken = false;
+  #hasLargeBatches = false;
   /** Zeros that are written with one call. */
-  #pieceBytes = pageBytes;
+  #chunkBytes = pageBytes;
 
-  constructor(options: { directory: string; segmentBytesMax: number; fillAhead: boolean }, disk: Disk) {
+  constructor(options: { directory: string; segmentBytesMax: number; preallocates: boolean }, disk: Disk) {
     this.#directory = options.directory;
     this.#segmentBytesMax = options.segmentBytesMax;
-    this.#fills = options.fillAhead;
+    this.#isEnabled = options.preallocates;
     this.#disk = disk;
   }
 
   /** Switches to the segment `file` at `path`, which is preallocated at least up to `spaceUpTo`. */
-  begin(file: DiskFile, path: string, spaceUpTo: number): void {
-    const isPrepared = file === this.#next;
-    this.#filler?.close();
-    this.#filler = undefined;
-    this.#current = path;
-    this.#filled = isPrepared ? Math.max(this.#nextFilled, spaceUpTo) : spaceUpTo;
-    this.#next = undefined;
+  begin(file: DiskFile, path: string, preallocatedUpTo: number): void {
+    const isPrepared = file === this.#nextFile;
+    this.#fillFile?.close();
+    this.#fillFile = undefined;
+    this.#currentPath = path;
+    this.#filled = isPrepared ? Math.max(this.#nextFilled, preallocatedUpTo) : preallocatedUpTo;
+    this.#nextFile = undefined;
     this.#nextFilled = 0;
   }
 
@@ -74,11 +74,11 @@ export class SpaceAhead {
    * Records the size of a written batch. Preallocation pauses while batches are large, because the zeros would be
    * overwritten at once and recording extents adds little to a large sync.
    */
-  wrote(batchBytes: number): void {
+  recordBatch(batchBytes: number): void {
     if (batchBytes < entryBatchBytesMin) return;
     this.#averageBatchBytes += (Math.min(batchBytes, sliceBytes) - this.#averageBatchBytes) / 16;
-    this.#isOvertaken = batchBytes > sliceBytes || this.#averageBatchBytes > filledBatchBytesMax;
-    this.#pieceBytes = batchBytes > pageBytes ? 4 * pageBytes : pageBytes;
+    this.#hasLargeBatches = batchBytes > sliceBytes || this.#averageBatchBytes > filledBatchBytesMax;
+    this.#chunkBytes = batchBytes > pageBytes ? 4 * pageBytes : pageBytes;
   }
 
   /** Where the prepared space of the current segment ends. */
@@ -87,26 +87,26 @@ export class SpaceAhead {
   }
 
   /** Whether batches are about to overtake the zeros. */
-  isShort(offset: number): boolean {
-    if (!this.#fills || this.#hasGivenUp || this.#isOvertaken) return false;
+  isBehind(offset: number): boolean {
+    if (!this.#isEnabled || this.#isDiskFull || this.#hasLargeBatches) return false;
     if (this.#filled < this.#segmentBytesMax && this.#filled - offset < leadBytes) return true;
-    return this.#nextFilled < this.#nextNeeds(offset);
+    return this.#nextFilled < this.#nextSegmentTargetBytes(offset);
   }
 
   /** Whether `prepareSlice` has anything to do. */
   hasWork(offset: number): boolean {
-    if (!this.#fills || this.#hasGivenUp || this.#isOvertaken) return false;
-    if (this.#isCurrentShort(offset)) return true;
-    const needed = this.#nextNeeds(offset);
-    return needed > 0 && this.#nextFilled < Math.min(this.#segmentBytesMax, needed + quietLeadBytes);
+    if (!this.#isEnabled || this.#isDiskFull || this.#hasLargeBatches) return false;
+    if (this.#isCurrentBehind(offset)) return true;
+    const needed = this.#nextSegmentTargetBytes(offset);
+    return needed > 0 && this.#nextFilled < Math.min(this.#segmentBytesMax, needed + idleLeadBytes);
   }
 
-  #isCurrentShort(offset: number): boolean {
-    return this.#filled < this.#segmentBytesMax && this.#filled - offset < quietLeadBytes;
+  #isCurrentBehind(offset: number): boolean {
+    return this.#filled < this.#segmentBytesMax && this.#filled - offset < idleLeadBytes;
   }
 
   /** The next segment is filled twice as fast as the second half of this one is used. */
-  #nextNeeds(offset: number): number {
+  #nextSegmentTargetBytes(offset: number): number {
     return Math.min(this.#segmentBytesMax, 2 * (offset - this.#segmentBytesMax / 2));
   }
 
@@ -116,38 +116,38 @@ export class SpaceAhead {
   prepareSlice(offset: number): boolean {
     if (!this.hasWork(offset)) return false;
     try {
-      if (this.#isCurrentShort(offset) && this.#current !== undefined) {
-        this.#filler ??= this.#disk.open(this.#current, "write");
-        this.#filled = this.#fill(this.#filler, Math.max(this.#filled, offset));
+      if (this.#isCurrentBehind(offset) && this.#currentPath !== undefined) {
+        this.#fillFile ??= this.#disk.open(this.#currentPath, "write");
+        this.#filled = this.#fill(this.#fillFile, Math.max(this.#filled, offset));
         return true;
       }
-      this.#next ??= this.#create();
-      this.#nextFilled = this.#fill(this.#next, this.#nextFilled);
+      this.#nextFile ??= this.#create();
+      this.#nextFilled = this.#fill(this.#nextFile, this.#nextFilled);
       return true;
     } catch (error) {
       if (!isNoSpace(error)) throw error;
-      this.#hasGivenUp = true;
+      this.#isDiskFull = true;
       return false;
     }
   }
 
   /** The disk has free space again. */
   resume(): void {
-    this.#hasGivenUp = false;
+    this.#isDiskFull = false;
   }
 
   /** Returns the file of the next segment, preallocated or not. The caller writes its header and renames it. */
   takeNext(): { path: string; file: DiskFile } {
-    this.#next ??= this.#create();
-    this.#hasGivenUp = false;
-    return { path: this.#path(), file: this.#next };
+    this.#nextFile ??= this.#create();
+    this.#isDiskFull = false;
+    return { path: this.#path(), file: this.#nextFile };
   }
 
   close(): void {
-    this.#filler?.close();
-    this.#filler = undefined;
-    this.#next?.close();
-    this.#next = undefined;
+    this.#fillFile?.close();
+    this.#fillFile = undefined;
+    this.#nextFile?.close();
+    this.#nextFile = undefined;
   }
 
   #create(): DiskFile {
@@ -166,8 +166,8 @@ export class SpaceAhead {
 
   #fill(file: DiskFile, from: number): number {
     const length = Math.min(sliceBytes, this.#segmentBytesMax - from);
-    for (let at = 0; at < length; at += this.#pieceBytes) {
-      file.write(from + at, [zeros.subarray(0, Math.min(this.#pieceBytes, length - at))]);
+    for (let at = 0; at < length; at += this.#chunkBytes) {
+      file.write(from + at, [zeros.subarray(0, Math.min(this.#chunkBytes, length - at))]);
     }
     let failure: Error | undefined;
     file.sync((failed) => {

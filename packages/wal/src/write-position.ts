@@ -1,55 +1,63 @@
 import { assert, type LogIndex } from "@quorate/common";
 import { crc32c } from "./crc32c.js";
-import { getUint32, getUint53, putBatchHead, putUint32, RecordType, recordBytes, recordHeaderBytes } from "./format.js";
+import {
+  getUint32,
+  getUint53,
+  putBatchHeader,
+  putUint32,
+  RecordType,
+  recordBytes,
+  recordHeaderBytes,
+} from "./format.js";
 import type { WalSnapshot } from "./wal.js";
 
 /** A batch in `bytes[0, used)`: space for the batch header, followed by the records. */
-export type WrittenBatch = Readonly<{ bytes: Uint8Array; used: number }>;
+export type BatchToWrite = Readonly<{ bytes: Uint8Array; used: number }>;
 
 /** The write position and running checksum in the current segment, and the state that the next segment must repeat. */
-export class WritePlace {
+export class WritePosition {
   salt: number;
   /** The end of what has been written. */
   offset: number;
   /** The end of what has been synced. */
-  durable: number;
-  chain: number;
+  durableOffset: number;
+  checksum: number;
   batchNumber: number;
   lastIndex: LogIndex;
   state: Uint8Array | undefined;
 
-  constructor(place: {
+  constructor(position: {
     salt: number;
     offset: number;
-    chain: number;
+    checksum: number;
     batchNumber: number;
     lastIndex: LogIndex;
     state: Uint8Array | undefined;
   }) {
-    this.salt = place.salt;
-    this.offset = place.offset;
-    this.durable = place.offset;
-    this.chain = place.chain;
-    this.batchNumber = place.batchNumber;
-    this.lastIndex = place.lastIndex;
-    this.state = place.state;
+    this.salt = position.salt;
+    this.offset = position.offset;
+    this.durableOffset = position.offset;
+    this.checksum = position.checksum;
+    this.batchNumber = position.batchNumber;
+    this.lastIndex = position.lastIndex;
+    this.state = position.state;
   }
 
   /**
    * Fills in the batch header and the checksums.
    * @returns the last snapshot record in the batch, if any.
    */
-  seal({ bytes, used }: WrittenBatch): WalSnapshot | undefined {
-    const head = {
+  seal({ bytes, used }: BatchToWrite): WalSnapshot | undefined {
+    const header = {
       number: ++this.batchNumber,
-      durableOffset: this.durable,
+      durableOffset: this.durableOffset,
       batchBytes: used,
-      previousChain: this.chain,
+      previousChecksum: this.checksum,
       offset: this.offset,
     };
-    putBatchHead(bytes, 0, head, this.salt);
+    putBatchHeader(bytes, 0, header, this.salt);
     let snapshot: WalSnapshot | undefined;
-    this.chain = sealRecords(bytes, used, this.chain, (at, dataBytes) => {
+    this.checksum = sealRecords(bytes, used, this.checksum, (at, dataBytes) => {
       const type = bytes[at + 8];
       if (type === RecordType.entry) {
         this.lastIndex = getUint53(bytes, at + 12) as LogIndex;
@@ -72,19 +80,19 @@ export class WritePlace {
 export function sealRecords(
   bytes: Uint8Array,
   used: number,
-  initialChain: number,
+  initialChecksum: number,
   visit?: (at: number, dataBytes: number) => void,
 ): number {
-  let chain = initialChain;
+  let checksum = initialChecksum;
   let at = 0;
   while (at < used) {
     const dataBytes = getUint32(bytes, at + 4);
     const end = at + recordBytes(dataBytes);
-    chain = crc32c(bytes, at + 4, end, chain);
-    putUint32(bytes, at, chain);
+    checksum = crc32c(bytes, at + 4, end, checksum);
+    putUint32(bytes, at, checksum);
     visit?.(at, dataBytes);
     at = end;
   }
   assert(at === used, "a batch is a whole number of records");
-  return chain;
+  return checksum;
 }

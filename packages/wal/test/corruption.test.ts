@@ -3,9 +3,9 @@ import { silentLogger } from "@quorate/common";
 import { SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { WalError, type WalFault } from "../src/index.js";
-import { type LogReading, readLog } from "../src/read-log.js";
-import { batchRecordBytes, putBatchHead, recordHeaderBytes } from "../src/format.js";
-import { sealRecords } from "../src/write-place.js";
+import { type LogReadResult, readLog } from "../src/read-log.js";
+import { batchRecordBytes, putBatchHeader, recordHeaderBytes } from "../src/format.js";
+import { sealRecords } from "../src/write-position.js";
 import { bytes, mustOpen, shown, text, writtenWith } from "./fixtures.js";
 
 const directory = "/wal";
@@ -59,13 +59,13 @@ async function advancing<Value>(clock: SimulatedClock, promise: Promise<Value>):
   return over;
 }
 
-function mustRead(disk: SimulatedDisk): LogReading {
+function mustRead(disk: SimulatedDisk): LogReadResult {
   const reading = readLog({ directory }, { disk, logger: silentLogger });
   if (reading === undefined) throw new Error("there is a log");
   return reading;
 }
 
-function contentsOf({ entries, tail }: LogReading): string {
+function contentsOf({ entries, tail }: LogReadResult): string {
   const { state, snapshot, metadata } = tail;
   return JSON.stringify([shown(entries), text(state), snapshot?.index, text(snapshot?.data), text(metadata)]);
 }
@@ -82,14 +82,14 @@ function read(disk: SimulatedDisk): Outcome {
   }
 }
 
-type Damage = Readonly<{ at: number; end: number; bytes: Uint8Array }>;
+type Corruption = Readonly<{ at: number; end: number; bytes: Uint8Array }>;
 type Counts = { refused: number; repaired: number; shortened: number };
 
 /**
  * Changes each file in each way, and checks that it is refused, or that only batches at the end are missing: the last one because it looks
  * torn, or more because the last one's front is gone as well, so that nothing shows that there was more.
  */
-async function damageAll(damages: (bytes: Uint8Array, used: number) => Iterable<Damage>): Promise<Counts> {
+async function corruptionAll(corruptions: (bytes: Uint8Array, used: number) => Iterable<Corruption>): Promise<Counts> {
   const { disk, names, stages } = await buildLog();
   expect(names.length).toBe(3);
   const counts = { refused: 0, repaired: 0, shortened: 0 };
@@ -97,20 +97,20 @@ async function damageAll(damages: (bytes: Uint8Array, used: number) => Iterable<
     const path = `${directory}/${name}`;
     const original = disk.contents(path);
     const isLast = position === names.length - 1;
-    for (const damage of damages(original, original.findLastIndex((byte) => byte !== 0) + 1)) {
-      disk.setContents(path, damage.bytes);
+    for (const corruption of corruptions(original, original.findLastIndex((byte) => byte !== 0) + 1)) {
+      disk.setContents(path, corruption.bytes);
       const outcome = read(disk);
-      const where = `${name} at ${damage.at}`;
+      const where = `${name} at ${corruption.at}`;
       if (outcome.kind === "refused") {
         counts.refused += 1;
         if (outcome.fault.code === "wal/corrupt") expect(outcome.fault.file, where).toMatch(/^\/wal\/0000/);
         continue;
       }
       expect(isLast, `${where} is in the last segment`).toBe(true);
-      const whole = stages.findLast((stage) => stage.end <= damage.at);
+      const whole = stages.findLast((stage) => stage.end <= corruption.at);
       expect(outcome.contents, where).toBe(whole?.contents);
       const isLastBatch = whole === stages.at(-2);
-      expect(damage.end, `${where} reaches into the last batch`).toBeGreaterThan(stages.at(-2)?.end ?? 0);
+      expect(corruption.end, `${where} reaches into the last batch`).toBeGreaterThan(stages.at(-2)?.end ?? 0);
       if (isLastBatch) counts.repaired += 1;
       else counts.shortened += 1;
     }
@@ -121,7 +121,7 @@ async function damageAll(damages: (bytes: Uint8Array, used: number) => Iterable<
 
 describe("damage to a log", () => {
   it("of any single bit is refused with its place", async () => {
-    const counts = await damageAll(function* (original, used) {
+    const counts = await corruptionAll(function* (original, used) {
       for (let bit = 0; bit < used * 8; bit++) {
         const at = bit >> 3;
         yield { at, end: at + 1, bytes: original.with(at, (original[at] as number) ^ (1 << (bit & 7))) };
@@ -134,7 +134,7 @@ describe("damage to a log", () => {
   });
 
   it("of any single byte, zeroed, is refused or looks torn in the last batch", async () => {
-    const counts = await damageAll(function* (original, used) {
+    const counts = await corruptionAll(function* (original, used) {
       for (let at = 0; at < used; at++) if (original[at] !== 0) yield { at, end: at + 1, bytes: original.with(at, 0) };
     });
     expect(counts.refused).toBeGreaterThan(1000);
@@ -143,7 +143,7 @@ describe("damage to a log", () => {
   });
 
   it("of any run of zeros is refused, looks torn in the last batch, or takes the end away", async () => {
-    const counts = await damageAll(function* (original, used) {
+    const counts = await corruptionAll(function* (original, used) {
       for (let at = 0; at < used; at += 4) {
         for (const length of [16, 64, 512]) {
           const end = Math.min(at + length, used);
@@ -157,7 +157,7 @@ describe("damage to a log", () => {
   });
 
   it("by a file that is too short is refused unless it is the last, whose end is gone then", async () => {
-    const counts = await damageAll(function* (original, used) {
+    const counts = await corruptionAll(function* (original, used) {
       for (let at = 0; at < used; at++) yield { at, end: used, bytes: original.slice(0, at) };
     });
     expect(counts.refused).toBeGreaterThan(1000);
@@ -182,11 +182,11 @@ describe("damage to a log", () => {
     const valueAt = 520;
     const padding = "p".repeat(valueAt - lastAt - batchRecordBytes - recordHeaderBytes);
     const forged = new Uint8Array(48);
-    const head = { number: 99, durableOffset: lastAt + 8, batchBytes: 48, previousChain: 5, offset: valueAt };
+    const head = { number: 99, durableOffset: lastAt + 8, batchBytes: 48, previousChecksum: 5, offset: valueAt };
     for (const isSaltKnown of [false, true]) {
       const salt = isSaltKnown ? mustRead(probe.disk).tail.salt : 0;
-      putBatchHead(forged, 0, head, salt);
-      sealRecords(forged, forged.length, head.previousChain);
+      putBatchHeader(forged, 0, head, salt);
+      sealRecords(forged, forged.length, head.previousChecksum);
       const { disk, names, stages } = await buildLog(`${padding}${Buffer.from(forged).toString("latin1")}`, 21);
       const path = `${directory}/${names.at(-1)}`;
       expect(disk.contents(path).subarray(valueAt, valueAt + 48)).toEqual(forged);

@@ -1,4 +1,4 @@
-import type { EndpointFault, ProbeKind } from "@quorate/common/internal";
+import type { EndpointFailure, ProbeKind } from "@quorate/common/internal";
 import { type ClientError, errorOfFailure, mayPass } from "./client-error.js";
 import type { Endpoint } from "./endpoint.js";
 import { rpcs } from "./rpc.js";
@@ -11,7 +11,7 @@ export async function probeEndpoint(
   { endpoint, transport }: Readonly<{ endpoint: Pick<Endpoint, "url">; transport: Pick<Transport, "unary"> }>,
   kind: ProbeKind,
   { signal, token }: Readonly<{ signal: AbortSignal; token: string | undefined }>,
-): Promise<EndpointFault | undefined> {
+): Promise<EndpointFailure | undefined> {
   const metadata = new Map([
     ["hasleader", "true"],
     [failoverHeader, "true"],
@@ -29,7 +29,7 @@ export async function probeEndpoint(
 }
 
 /** The failure to record for an endpoint, or undefined if a healthy member could return the same error. */
-export function faultOf(error: ClientError): EndpointFault | undefined {
+export function faultOf(error: ClientError): EndpointFailure | undefined {
   const { code, message: reason } = error;
   const isShared = ["etcd/leader-changed", "etcd/timeout-leader-failure", "etcd/too-many-requests"].includes(code);
   if (isShared || !mayPass(error, true)) return undefined;

@@ -5,14 +5,14 @@ export type CodedFault = { readonly code: string };
  * The base of each package's error class. Callers identify an error by `code`, never by its message or identity. The
  * message is for people, and consists of the code and the other fields of the error's detail.
  */
-export class CodedError<Fault extends CodedFault> extends Error {
+export class CodedError<Detail extends CodedFault> extends Error {
   /** The same as `fault.code`. */
-  readonly code: Fault["code"];
+  readonly code: Detail["code"];
   /** The error's detail: its code and the fields that belong to that code. */
-  readonly fault: Fault;
+  readonly fault: Detail;
 
-  constructor(fault: Fault, options?: ErrorOptions) {
-    super(describeFault(fault), options);
+  constructor(fault: Detail, options?: ErrorOptions) {
+    super(describeErrorDetail(fault), options);
     this.name = new.target.name;
     this.code = fault.code;
     this.fault = fault;
@@ -53,7 +53,7 @@ export function systemCodeOf(error: unknown): string | undefined {
 }
 
 /** Formats an error detail as `code key=value key=value`. Bytes are shown by their length only. */
-export function describeFault(fault: CodedFault): string {
+export function describeErrorDetail(fault: CodedFault): string {
   const parts = [fault.code];
   for (const [key, value] of Object.entries(fault as Readonly<Record<string, unknown>>)) {
     if (key === "code" || value === undefined) continue;

@@ -23,7 +23,7 @@ export interface DiskFile {
   /** Bytes from the beginning to the end of the file. */
   size(): number;
   /** Reads up to `length` bytes, fewer at the end of the file. The result may use `spare` if that is large enough. */
-  read(position: number, length: number, spare?: Uint8Array): Uint8Array;
+  read(position: number, length: number, reusableBuffer?: Uint8Array): Uint8Array;
   /** Writes the chunks one after the other from `position`. Either all are written or it throws. */
   write(position: number, chunks: readonly Uint8Array[]): void;
   /** Makes the file at least `bytes` long; what is new reads as zeros. Reserves the space where the system can. */

@@ -83,16 +83,17 @@ export function parseGoDuration(text: string): GoParsed<number> {
   if (rest === "") return invalid("invalid duration");
   let ns = 0n;
   while (rest !== "") {
-    const [number, whole = "", fraction = ""] = /^(\d*)(?:\.(\d*))?/.exec(rest) ?? [];
-    if (number === undefined || whole + fraction === "") return invalid("invalid duration");
-    if (BigInt(whole) > durationNsMax) return invalid("invalid duration", "range");
+    const [number, integerPart = "", fraction = ""] = /^(\d*)(?:\.(\d*))?/.exec(rest) ?? [];
+    if (number === undefined || integerPart + fraction === "") return invalid("invalid duration");
+    if (BigInt(integerPart) > durationNsMax) return invalid("invalid duration", "range");
     rest = rest.slice(number.length);
     const unit = /^[^.\d]+/.exec(rest)?.[0];
     if (unit === undefined) return invalid("missing unit in duration");
     const factor = Object.hasOwn(unitNs, unit) ? unitNs[unit] : undefined;
     if (factor === undefined) return invalid(`unknown unit ${quoteForTime(unit)} in duration`);
-    const kept = fraction.slice(0, fractionDigitsMax);
-    ns += BigInt(whole) * factor + (BigInt(kept) * factor) / 10n ** BigInt(kept.length);
+    const significantFraction = fraction.slice(0, fractionDigitsMax);
+    ns +=
+      BigInt(integerPart) * factor + (BigInt(significantFraction) * factor) / 10n ** BigInt(significantFraction.length);
     if (ns > durationNsMax) return invalid("invalid duration", "range");
     rest = rest.slice(unit.length);
   }
@@ -105,21 +106,21 @@ export function parseGoDuration(text: string): GoParsed<number> {
 /** Writes a duration as Go prints it: `1h0m0s`, `100ms`, `1.5s`, `20µs`, `0s`. What is below a nanosecond is rounded. */
 export function formatGoDuration(ms: number): string {
   const size = Math.abs(ms);
-  const whole = Math.trunc(size);
-  const ns = BigInt(whole) * nsPerMs + BigInt(Math.round((size - whole) * Number(nsPerMs)));
+  const integerPart = Math.trunc(size);
+  const ns = BigInt(integerPart) * nsPerMs + BigInt(Math.round((size - integerPart) * Number(nsPerMs)));
   if (ns === 0n) return "0s";
   const sign = ms < 0 ? "-" : "";
   if (ns < 1_000n) return `${sign}${ns}ns`;
-  if (ns < nsPerMs) return `${sign}${withPoint(ns, 3)}µs`;
-  if (ns < 1_000_000_000n) return `${sign}${withPoint(ns, 6)}ms`;
+  if (ns < nsPerMs) return `${sign}${formatDecimal(ns, 3)}µs`;
+  if (ns < 1_000_000_000n) return `${sign}${formatDecimal(ns, 6)}ms`;
   const minutes = ns / 60_000_000_000n;
-  const seconds = `${withPoint(ns % 60_000_000_000n, 9)}s`;
+  const seconds = `${formatDecimal(ns % 60_000_000_000n, 9)}s`;
   if (minutes === 0n) return `${sign}${seconds}`;
   return `${sign}${minutes < 60n ? "" : `${minutes / 60n}h`}${minutes % 60n}m${seconds}`;
 }
 
 /** Formats `value / 10^digits` without trailing zeros. */
-function withPoint(value: bigint, digits: number): string {
+function formatDecimal(value: bigint, digits: number): string {
   const scale = 10n ** BigInt(digits);
   const fraction = (value % scale).toString().padStart(digits, "0").replace(/0+$/, "");
   return `${value / scale}${fraction === "" ? "" : `.${fraction}`}`;
@@ -152,7 +153,7 @@ export function formatGoFixed(value: number, decimals: number): string {
   return `${rounded.slice(0, -1)}${Number(rounded.at(-1)) - 1}`;
 }
 
-const namedRunes: Readonly<Record<number, string>> = { 7: "a", 8: "b", 9: "t", 10: "n", 11: "v", 12: "f", 13: "r" };
+const escapeLetters: Readonly<Record<number, string>> = { 7: "a", 8: "b", 9: "t", 10: "n", 11: "v", 12: "f", 13: "r" };
 
 /** A text in Go's double quotes. */
 export function quoteGoText(text: string): string {
@@ -188,7 +189,7 @@ function quoteRune(rune: string): string {
   const code = rune.codePointAt(0) ?? 0;
   if (rune === '"' || rune === "\\") return `\\${rune}`;
   if (isPrintable(rune, code)) return rune;
-  const letter = namedRunes[code];
+  const letter = escapeLetters[code];
   if (letter !== undefined) return `\\${letter}`;
   if (code < 0x80) return `\\x${hex(code, 2)}`;
   return code < 0x10000 ? `\\u${hex(code, 4)}` : `\\U${hex(code, 8)}`;

@@ -36,7 +36,7 @@ export class IdMap<Value extends NonNullable<unknown>> {
     const slots = this.#ids.length;
     const isTaken = this.#values[id & (slots - 1)] !== undefined;
     if (isTaken && slots < Math.min(this.#size * slotsPerEntry, slotsMax)) this.#grow();
-    this.#place(id, value);
+    this.#insert(id, value);
     this.#size++;
   }
 
@@ -65,7 +65,7 @@ export class IdMap<Value extends NonNullable<unknown>> {
     for (const [, value] of this.entries()) yield value;
   }
 
-  #place(id: number, value: Value): void {
+  #insert(id: number, value: Value): void {
     const slot = id & (this.#ids.length - 1);
     const occupant = this.#values[slot];
     if (occupant !== undefined) {
@@ -80,6 +80,6 @@ export class IdMap<Value extends NonNullable<unknown>> {
     const [ids, values] = [this.#ids, this.#values];
     this.#ids = new Array(2 * ids.length).fill(noId);
     this.#values = new Array(2 * ids.length).fill(undefined);
-    for (const [slot, value] of values.entries()) if (value !== undefined) this.#place(ids[slot] as number, value);
+    for (const [slot, value] of values.entries()) if (value !== undefined) this.#insert(ids[slot] as number, value);
   }
 }

@@ -32,7 +32,7 @@ export { RealClock } from "./real-clock.js";
 export { IdMap } from "./id-map.js";
 export { preciseTracer } from "./precise-tracer.js";
 export type { SamplingTracer } from "./sampling-tracer.js";
-export { free, giveAway } from "./spent-memory.js";
+export { free, giveAway } from "./single-use-buffers.js";
 export { awaitSteps, runSteps, type Steps, type Wait, type WaitingSteps } from "./steps.js";
 export { checkBytes, checkInteger, checkType } from "./arguments.js";
 export { checkNodeVersion } from "./node-version.js";

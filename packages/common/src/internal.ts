@@ -47,17 +47,17 @@ export {
   withoutZone,
 } from "./net/address.js";
 export { type DialRoute, firstConnected } from "./net/dial.js";
-export { type EndpointFault, EndpointPolicy, type ProbeKind } from "./net/endpoint-policy.js";
+export { type EndpointFailure, EndpointPolicy, type ProbeKind } from "./net/endpoint-policy.js";
 export { lookUpAddresses, lookUpNames } from "./net/name-lookup.js";
 export { openTunnel } from "./net/proxy-tunnel.js";
-export { announcedName, authorityOf, serverNameOf } from "./net/server-address.js";
+export { sniNameOf, authorityOf, serverNameOf } from "./net/server-address.js";
 export { lookUpService } from "./net/service-lookup.js";
 export { isNoSpace } from "./no-space.js";
-export { Pacing, restAfter } from "./pacing.js";
-export type { OriginJudge, SnapshotSink } from "./peer-network.js";
+export { Pacing, pauseMsAfter } from "./pacing.js";
+export type { OriginChecker, SnapshotSink } from "./peer-network.js";
 export { normalizedPem } from "./pem.js";
 export { productVersion } from "./product-version.js";
-export { RefusalLog } from "./refusal-log.js";
+export { RejectionLog } from "./rejection-log.js";
 export { reloading } from "./reloading.js";
 export { readRereadable } from "./rereadable.js";
 export { RpcConventions } from "./rpc-conventions.js";
@@ -70,7 +70,7 @@ export { copyOwnerAndMode, inheritOwner, inheritOwnerInBackground } from "./syst
 export { findDirectoryProblem, findPathFlagProblem, findPathProblem } from "./system/path-encoding.js";
 export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";
 export { ifV8Has, v8Features } from "./system/v8-features.js";
-export { type TlsFile, TlsFileError, type TlsFileFault, trustedBySystem } from "./tls-files.js";
+export { type TlsFile, TlsFileError, type TlsFileErrorDetail, systemCaCertificates } from "./tls-files.js";
 export { certificatesIn, whyClientCertificateFails } from "./tls/certificate-problems.js";
 export { commonNameOf, matchesHostname, subjectAltNames } from "./tls/names.js";
 export { verificationErrorOf } from "./tls/openssl-verdict.js";

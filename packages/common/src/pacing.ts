@@ -4,14 +4,14 @@ import type { Clock, Timer } from "./clock.js";
  * Indexes into the shared memory: the pause after a work slice, in percent of its duration, and a flag that every slice
  * sets.
  */
-const restAt = 0;
-const isWorkingAt = 1;
+const pauseSlot = 0;
+const isWorkingSlot = 1;
 
 /** The bounds of a pause. Background work always gets at least a quarter of the time. */
-const restPercentMin = 25;
-const restPercentMax = 300;
+const pausePercentMin = 25;
+const pausePercentMax = 300;
 /** The upper limit of a single pause. */
-const restMsMax = 1000;
+const pauseMsMax = 1000;
 /** A sync is slow if it exceeds both this duration and `slowSyncFactor` times the baseline. */
 const slowSyncMsMin = 10;
 const slowSyncFactor = 3;
@@ -35,11 +35,11 @@ export class Pacing {
   readonly #shared = new Int32Array(this.memory);
   readonly #clock: Clock;
   /** The moving average duration of syncs without concurrent background work. */
-  #usualSyncMs = 0;
-  #usualSyncs = 0;
+  #baselineSyncMs = 0;
+  #baselineSamples = 0;
   #workedAtMs = Number.NEGATIVE_INFINITY;
   #window = { fromMs: Number.NEGATIVE_INFINITY, slowMs: 0 };
-  #speedUp: Timer | undefined;
+  #speedUpTimer: Timer | undefined;
 
   constructor(ports: { clock: Clock }) {
     this.#clock = ports.clock;
@@ -48,47 +48,52 @@ export class Pacing {
   /** Must be called with the duration of each WAL sync. */
   noteSync(syncMs: number): void {
     const nowMs = this.#clock.monotonicMs();
-    if (Atomics.exchange(this.#shared, isWorkingAt, 0) === 1) this.#workedAtMs = nowMs;
+    if (Atomics.exchange(this.#shared, isWorkingSlot, 0) === 1) this.#workedAtMs = nowMs;
     // The first syncs count in any case: work that resumes at the start may never pause.
-    if (nowMs - this.#workedAtMs > workingMs || this.#usualSyncs < averagedSyncs) {
-      this.#usualSyncs = Math.min(this.#usualSyncs + 1, averagedSyncs);
-      this.#usualSyncMs += (syncMs - this.#usualSyncMs) / this.#usualSyncs;
+    if (nowMs - this.#workedAtMs > workingMs || this.#baselineSamples < averagedSyncs) {
+      this.#baselineSamples = Math.min(this.#baselineSamples + 1, averagedSyncs);
+      this.#baselineSyncMs += (syncMs - this.#baselineSyncMs) / this.#baselineSamples;
       return;
     }
-    if (syncMs <= Math.max(slowSyncMsMin, slowSyncFactor * this.#usualSyncMs)) return;
+    if (syncMs <= Math.max(slowSyncMsMin, slowSyncFactor * this.#baselineSyncMs)) return;
     if (nowMs - this.#window.fromMs > windowMs) this.#window = { fromMs: nowMs, slowMs: 0 };
     this.#window.slowMs += syncMs;
     if (this.#window.slowMs < slowMsMax) return;
     this.#window = { fromMs: nowMs, slowMs: 0 };
-    this.#setRest(Math.min(Math.max(2 * Atomics.load(this.#shared, restAt), restPercentMin), restPercentMax));
+    this.#setPausePercent(
+      Math.min(Math.max(2 * Atomics.load(this.#shared, pauseSlot), pausePercentMin), pausePercentMax),
+    );
   }
 
   /** How long to pause after a slice of work that took `workMs`. */
   restMs(workMs: number): number {
-    return restAfter(this.memory, workMs);
+    return pauseMsAfter(this.memory, workMs);
   }
 
   /** Pauses after a slice of work. */
   async rest(workMs: number): Promise<void> {
-    const restMs = this.restMs(workMs);
-    if (restMs > 0) await new Promise<void>((resolve) => this.#clock.after(restMs, resolve));
+    const pauseMs = this.restMs(workMs);
+    if (pauseMs > 0) await new Promise<void>((resolve) => this.#clock.after(pauseMs, resolve));
   }
 
   stop(): void {
-    this.#setRest(0);
+    this.#setPausePercent(0);
   }
 
-  #setRest(percent: number): void {
-    const kept = percent < restPercentMin ? 0 : percent;
-    Atomics.store(this.#shared, restAt, kept);
-    this.#speedUp?.cancel();
-    this.#speedUp = kept === 0 ? undefined : this.#clock.after(windowMs, () => this.#setRest(kept >>> 1));
+  #setPausePercent(percent: number): void {
+    const effectivePercent = percent < pausePercentMin ? 0 : percent;
+    Atomics.store(this.#shared, pauseSlot, effectivePercent);
+    this.#speedUpTimer?.cancel();
+    this.#speedUpTimer =
+      effectivePercent === 0
+        ? undefined
+        : this.#clock.after(windowMs, () => this.#setPausePercent(effectivePercent >>> 1));
   }
 }
 
 /** As `Pacing.restMs`, in any thread. */
-export function restAfter(memory: SharedArrayBuffer, workMs: number): number {
+export function pauseMsAfter(memory: SharedArrayBuffer, workMs: number): number {
   const shared = new Int32Array(memory);
-  Atomics.store(shared, isWorkingAt, 1);
-  return Math.min((workMs * Atomics.load(shared, restAt)) / 100, restMsMax);
+  Atomics.store(shared, isWorkingSlot, 1);
+  return Math.min((workMs * Atomics.load(shared, pauseSlot)) / 100, pauseMsMax);
 }

@@ -40,7 +40,7 @@ export interface PeerNetwork {
    */
   ask(
     to: MemberId,
-    question: Uint8Array,
+    request: Uint8Array,
     options: { timeoutMs: number; token?: string | undefined },
   ): Promise<Uint8Array>;
   /** Sets the receiver of all incoming traffic, and replaces the previous one. */
@@ -74,14 +74,14 @@ export type PeerStatus = Readonly<{
  * Admits or rejects peers by their origin: the record of where a member's data came from, such as a bootstrap or a
  * restore.
  */
-export interface OriginJudge {
+export interface OriginChecker {
   /** The origin statement that this member sends with each call to a peer, in printable ASCII. */
   claim(): string;
   /**
    * @param claim the caller's origin statement, or undefined if its release sends none.
    * @returns why the caller is rejected, or undefined to admit it.
    */
-  refusal(from: MemberId, claim: string | undefined): string | undefined;
+  refusal(from: MemberId, originStatement: string | undefined): string | undefined;
   /**
    * Reports a call that is rejected because it is for another cluster or member, or comes from a removed member.
    * @returns a rejection of the caller's origin, if that should be sent as the reason instead.
@@ -94,14 +94,14 @@ export interface OriginJudge {
 /** Handles the incoming traffic from other members. */
 export interface PeerReceiver {
   /** If absent, no origin statement is sent and every origin is admitted. */
-  readonly origins?: OriginJudge | undefined;
+  readonly origins?: OriginChecker | undefined;
   /**
    * What this member declares to its peers when a connection opens, so set the receiver before the first one does.
    * At most 64 names, each of at most 32 lower-case letters, digits and hyphens. Others may be dropped.
    */
   readonly capabilities?: readonly string[] | undefined;
   /** Handles a message. `frame` is valid only during the call. Must not throw, since the bytes are untrusted input. */
-  message(from: MemberId, frame: Uint8Array): void;
+  message(from: MemberId, payload: Uint8Array): void;
   /** Messages on their way to that member may be lost. */
   linkLost(member: MemberId): void;
   /**
@@ -113,7 +113,7 @@ export interface PeerReceiver {
   /** A snapshot begins, or is continued; undefined refuses it. */
   snapshot(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined;
   /** Handles a request. If the promise rejects, the sender gets the PeerError "peer/refused" with its message. */
-  answer(from: MemberId, question: Uint8Array): Promise<Uint8Array>;
+  answer(from: MemberId, request: Uint8Array): Promise<Uint8Array>;
 }
 
 /** A snapshot to be sent. `chunks` may be called again after a broken connection; `close` is called once, at the end. */

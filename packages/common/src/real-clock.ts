@@ -4,14 +4,14 @@ import type { Clock, Timer } from "./clock.js";
 const delayMsMax = 2 ** 31 - 1;
 
 /** How long a coarse timer waits for another one: a little more than the default interval of Raft's ticks. */
-const slackMs = 110;
+const coarseDelayMsMax = 110;
 /** Node's timers count whole milliseconds and often fire early. From this delay on, waiting one more is cheaper than waking twice. */
 const paddedFromMs = 50;
 
 type CoarseTimer = Readonly<{ dueMs: number; run(): void }>;
 
 /** The wall time at which `performance.now()` was 0. All clocks of a thread share it, so that their times are in order. */
-let originMs: number | undefined;
+let timeOriginMs: number | undefined;
 
 /** The machine's clock. */
 export class RealClock implements Clock {
@@ -35,13 +35,13 @@ export class RealClock implements Clock {
    * wall clock was set, the origin moves by the least amount that makes them agree.
    */
   wallMs(): number {
-    originMs ??= performance.timeOrigin;
+    timeOriginMs ??= performance.timeOrigin;
     const earliestMs = Date.now();
-    const steadyMs = originMs + performance.now();
+    const steadyMs = timeOriginMs + performance.now();
     if (steadyMs >= earliestMs && steadyMs < earliestMs + 1) return steadyMs;
     // The thread may have been suspended between the two readings.
     const nowMs = Math.max(earliestMs, Math.min(steadyMs, Date.now() + 0.999));
-    originMs += nowMs - steadyMs;
+    timeOriginMs += nowMs - steadyMs;
     return nowMs;
   }
 
@@ -49,10 +49,10 @@ export class RealClock implements Clock {
     if (precision === "coarse") return this.#afterCoarse(delayMs, run);
     const dueMs = this.#monotonicMs() + delayMs;
     let isCancelled = false;
-    const ring = (): void => {
+    const fire = (): void => {
       const nowMs = this.#monotonicMs();
       if (nowMs < dueMs) {
-        timer = setTimeout(ring, Math.min(dueMs - nowMs, delayMsMax));
+        timer = setTimeout(fire, Math.min(dueMs - nowMs, delayMsMax));
         return;
       }
       // Coarse timers run first, so those that repeat at this timer's interval are due again when it is.
@@ -60,7 +60,7 @@ export class RealClock implements Clock {
       if (!isCancelled) run();
     };
     const waitMs = delayMs >= paddedFromMs ? Math.ceil(delayMs) + 1 : Math.max(delayMs, 0);
-    let timer = setTimeout(ring, Math.min(waitMs, delayMsMax));
+    let timer = setTimeout(fire, Math.min(waitMs, delayMsMax));
     return {
       cancel: () => {
         isCancelled = true;
@@ -72,10 +72,10 @@ export class RealClock implements Clock {
   #afterCoarse(delayMs: number, run: () => void): Timer {
     const timer = { dueMs: this.#monotonicMs() + Math.max(delayMs, 0), run };
     this.#coarse.add(timer);
-    if (timer.dueMs < this.#coarseDueMs) this.#awaitCoarse();
+    if (timer.dueMs < this.#coarseDueMs) this.#scheduleCoarseFallback();
     return {
       cancel: () => {
-        if (this.#coarse.delete(timer) && timer.dueMs === this.#coarseDueMs) this.#awaitCoarse();
+        if (this.#coarse.delete(timer) && timer.dueMs === this.#coarseDueMs) this.#scheduleCoarseFallback();
       },
     };
   }
@@ -85,14 +85,15 @@ export class RealClock implements Clock {
     try {
       for (const timer of this.#coarse) if (timer.dueMs < nowMs && this.#coarse.delete(timer)) timer.run();
     } finally {
-      this.#awaitCoarse();
+      this.#scheduleCoarseFallback();
     }
   }
 
-  #awaitCoarse(): void {
+  #scheduleCoarseFallback(): void {
     this.#fallback?.cancel();
     this.#coarseDueMs = Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#coarse) this.#coarseDueMs = Math.min(this.#coarseDueMs, dueMs);
-    if (this.#coarse.size > 0) this.#fallback = this.after(this.#coarseDueMs + slackMs - this.#monotonicMs(), () => {});
+    if (this.#coarse.size > 0)
+      this.#fallback = this.after(this.#coarseDueMs + coarseDelayMsMax - this.#monotonicMs(), () => {});
   }
 }

@@ -1,4 +1,4 @@
-const freshMs = 1_000;
+const reloadIntervalMs = 1_000;
 
 /**
  * Credentials that are loaded again when they are used, at most once a second. While `load` throws, as between the replacement
@@ -9,7 +9,7 @@ export function reloading<Value>(load: () => Value, nowMs: () => number): () => 
   let value = load();
   let loadedMs = nowMs();
   return () => {
-    if (nowMs() - loadedMs < freshMs) return value;
+    if (nowMs() - loadedMs < reloadIntervalMs) return value;
     try {
       value = load();
       loadedMs = nowMs();

@@ -14,7 +14,7 @@ export function readSavedText(bytes: Uint8Array): SavedText {
     return { kind: "text", text: new TextDecoder(encoding, { fatal: true }).decode(bytes) };
   } catch {
     if (encoding !== "utf-8") return { kind: "unreadable", reason: `the text is not whole ${encoding.toUpperCase()}` };
-    return { kind: "unreadable", reason: whereNotUtf8(bytes) };
+    return { kind: "unreadable", reason: describeInvalidUtf8(bytes) };
   }
 }
 
@@ -39,10 +39,10 @@ function encodingOf([first, second, third, fourth]: Uint8Array): "utf-8" | "utf-
   return first === 0 && second !== 0 && third === 0 && fourth !== 0 ? "utf-16be" : "utf-8";
 }
 
-function whereNotUtf8(bytes: Uint8Array): string {
+function describeInvalidUtf8(bytes: Uint8Array): string {
   // Decoding and encoding again preserves the bytes up to the first invalid one.
-  const again = new TextEncoder().encode(new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes));
-  const at = bytes.findIndex((byte, index) => byte !== again[index]);
+  const roundTripped = new TextEncoder().encode(new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes));
+  const at = bytes.findIndex((byte, index) => byte !== roundTripped[index]);
   const line = bytes.subarray(0, at).filter((byte) => byte === 0x0a).length + 1;
   return `line ${line} has the byte 0x${bytes[at]?.toString(16)}, which is not UTF-8; save the file as UTF-8`;
 }

@@ -29,11 +29,11 @@ export type TlsMaterial = Readonly<{
 }>;
 
 /** A file that cannot be used. */
-export type TlsFileFault = Readonly<{ code: "tls/file"; file: string; reason: string }>;
+export type TlsFileErrorDetail = Readonly<{ code: "tls/file"; file: string; reason: string }>;
 
 /** A certificate, key or authority that cannot be used. The message names the file and the cause. */
-export class TlsFileError extends CodedError<TlsFileFault> {
-  constructor(fault: TlsFileFault, options?: { cause?: unknown }) {
+export class TlsFileError extends CodedError<TlsFileErrorDetail> {
+  constructor(fault: TlsFileErrorDetail, options?: { cause?: unknown }) {
     super(fault, options);
     this.message = `${fault.file}: ${fault.reason}`;
   }
@@ -74,7 +74,7 @@ let systemAuthorities: readonly string[] | undefined;
  * The CA certificates to use when no CA file is configured. As in Go, they are the system's, including `SSL_CERT_FILE`
  * and `SSL_CERT_DIR`. Node's bundled ones are the fallback, and `NODE_EXTRA_CA_CERTS` is added. They are read once.
  */
-export function trustedBySystem(): string[] {
+export function systemCaCertificates(): string[] {
   // Loaded lazily, because it is slow to load and most users of this package never need TLS.
   const { getCACertificates, rootCertificates } = process.getBuiltinModule("node:tls");
   if (systemAuthorities === undefined) {

@@ -47,7 +47,7 @@ it.each([
   const after = (path: string, text?: string) => {
     if (text === undefined) files.delete(path);
     else files.set(path, text);
-    return [container.limitBytes(), container.roomBytes(400)];
+    return [container.limitBytes(), container.availableBytes(400)];
   };
   expect(after(`/cg/${limit}`, "5000\n")).toEqual([5000, Infinity]);
   expect(after(`/cg/a/${limit}`, "1000\n")).toEqual([1000, 990]);
@@ -96,7 +96,7 @@ describe.each([
         ["/cg/a/cgroup.procs", processes],
       ]);
       const container = containerMemory((path) => files.get(path), 9000);
-      expect([container.roomBytes(100), container.overheadBytes()]).toEqual([700, 0]);
+      expect([container.availableBytes(100), container.overheadBytes()]).toEqual([700, 0]);
     }
   });
 });

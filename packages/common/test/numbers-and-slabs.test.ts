@@ -23,10 +23,10 @@ describe("ByteSlab", () => {
   it("gives every caller bytes of its own, large or small", () => {
     const slab = new ByteSlab(1024);
     const sizes = Array.from({ length: 200 }, (_, i) => (i * 37) % 300);
-    const pieces = sizes.map((size, i) => slab.take(size).fill(i));
-    for (const [i, piece] of pieces.entries()) {
-      expect(piece.length).toBe(sizes[i]);
-      expect(piece.every((byte) => byte === i)).toBe(true);
+    const chunks = sizes.map((size, i) => slab.take(size).fill(i));
+    for (const [i, chunk] of chunks.entries()) {
+      expect(chunk.length).toBe(sizes[i]);
+      expect(chunk.every((byte) => byte === i)).toBe(true);
     }
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Pacing, restAfter } from "../src/pacing.js";
+import { Pacing, pauseMsAfter } from "../src/pacing.js";
 
 function build() {
   let nowMs = 0;
@@ -21,7 +21,7 @@ function build() {
       const due = timers.filter(({ atMs }) => atMs <= nowMs);
       timers = timers.filter((timer) => !due.includes(timer));
       for (const { run } of due) run();
-      if (isWorking) restAfter(pacing.memory, 1);
+      if (isWorking) pauseMsAfter(pacing.memory, 1);
       pacing.noteSync(syncMs);
     }
   };
@@ -43,7 +43,7 @@ describe("Pacing", () => {
     sync(30, 1);
     expect(pacing.restMs(10)).toBe(2.5);
     sync(30, 100);
-    expect([pacing.restMs(10), restAfter(pacing.memory, 10), pacing.restMs(60_000)]).toEqual([30, 30, 1000]);
+    expect([pacing.restMs(10), pauseMsAfter(pacing.memory, 10), pacing.restMs(60_000)]).toEqual([30, 30, 1000]);
     sync(1, 25);
     expect(pacing.restMs(10)).toBe(0);
   });

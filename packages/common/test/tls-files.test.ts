@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { createSecureContext } from "node:tls";
 import { describe, expect, it } from "vitest";
 import { readTlsFiles } from "../src/index.js";
-import { type TlsFile, TlsFileError, trustedBySystem } from "../src/tls-files.js";
+import { type TlsFile, TlsFileError, systemCaCertificates } from "../src/tls-files.js";
 
 const read = (name: string): string => readFileSync(join(import.meta.dirname, "fixtures", name), "utf8");
 const file = (name: string, content: string | Uint8Array): TlsFile => ({ name, bytes: Buffer.from(content) });
 const fixture = (name: string): TlsFile => file(name, read(name));
 
-function refusalOf(files: Parameters<typeof readTlsFiles>[0]): string {
+function rejectionOf(files: Parameters<typeof readTlsFiles>[0]): string {
   try {
     readTlsFiles(files);
   } catch (error) {
@@ -92,13 +92,13 @@ describe("readTlsFiles", () => {
     ),
   ];
   for (const [name, files, message] of refused) {
-    it(`refuses ${name}`, () => expect(refusalOf(files)).toBe(message));
+    it(`refuses ${name}`, () => expect(rejectionOf(files)).toBe(message));
   }
 });
 
 describe("trustedBySystem", () => {
   it("names each authority once, in a form that Node takes", () => {
-    const trusted = trustedBySystem();
+    const trusted = systemCaCertificates();
     expect(new Set(trusted).size).toBe(trusted.length);
     expect(trusted.length).toBeGreaterThan(0);
     expect(new X509Certificate(trusted[0] ?? "").ca).toBe(true);

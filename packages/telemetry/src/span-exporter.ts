@@ -2,7 +2,7 @@ import process from "node:process";
 import { type ExportResult, ExportResultCode, getStringFromEnv } from "@opentelemetry/core";
 import type { SpanExporter } from "@opentelemetry/sdk-trace";
 import { type Logger, RealClock } from "@quorate/common";
-import { RefusalLog } from "@quorate/common/internal";
+import { RejectionLog } from "@quorate/common/internal";
 import { prepareCollectorUrl } from "./collector-url.js";
 
 const defaultTimeoutMs = 5000;
@@ -17,7 +17,7 @@ const variable = (name: string): string | undefined =>
  */
 export async function openSpanExporter(address: string | undefined, logger: Logger): Promise<SpanExporter> {
   const exporter = await exporterFor(address, logger);
-  const failures = new RefusalLog("failed to export spans", { clock: new RealClock(), logger });
+  const failures = new RejectionLog("failed to export spans", { clock: new RealClock(), logger });
   const collector = (address ?? variable("ENDPOINT") ?? "localhost").replace(/\/\/[^/]*@/, "//");
   return {
     export: (spans, done) => {

@@ -1,5 +1,5 @@
 import type { Clock, Counter, Logger, Meter } from "@quorate/common";
-import { joinHostPort, RefusalLog, unmappedAddress } from "@quorate/common/internal";
+import { joinHostPort, RejectionLog, unmappedAddress } from "@quorate/common/internal";
 import type { Limits } from "./limits.js";
 
 /** A limit by its name in `Limits`, the largest message of a WebSocket, or a decision of the `ConnectionGate`. */
@@ -14,7 +14,7 @@ export type RemoteEnd = Readonly<{ remoteAddress?: string | undefined; remotePor
  */
 export class LimitLog {
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
-  readonly #logs = new Map<string, RefusalLog>();
+  readonly #logs = new Map<string, RejectionLog>();
   readonly #connections: Counter;
   readonly #streams: Counter;
 
@@ -50,7 +50,7 @@ export class LimitLog {
 
   #warn(message: string, limit: LimitName, remote: RemoteEnd, reason: string): void {
     const key = `${message} ${limit}`;
-    const log = this.#logs.get(key) ?? new RefusalLog(message, this.#ports);
+    const log = this.#logs.get(key) ?? new RejectionLog(message, this.#ports);
     this.#logs.set(key, log);
     log.add(reason, { limit, "remote-addr": addressOf(remote) });
   }

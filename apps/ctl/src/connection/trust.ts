@@ -1,5 +1,5 @@
 import type { SecureContextOptions } from "node:tls";
-import { trustedBySystem } from "@quorate/common/internal";
+import { systemCaCertificates } from "@quorate/common/internal";
 import type { TlsSettings } from "./transport-options.js";
 
 /**
@@ -12,7 +12,7 @@ export function tlsOptions(tls: TlsSettings | undefined): SecureContextOptions &
   return {
     rejectUnauthorized: isVerified,
     // Node parses one concatenated PEM string three times as fast as an array of certificates.
-    ...(ca !== undefined ? { ca: Buffer.from(ca) } : isVerified ? { ca: trustedBySystem().join("\n") } : {}),
+    ...(ca !== undefined ? { ca: Buffer.from(ca) } : isVerified ? { ca: systemCaCertificates().join("\n") } : {}),
     ...(cert === undefined ? {} : { cert: Buffer.from(cert) }),
     ...(key === undefined ? {} : { key: Buffer.from(key) }),
     allowPartialTrustChain: true,

@@ -27,7 +27,7 @@ export function parseArguments(argv: readonly string[], table: FlagTable): Parse
   const args: string[] = [];
   let argsBeforeDash: number | undefined;
   for (const item of scanGoFlags(argv, table)) {
-    if (item.kind === "argument") args.push(item.word);
+    if (item.kind === "argument") args.push(item.arg);
     else if (item.kind === "end") argsBeforeDash = args.length;
     else if (item.kind !== "flag") throw usageFailure(describeMistake(item));
     else {
@@ -44,7 +44,7 @@ export function longName(table: FlagTable, short: string): string | undefined {
   return Object.keys(table).find((name) => table[name]?.short === short);
 }
 
-function describeMistake({ kind, word, name, short }: Extract<GoFlagItem, { short: unknown }>): string {
+function describeMistake({ kind, arg: word, name, short }: Extract<GoFlagItem, { short: unknown }>): string {
   // With one dash too few, as in -password=secret, the value would be shown as part of the name.
   const flag = short === undefined ? `--${name}` : `'${short[0]}' in -${withoutSecretValue(short)}`;
   if (kind === "no-value") return `flag needs an argument: ${flag}`;

@@ -18,7 +18,7 @@ export function isMemberName(name: string): boolean {
  */
 export function spareBytesBesideMember(): number {
   container ??= containerMemory();
-  const unusedBytes = container.roomBytes(0);
+  const unusedBytes = container.availableBytes(0);
   const isMember = (pid: number): boolean => isMemberName(readText(`/proc/${pid}/comm`) ?? "");
   return Number.isFinite(unusedBytes) && container.processes().some(isMember)
     ? unusedBytes - Math.max(container.overheadBytes(), overheadBytesMin) - reservedBytes

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { OriginJudge } from "@quorate/common/internal";
+import type { OriginChecker } from "@quorate/common/internal";
 import type { Features } from "../core/contract/feature.js";
 import type { Kernel } from "../core/kernel.js";
 import type { MemberBackup } from "./backup/backup-port.js";
@@ -23,7 +23,7 @@ export type FeatureAccess = Readonly<{
   /** The description of this member's log history, for a peer that suspects that its own log is stale or foreign. */
   history(): PeerHistory;
   /** Decides what to do when the peer port has rejected a call because the two members' data has different origins. */
-  refusedCall: NonNullable<OriginJudge["mismatch"]>;
+  refusedCall: NonNullable<OriginChecker["mismatch"]>;
   /** Whether this member should exit, now that the given peer reports that it was removed from the cluster. */
   believesRemoval(by: MemberId): boolean;
   /** Compares the data of this member with that of the others. */

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, readTlsFiles } from "@quorate/common";
-import { commonNameOf, readRereadable, reloading, trustedBySystem } from "@quorate/common/internal";
+import { commonNameOf, readRereadable, reloading, systemCaCertificates } from "@quorate/common/internal";
 import type { PeerTls } from "@quorate/transport";
 import type { TlsSettings } from "../config/config.js";
 import { loadRevocations, loadTlsFiles } from "../config/tls-paths.js";
@@ -51,7 +51,7 @@ export function pagesTls(tls: MemberTls = {}): PeerTls {
     context() {
       const { ca, cert, key } = currentTls(tls);
       const own = cert === undefined || key === undefined ? {} : { cert, key };
-      return { ca: ca ?? trustedBySystem(), ...own, allowPartialTrustChain: true };
+      return { ca: ca ?? systemCaCertificates(), ...own, allowPartialTrustChain: true };
     },
     verifiesServer: insecureSkipVerify !== true,
     serverName,

@@ -1,5 +1,5 @@
 import { clientContext, type TlsMaterial } from "@quorate/common";
-import { trustedBySystem } from "@quorate/common/internal";
+import { systemCaCertificates } from "@quorate/common/internal";
 import { openSocket } from "@quorate/transport/internal";
 import type { ResolveService, ServiceRecord } from "../lifecycle/start/cluster/srv-discovery.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
@@ -67,7 +67,7 @@ export async function provenMembers(
  * too.
  */
 async function whyUnproven({ host, port }: FoundMember, domain: string, tls: TlsMaterial): Promise<string | undefined> {
-  const { ca = trustedBySystem() } = tls;
+  const { ca = systemCaCertificates() } = tls;
   const trust = clientContext({ ca, allowPartialTrustChain: true });
   let problem: string | undefined;
   for (const serverName of tls.ca === undefined ? [domain] : [host, domain]) {

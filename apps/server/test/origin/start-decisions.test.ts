@@ -11,7 +11,7 @@ import {
   silentMeter,
   type Term,
 } from "@quorate/common";
-import type { OriginJudge } from "@quorate/common/internal";
+import type { OriginChecker } from "@quorate/common/internal";
 import { buildOwnDatabase, encodeMark, type LogMark } from "@quorate/datadir";
 import { confStateOf, encodeOrigin } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
@@ -163,7 +163,7 @@ it("chooses the sources of a repair as recorded", { timeout: 120_000 }, async ()
     const receive = (receiver: PeerReceiver): never => {
       throw receiver.origins;
     };
-    const judge = (await repair.run({ receive } as never).catch((thrown: unknown) => thrown)) as OriginJudge;
+    const judge = (await repair.run({ receive } as never).catch((thrown: unknown) => thrown)) as OriginChecker;
     const refused = Object.entries(claims).filter(([, claim]) => judge.refusal(2n as MemberId, JSON.stringify(claim)));
     return {
       "only listed members are sources": String(sources.isComplete),

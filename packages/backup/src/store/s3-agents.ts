@@ -4,7 +4,7 @@ import { Agent as HttpsAgent } from "node:https";
 import type { Duplex } from "node:stream";
 import { connect, createSecureContext, type SecureContext } from "node:tls";
 import { dial, proxyFor } from "@quorate/common";
-import { announcedName, normalizedPem, trustedBySystem } from "@quorate/common/internal";
+import { sniNameOf, normalizedPem, systemCaCertificates } from "@quorate/common/internal";
 import { StoreError } from "./store-error.js";
 
 type Connected = (error: Error | null, socket: Duplex) => void;
@@ -25,8 +25,8 @@ export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; http
     const socket = await dial(place, { proxy, signal });
     const latest = readAgain(bundle);
     if (latest !== bundle) [bundle, secureContext] = [latest, undefined];
-    secureContext ??= createSecureContext({ ca: [...trustedBySystem(), ...(bundle ? [bundle] : [])] });
-    const servername = announcedName(place.host);
+    secureContext ??= createSecureContext({ ca: [...systemCaCertificates(), ...(bundle ? [bundle] : [])] });
+    const servername = sniNameOf(place.host);
     return connect({ socket, host: place.host, secureContext, ...(servername === undefined ? {} : { servername }) });
   };
   const using = <Agent extends HttpAgent>(scheme: "http" | "https", agent: Agent): Agent =>

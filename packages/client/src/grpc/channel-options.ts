@@ -6,7 +6,7 @@ import {
   readRereadable,
   serverNameOf,
   type TlsFile,
-  trustedBySystem,
+  systemCaCertificates,
 } from "@quorate/common/internal";
 import { ClientError } from "../client-error.js";
 import { type Endpoint, placeOf } from "../endpoint.js";
@@ -58,7 +58,7 @@ export function channelTls(endpoint: Endpoint, tls: TlsOptions | undefined): Cha
     });
     const isVerified = tls?.insecureSkipVerify !== true;
     // One text of all certificates is read three times as fast as a list of them.
-    const ca = material.ca ?? (isVerified ? trustedBySystem().join("\n") : undefined);
+    const ca = material.ca ?? (isVerified ? systemCaCertificates().join("\n") : undefined);
     return {
       ...clientContext({ ...material, ...(ca === undefined ? {} : { ca }) }),
       verifiesServer: isVerified,

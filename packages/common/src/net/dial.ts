@@ -33,16 +33,16 @@ const proxyFallbackMs = 1_000;
  * `TCP_NODELAY` and keepalives. Node's own selection abandons an address after 250 ms, which a distant server can never meet.
  * @throws the system's error (ECONNREFUSED, ENOTFOUND, ...), or one with the code `EPROXY`.
  */
-export function dial(place: SocketPlace, options: DialOptions): Promise<Socket> {
-  if ("path" in place) return connect({ path: place.path.replace(/^@/, "\0") }, options.signal);
+export function dial(socketAddress: SocketPlace, options: DialOptions): Promise<Socket> {
+  if ("path" in socketAddress) return connect({ path: socketAddress.path.replace(/^@/, "\0") }, options.signal);
   const { proxy } = options;
-  if (proxy === undefined) return dialHost(place, options);
-  const direct: Attempt = (signal) => dialHost(place, { ...options, signal });
+  if (proxy === undefined) return dialHost(socketAddress, options);
+  const direct: Attempt = (signal) => dialHost(socketAddress, { ...options, signal });
   const tunnelled: Attempt = async (signal) => {
     const socket = await dialHost(proxy, { ...options, signal }).catch((error: Error) => {
       throw proxyError(proxy, error.message);
     });
-    return openTunnel(socket, { proxy, server: place }, signal);
+    return openTunnel(socket, { proxy, server: socketAddress }, signal);
   };
   if (options.isDirectFirst !== true) return tunnelled(options.signal);
   return firstConnected([direct, tunnelled], proxyFallbackMs, options.signal);
@@ -55,7 +55,7 @@ async function dialHost({ host, port }: HostPort, options: DialOptions): Promise
   const addresses = found.length === 1 && found[0] === "::" ? ["::", "0.0.0.0"] : alternateFamilies(found);
   const settings = { port, allowHalfOpen, noDelay: true, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
   const attempts = addresses.map((address): Attempt => {
-    return (own) => connect({ ...settings, host: address }, own);
+    return (attemptSignal) => connect({ ...settings, host: address }, attemptSignal);
   });
   return firstConnected(attempts, nextAddressMs, signal);
 }
@@ -78,33 +78,33 @@ export function firstConnected(
   const [only] = attempts;
   if (only !== undefined && attempts.length === 1) return only(signal);
   return new Promise((resolve, reject) => {
-    const over = new AbortController();
+    const raceAbort = new AbortController();
     const waiting = [...attempts];
     const errors: Error[] = [];
     let timer: NodeJS.Timeout | undefined;
     const end = (): void => {
       clearTimeout(timer);
       signal.removeEventListener("abort", aborted);
-      over.abort();
+      raceAbort.abort();
     };
     const aborted = (): void => {
       end();
-      reject(givenUp());
+      reject(timeoutError());
     };
     const connected = (socket: Socket): void => {
-      if (over.signal.aborted) return void socket.destroy();
+      if (raceAbort.signal.aborted) return void socket.destroy();
       end();
       resolve(socket);
     };
     const failed = (error: Error): void => {
-      if (over.signal.aborted) return;
+      if (raceAbort.signal.aborted) return;
       if (errors.push(error) < attempts.length) return startNext();
       end();
-      reject(errors.find((one) => !isFamilyMissing(one)) ?? error);
+      reject(errors.find((one) => !isAddressFamilyUnavailable(one)) ?? error);
     };
     const startNext = (): void => {
       clearTimeout(timer);
-      waiting.shift()?.(over.signal).then(connected, failed);
+      waiting.shift()?.(raceAbort.signal).then(connected, failed);
       if (waiting.length > 0) timer = setTimeout(startNext, headStartMs);
     };
     if (signal.aborted) return aborted();
@@ -114,12 +114,12 @@ export function firstConnected(
 }
 
 /** Such an error describes this machine. The error of another address is more useful, as it describes the server. */
-function isFamilyMissing({ code }: NodeJS.ErrnoException): boolean {
+function isAddressFamilyUnavailable({ code }: NodeJS.ErrnoException): boolean {
   return code === "EAFNOSUPPORT" || code === "EADDRNOTAVAIL" || code === "ENETUNREACH";
 }
 
 async function connect(target: NetConnectOpts, signal: AbortSignal): Promise<Socket> {
-  if (signal.aborted) throw givenUp();
+  if (signal.aborted) throw timeoutError();
   const socket = nodeNet().connect(target);
   try {
     await unlessAborted(new Promise((resolve, reject) => socket.once("connect", resolve).on("error", reject)), signal);
@@ -132,13 +132,13 @@ async function connect(target: NetConnectOpts, signal: AbortSignal): Promise<Soc
 
 function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const aborted = (): void => reject(givenUp());
+    const aborted = (): void => reject(timeoutError());
     if (signal.aborted) aborted();
     else signal.addEventListener("abort", aborted);
     work.then(resolve, reject).finally(() => signal.removeEventListener("abort", aborted));
   });
 }
 
-function givenUp(): Error {
+function timeoutError(): Error {
   return withCode("net/timeout", new Error("no connection in time"));
 }

@@ -2,15 +2,15 @@ import process from "node:process";
 import { RealClock } from "../real-clock.js";
 import { canonicalAddress, withoutZone } from "./address.js";
 import { hostsFileLines, lookUpDirectly } from "./direct-lookup.js";
-import { RecentAnswers } from "./recent-answers.js";
+import { LookupCache } from "./lookup-cache.js";
 
 /** Node runs only this many system lookups at a time. Further ones are queued behind unrelated names. */
 const systemLookupsMax = 2;
 /** How long a queued system lookup may take before a direct lookup is started beside it. */
-const queuedMs = 100;
+const directLookupDelayMs = 100;
 const queued = new Map<string, Promise<readonly string[]>>();
 let systemLookups = 0;
-let answers: RecentAnswers | undefined;
+let lookupCache: LookupCache | undefined;
 
 /**
  * All addresses of a host, in the system's order of preference: from the hosts file, DNS or whatever else the system uses.
@@ -20,7 +20,7 @@ let answers: RecentAnswers | undefined;
 export function lookUpAddresses(host: string): Promise<readonly string[]> {
   const literal = canonicalAddress(host);
   if (literal !== undefined) return Promise.resolve([literal]);
-  return shared(host, async () => {
+  return cachedLookup(host, async () => {
     try {
       return [...new Set(await lookUpHost(host))];
     } catch (error) {
@@ -36,14 +36,14 @@ export function lookUpAddresses(host: string): Promise<readonly string[]> {
  * reverse lookup returns one name only, and a DNS query does not see that file.
  */
 export function lookUpNames(address: string): Promise<readonly string[]> {
-  return shared(`names of ${address}`, async () => {
+  return cachedLookup(`names of ${address}`, async () => {
     const { readFile } = process.getBuiltinModule("node:fs/promises");
     const listed = namesInHostsFile(await readFile("/etc/hosts", "utf8").catch(() => ""), address);
     if (listed.length > 0) return listed;
     const bare = withoutZone(address);
     const results = await Promise.allSettled([
       dns().reverse(bare),
-      counted(dns().lookupService(bare, 0)).then(({ hostname }) => [hostname]),
+      trackSystemLookup(dns().lookupService(bare, 0)).then(({ hostname }) => [hostname]),
     ]);
     return [...new Set(results.flatMap((result) => (result.status === "fulfilled" ? result.value : [])))];
   });
@@ -57,9 +57,9 @@ export function namesInHostsFile(text: string, address: string): readonly string
   });
 }
 
-function shared(key: string, lookUp: () => Promise<readonly string[]>): Promise<readonly string[]> {
-  answers ??= new RecentAnswers(new RealClock(() => Number(process.hrtime.bigint()) / 1e6));
-  return answers.get(key, lookUp);
+function cachedLookup(key: string, lookUp: () => Promise<readonly string[]>): Promise<readonly string[]> {
+  lookupCache ??= new LookupCache(new RealClock(() => Number(process.hrtime.bigint()) / 1e6));
+  return lookupCache.get(key, lookUp);
 }
 
 /** Whether a thread waits for the system's resolver. */
@@ -67,7 +67,7 @@ export function isSystemLookupRunning(): boolean {
   return systemLookups > 0;
 }
 
-function counted<Result>(lookup: Promise<Result>): Promise<Result> {
+function trackSystemLookup<Result>(lookup: Promise<Result>): Promise<Result> {
   systemLookups += 1;
   return lookup.finally(() => {
     systemLookups -= 1;
@@ -76,7 +76,8 @@ function counted<Result>(lookup: Promise<Result>): Promise<Result> {
 
 /** The system's result, or a direct one if that comes first while the system's resolver is occupied. */
 function lookUpHost(host: string): Promise<readonly string[]> {
-  const bySystem = async () => (await counted(dns().lookup(host, { all: true }))).map(({ address }) => address);
+  const bySystem = async () =>
+    (await trackSystemLookup(dns().lookup(host, { all: true }))).map(({ address }) => address);
   if (systemLookups < systemLookupsMax) return bySystem();
   return new Promise((resolve, reject) => {
     const direct = (): void =>
@@ -84,7 +85,7 @@ function lookUpHost(host: string): Promise<readonly string[]> {
         (found) => found.length > 0 && resolve(found),
         () => {},
       );
-    const timer = setTimeout(direct, queuedMs);
+    const timer = setTimeout(direct, directLookupDelayMs);
     // An earlier lookup of this name may still be queued. Sharing it keeps the queue short.
     const lookup = queued.get(host) ?? bySystem().finally(() => queued.delete(host));
     queued.set(host, lookup);

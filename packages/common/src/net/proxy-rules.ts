@@ -12,15 +12,15 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * @param scheme chooses `HTTPS_PROXY` or `HTTP_PROXY`. gRPC clients use the former even without TLS.
  */
 export function proxyFor(
-  place: SocketPlace,
+  socketAddress: SocketPlace,
   scheme: "http" | "https",
   environment: Environment,
 ): HttpProxy | undefined {
   const read = (name: string): string => environment[name.toUpperCase()] || environment[name] || "";
   const url = read(`${scheme}_proxy`).trim();
-  if (url === "" || "path" in place || isLoopback(place.host)) return undefined;
+  if (url === "" || "path" in socketAddress || isLoopback(socketAddress.host)) return undefined;
   const exemptions = read("no_proxy").toLowerCase().split(",");
-  return exemptions.some((entry) => isExempt(place, entry.trim())) ? undefined : parseProxy(url);
+  return exemptions.some((entry) => isExempt(socketAddress, entry.trim())) ? undefined : parseProxy(url);
 }
 
 /** As in Go's gRPC, the scheme only chooses the default port: the proxy itself is always spoken to in plain HTTP. */

@@ -31,8 +31,10 @@ export function parseServerAddress(text: string, defaultPort: number): ServerAdd
   }
   const isUrl = scheme !== undefined && !isGrpcName;
   const authority = isUrl ? /^(?:[^/?#]*@)?([^/?#]*)/.exec(rest)?.[1] : rest.replace(isGrpcName ? /^\// : /\/$/, "");
-  const place = parseHostPort(authority ?? "", { defaultPort, isUrl });
-  return typeof place === "string" ? place : { place, isTls: isUrl ? scheme === "https" : undefined };
+  const socketAddress = parseHostPort(authority ?? "", { defaultPort, isUrl });
+  return typeof socketAddress === "string"
+    ? socketAddress
+    : { place: socketAddress, isTls: isUrl ? scheme === "https" : undefined };
 }
 
 function parseHostPort(
@@ -66,32 +68,36 @@ function unescaped(path: string): string {
 }
 
 /** The server's name for the `Host` or `:authority` header. */
-export function authorityOf(place: SocketPlace): string {
-  return "path" in place ? "localhost" : joinHostPort(withoutZone(place.host), place.port);
+export function authorityOf(socketAddress: SocketPlace): string {
+  return "path" in socketAddress ? "localhost" : joinHostPort(withoutZone(socketAddress.host), socketAddress.port);
 }
 
 /** What the server's certificate must name. For a socket that is its file name without a `:port`, as in etcd. */
-export function serverNameOf(place: SocketPlace): string {
-  return "path" in place ? place.path.replace(/^.*\//s, "").replace(/:[^:]*$/, "") : withoutZone(place.host);
+export function serverNameOf(socketAddress: SocketPlace): string {
+  return "path" in socketAddress
+    ? socketAddress.path.replace(/^.*\//s, "").replace(/:[^:]*$/, "")
+    : withoutZone(socketAddress.host);
 }
 
 /** The name to send as SNI. It is undefined for an IP address, which SNI does not allow (RFC 6066 section 3). */
-export function announcedName(serverName: string): string | undefined {
+export function sniNameOf(serverName: string): string | undefined {
   return nodeNet().isIP(serverName) === 0 && /^[\w.-]+$/.test(serverName) ? serverName.replace(/\.$/, "") : undefined;
 }
 
 /** A server's certificate must have one of these names. For a Unix socket, `localhost` is accepted by default too. */
-export function acceptedNames(place: SocketPlace, serverName: string): readonly string[] {
-  return "path" in place && serverName === serverNameOf(place) ? [serverName, "localhost"] : [serverName];
+export function acceptedNames(socketAddress: SocketPlace, serverName: string): readonly string[] {
+  return "path" in socketAddress && serverName === serverNameOf(socketAddress)
+    ? [serverName, "localhost"]
+    : [serverName];
 }
 
 /** Node's check that a certificate is for `serverName`. `connectTls` also applies Go's rules. */
 export function checkServerName(
-  place: SocketPlace,
+  socketAddress: SocketPlace,
   serverName: string,
   certificate: PeerCertificate,
 ): Error | undefined {
   const { checkServerIdentity } = process.getBuiltinModule("node:tls");
-  const mismatches = acceptedNames(place, serverName).map((name) => checkServerIdentity(name, certificate));
+  const mismatches = acceptedNames(socketAddress, serverName).map((name) => checkServerIdentity(name, certificate));
   return mismatches.includes(undefined) ? undefined : mismatches[0];
 }

@@ -12,7 +12,7 @@ type ContainerMemory = Readonly<{
   /** The lowest limit of the machine, the cgroup and its ancestors. */
   limitBytes(): number;
   /** The cgroup's own limit minus the memory of other processes and in-memory files. Infinite without a limit. */
-  roomBytes(ownBytes: number): number;
+  availableBytes(ownBytes: number): number;
   /** What else is charged to the cgroup and cannot be reclaimed: kernel memory and socket buffers. */
   overheadBytes(): number;
   /** The IDs of all processes in the cgroup. */
@@ -21,11 +21,11 @@ type ContainerMemory = Readonly<{
 
 export function containerMemory(read: ReadText = readText, machineBytes = totalmem()): ContainerMemory {
   const groups = cgroupsOf("memory", read);
-  const last = new Map<string, string | undefined>();
+  const lastContents = new Map<string, string | undefined>();
   // A read also fails when file descriptors run out. The last content is used then, so that the limit still holds.
   const text = (path: string): string => {
-    last.set(path, read(path) ?? last.get(path));
-    return last.get(path) ?? "";
+    lastContents.set(path, read(path) ?? lastContents.get(path));
+    return lastContents.get(path) ?? "";
   };
   const field = (stat: string, name: string): number =>
     Number(new RegExp(`^${name} (\\d+)$`, "m").exec(stat)?.[1] ?? 0);
@@ -33,33 +33,35 @@ export function containerMemory(read: ReadText = readText, machineBytes = totalm
     Number(text(`${directory}/${isV2 ? "memory.max" : "memory.limit_in_bytes"}`));
   // Usage is read from the innermost cgroup only. Its ancestors also count other containers, which the kernel or the
   // kubelet may kill first.
-  const own = groups.findLast(({ isV2 }) => !isV2) ?? groups.at(-1);
-  const processes = (): number[] => (own && text(`${own.directory}/cgroup.procs`).match(/\d+/g)?.map(Number)) ?? [];
+  const ownGroup = groups.findLast(({ isV2 }) => !isV2) ?? groups.at(-1);
+  const processes = (): number[] =>
+    (ownGroup && text(`${ownGroup.directory}/cgroup.procs`).match(/\d+/g)?.map(Number)) ?? [];
   return {
     processes,
     limitBytes: () => {
       const limits = groups.flatMap((group) => [hardLimitOf(group), Number(text(`${group.directory}/memory.high`))]);
       // This one includes ancestors that a container cannot see.
-      if (own?.isV2 === false) limits.push(field(text(`${own.directory}/memory.stat`), "hierarchical_memory_limit"));
+      if (ownGroup?.isV2 === false)
+        limits.push(field(text(`${ownGroup.directory}/memory.stat`), "hierarchical_memory_limit"));
       return Math.min(machineBytes, ...limits.filter((bytes) => bytes > 0));
     },
     overheadBytes: () => {
-      if (own === undefined) return 0;
-      const stat = read(`${own.directory}/memory.stat`) ?? "";
+      if (ownGroup === undefined) return 0;
+      const stat = read(`${ownGroup.directory}/memory.stat`) ?? "";
       const sum = (...names: string[]): number => names.reduce((bytes, name) => bytes + field(stat, name), 0);
-      const usage = (kind: string): number => Number(read(`${own.directory}/memory.${kind}.usage_in_bytes`) ?? 0);
-      if (!own.isV2) return Math.min(usage("kmem"), v1KernelBytesMax) + usage("kmem.tcp");
+      const usage = (kind: string): number => Number(read(`${ownGroup.directory}/memory.${kind}.usage_in_bytes`) ?? 0);
+      if (!ownGroup.isV2) return Math.min(usage("kmem"), v1KernelBytesMax) + usage("kmem.tcp");
       // Older kernels report only the parts, which omit pipe buffers.
       const parts = sum("kernel_stack", "pagetables", "percpu", "vmalloc", "slab_unreclaimable");
       return sum("sock") + Math.max(parts, sum("kernel") - sum("slab_reclaimable"));
     },
-    roomBytes: (ownBytes) => {
-      const limitBytes = own === undefined ? 0 : hardLimitOf(own);
-      if (own === undefined || !(limitBytes > 0 && limitBytes < machineBytes)) return Number.POSITIVE_INFINITY;
-      const stat = read(`${own.directory}/memory.stat`) ?? "";
+    availableBytes: (ownBytes) => {
+      const limitBytes = ownGroup === undefined ? 0 : hardLimitOf(ownGroup);
+      if (ownGroup === undefined || !(limitBytes > 0 && limitBytes < machineBytes)) return Number.POSITIVE_INFINITY;
+      const stat = read(`${ownGroup.directory}/memory.stat`) ?? "";
       // The group's figure lags, so the difference is not zero even for a process that is alone.
       const isAlone = processes().length <= 1;
-      const total = (name: string): number => field(stat, own.isV2 ? name : `total_${name}`);
+      const total = (name: string): number => field(stat, ownGroup.isV2 ? name : `total_${name}`);
       // These lists hold anonymous memory and files in memory, but not what a process has freed lazily.
       // Locked pages, ramfs and a tmpfs with `noswap`, which Kubernetes mounts, are on the last one.
       const usedBytes = total("active_anon") + total("inactive_anon") + total("unevictable");

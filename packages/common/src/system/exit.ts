@@ -9,15 +9,15 @@ const shell = "/bin/sh";
  * Ends this process without waiting for its other threads. Returns if this system offers no way to.
  * @param from as for `loadSystemCalls`.
  */
-export function tryExitAtOnce(code: number, from: string): void {
-  ifAvailable(() => loadSystemCalls(from).call("void _exit(int status)")(code));
+export function tryExitAtOnce(code: number, moduleUrl: string): void {
+  ifAvailable(() => loadSystemCalls(moduleUrl).call("void _exit(int status)")(code));
   // Replacing the process image also ends all threads, and the shell then exits with the status.
   if (process.execve !== undefined && existsSync(shell)) process.execve(shell, ["sh", "-c", `exit ${code}`], {});
 }
 
 /** As `process.exit`, which would wait for a lookup until a dead name server has timed out. */
-export function exitDespiteLookups(code: number, from: string): never {
+export function exitDespiteLookups(code: number, moduleUrl: string): never {
   // As the last listener, so that the others run.
-  if (isSystemLookupRunning()) process.once("exit", () => tryExitAtOnce(code, from));
+  if (isSystemLookupRunning()) process.once("exit", () => tryExitAtOnce(code, moduleUrl));
   process.exit(code);
 }

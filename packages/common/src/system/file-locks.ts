@@ -22,28 +22,28 @@ const flock = { shared: 1, exclusive: 2, none: 8, withoutWaiting: 4 } as const;
  * the process. No method waits: each returns undefined if another owner holds the lock, and throws if it cannot tell.
  */
 export class FileLocks {
-  readonly #from: string;
+  readonly #moduleUrl: string;
 
   /** @param from see `loadSystemCalls`. */
-  constructor(from: string) {
-    this.#from = from;
+  constructor(moduleUrl: string) {
+    this.#moduleUrl = moduleUrl;
   }
 
   /**
    * Locks an empty file of Quorate's, and creates it if necessary.
    * @param substitute takes a conflicting lock where the call is unavailable.
    */
-  lockOwn(path: string, substitute?: (path: string) => Unlock | undefined): Unlock | undefined {
+  lockOwn(path: string, fallback?: (path: string) => Unlock | undefined): Unlock | undefined {
     let unlock: Unlock | undefined;
     try {
       const flag = exclusiveOpenFlags[process.platform];
       unlock =
         flag === undefined
-          ? hold(path, O_RDWR | O_CREAT, "exclusive", this.#recordLock())
-          : hold(path, O_RDWR | O_CREAT | O_NONBLOCK | flag, "exclusive", () => {});
+          ? openAndLock(path, O_RDWR | O_CREAT, "exclusive", this.#recordLock())
+          : openAndLock(path, O_RDWR | O_CREAT | O_NONBLOCK | flag, "exclusive", () => {});
     } catch (error) {
-      if (substitute === undefined || !isUnavailable(error)) throw error;
-      return substitute(path);
+      if (fallback === undefined || !isUnavailable(error)) throw error;
+      return fallback(path);
     }
     if (unlock === undefined || statSync(path).size === 0) return unlock;
     unlock();
@@ -52,12 +52,17 @@ export class FileLocks {
 
   /** Takes the lock that bbolt takes on its database. A shared one needs no write permission. */
   lockBoltFile(path: string, mode: "shared" | "exclusive"): Unlock | undefined {
-    return hold(path, mode === "shared" ? O_RDONLY : O_RDWR, mode, this.#wholeFileLock());
+    return openAndLock(path, mode === "shared" ? O_RDONLY : O_RDWR, mode, this.#wholeFileLock());
   }
 
   /** Takes a shared lock that conflicts with the one that etcd holds on a WAL segment. */
   lockEtcdSegment(path: string): Unlock | undefined {
-    return hold(path, O_RDONLY, "shared", process.platform === "linux" ? this.#recordLock() : this.#wholeFileLock());
+    return openAndLock(
+      path,
+      O_RDONLY,
+      "shared",
+      process.platform === "linux" ? this.#recordLock() : this.#wholeFileLock(),
+    );
   }
 
   /**
@@ -65,30 +70,30 @@ export class FileLocks {
    * dropped.
    */
   isOpenInSqlite(path: string): boolean {
-    const control = this.#control();
+    const callFcntl = this.#loadFcntl();
     const descriptor = openSync(path, O_RDONLY);
     try {
-      return control(descriptor, fcntl.get, "exclusive") !== fcntl.none;
+      return callFcntl(descriptor, fcntl.get, "exclusive") !== fcntl.none;
     } finally {
       closeSync(descriptor);
     }
   }
 
   #wholeFileLock(): SetLock {
-    const call = loadSystemCalls(this.#from).call("int flock(int, int)");
+    const call = loadSystemCalls(this.#moduleUrl).call("int flock(int, int)");
     return (descriptor, mode) => call(descriptor, flock[mode] | flock.withoutWaiting);
   }
 
   #recordLock(): SetLock {
-    const control = this.#control();
-    return (descriptor, mode) => control(descriptor, fcntl.set, mode);
+    const callFcntl = this.#loadFcntl();
+    return (descriptor, mode) => callFcntl(descriptor, fcntl.set, mode);
   }
 
-  #control(): (descriptor: number, command: number, mode: Mode) => number | undefined {
+  #loadFcntl(): (descriptor: number, command: number, mode: Mode) => number | undefined {
     if (process.platform !== "linux") {
       throw Object.assign(new Error(`record locks are not supported on ${process.platform}`), { code: "ENOSYS" });
     }
-    const call = loadSystemCalls(this.#from).call("int fcntl(int, int, ...)");
+    const call = loadSystemCalls(this.#moduleUrl).call("int fcntl(int, int, ...)");
     return (descriptor, command, mode) => {
       // A `struct flock` begins with the type. Zeros in its other fields select the whole file.
       const request = new Int16Array(new ArrayBuffer(32)).fill(fcntl[mode], 0, 1);
@@ -98,7 +103,7 @@ export class FileLocks {
   }
 }
 
-function hold(path: string, flags: number, mode: Mode, setLock: SetLock): Unlock | undefined {
+function openAndLock(path: string, flags: number, mode: Mode, setLock: SetLock): Unlock | undefined {
   let descriptor: number | undefined;
   try {
     descriptor = openSync(path, flags, 0o600);

@@ -28,15 +28,16 @@ const isRoot = (): boolean => process.geteuid?.() === 0;
 const dataName = /^(db|lock|owner\.(format|generation)|[\da-f]{16}-[\da-f]{16}\.wal)$/;
 
 /** Where a member's data is, seen from each directory in which it creates files. */
-const dataPlaces = (path: string): string[] => ["..", "../..", "../snap", "../member/snap"].map((to) => join(path, to));
+const dataDirectories = (path: string): string[] =>
+  ["..", "../..", "../snap", "../member/snap"].map((to) => join(path, to));
 
 const isFileOf = (uid: number, file: Stats | undefined): file is Stats => file?.isFile() === true && file.uid === uid;
 
 /** @returns a file of the user's data beside `path`. */
 function findDataOf(uid: number, path: string): Stats | undefined {
-  for (const place of dataPlaces(path)) {
-    for (const name of ifPermitted(() => readdirSync(place)) ?? []) {
-      const file = dataName.test(name) ? lstatSync(join(place, name), { throwIfNoEntry: false }) : undefined;
+  for (const dataDirectory of dataDirectories(path)) {
+    for (const name of ifPermitted(() => readdirSync(dataDirectory)) ?? []) {
+      const file = dataName.test(name) ? lstatSync(join(dataDirectory, name), { throwIfNoEntry: false }) : undefined;
       if (isFileOf(uid, file)) return file;
     }
   }
@@ -44,9 +45,9 @@ function findDataOf(uid: number, path: string): Stats | undefined {
 }
 
 async function findDataInBackground(uid: number, path: string): Promise<Stats | undefined> {
-  for (const place of dataPlaces(path)) {
-    for (const name of await readdir(place).catch(() => [])) {
-      const file = dataName.test(name) ? await lstat(join(place, name)).catch(() => undefined) : undefined;
+  for (const dataDirectory of dataDirectories(path)) {
+    for (const name of await readdir(dataDirectory).catch(() => [])) {
+      const file = dataName.test(name) ? await lstat(join(dataDirectory, name)).catch(() => undefined) : undefined;
       if (isFileOf(uid, file)) return file;
     }
   }
@@ -58,18 +59,18 @@ const otherWritersOf = ({ mode }: Stats): number =>
   (mode & constants.S_IWGRP ? 0o070 : 0) | (mode & constants.S_IWOTH ? 0o007 : 0);
 
 /** Linux's flag for a descriptor that only names a file. Closing it does not release the process's locks. */
-const pathOnly = 0o10000000;
+const openPathFlag = 0o10000000;
 
 /**
  * If the existing data is writable by its group or by others, grants the new file the same access. The service may
  * depend on that: a container often runs as an arbitrary user, or as root without capabilities.
  * @returns the file whose owner and group the new file should get.
  */
-function shareLike(path: string, data: Stats, directory: Stats): Stats {
+function copySharedPermissions(path: string, data: Stats, directory: Stats): Stats {
   const classes = otherWritersOf(data);
   if (classes === 0 || process.platform !== "linux") return directory;
   // A change by name would follow a link that the directory's owner has put there meanwhile.
-  const file = openSync(path, pathOnly | constants.O_NOFOLLOW);
+  const file = openSync(path, openPathFlag | constants.O_NOFOLLOW);
   try {
     const created = fstatSync(file);
     const granted = classes & (created.isDirectory() ? 0o777 : 0o666);
@@ -84,13 +85,13 @@ function shareLike(path: string, data: Stats, directory: Stats): Stats {
  * Excludes links, because the directory's owner could have replaced the new file with a link to any of root's files.
  */
 function shouldInherit(created: Stats, directory: Stats): boolean {
-  const isUnlinked = created.isDirectory() || (created.isFile() && created.nlink === 1);
-  return isUnlinked && created.uid === 0 && (directory.mode & stickyBit) === 0;
+  const hasNoOtherLinks = created.isDirectory() || (created.isFile() && created.nlink === 1);
+  return hasNoOtherLinks && created.uid === 0 && (directory.mode & stickyBit) === 0;
 }
 
 /** A service can use root's files through their group. An explicit `model` counts only if root does not own it. */
-function mayBeOfService(owner: Stats, model: string | undefined): boolean {
-  return owner.uid !== 0 || (model === undefined && otherWritersOf(owner) !== 0);
+function mayBelongToService(owner: Stats, reference: string | undefined): boolean {
+  return owner.uid !== 0 || (reference === undefined && otherWritersOf(owner) !== 0);
 }
 
 /**
@@ -98,27 +99,27 @@ function mayBeOfService(owner: Stats, model: string | undefined): boolean {
  * It does nothing for other users. It does not open the file, so locks on it stay. Never throws.
  * @param model a file or directory that is known to be the service's. Its owner then gets the new one.
  */
-export function inheritOwner(path: string, model?: string): void {
+export function inheritOwner(path: string, reference?: string): void {
   if (!isRoot()) return;
   ifPermitted(() => {
-    const [created, owner] = [lstatSync(path), statSync(model ?? dirname(path))];
-    if (!shouldInherit(created, owner) || !mayBeOfService(owner, model)) return;
-    if (model !== undefined) return changeOwner(path, created, owner);
+    const [created, owner] = [lstatSync(path), statSync(reference ?? dirname(path))];
+    if (!shouldInherit(created, owner) || !mayBelongToService(owner, reference)) return;
+    if (reference !== undefined) return changeOwner(path, created, owner);
     const data = findDataOf(owner.uid, path);
-    if (data !== undefined) changeOwner(path, created, shareLike(path, data, owner));
+    if (data !== undefined) changeOwner(path, created, copySharedPermissions(path, data, owner));
   });
 }
 
 /** As `inheritOwner`, in Node's thread pool. Never rejects. */
-export async function inheritOwnerInBackground(path: string, model?: string): Promise<void> {
+export async function inheritOwnerInBackground(path: string, reference?: string): Promise<void> {
   if (!isRoot()) return;
   try {
     // One call at a time, because callers limit how many threads a stalled file system can hold.
-    const [created, owner] = [await lstat(path), await stat(model ?? dirname(path))];
-    if (!shouldInherit(created, owner) || !mayBeOfService(owner, model)) return;
-    const data = model === undefined ? await findDataInBackground(owner.uid, path) : undefined;
-    if (model === undefined && data === undefined) return;
-    const { uid, gid } = data === undefined ? owner : shareLike(path, data, owner);
+    const [created, owner] = [await lstat(path), await stat(reference ?? dirname(path))];
+    if (!shouldInherit(created, owner) || !mayBelongToService(owner, reference)) return;
+    const data = reference === undefined ? await findDataInBackground(owner.uid, path) : undefined;
+    if (reference === undefined && data === undefined) return;
+    const { uid, gid } = data === undefined ? owner : copySharedPermissions(path, data, owner);
     await lchown(path, uid, gid);
     await access(path, readAndWrite).catch(() => lchown(path, created.uid, created.gid));
   } catch {
@@ -131,10 +132,10 @@ export async function inheritOwnerInBackground(path: string, model?: string): Pr
  * @throws the system's error if one of them does not exist.
  */
 export function copyOwnerAndMode(path: string, replaced: string): void {
-  const [created, model] = [lstatSync(path), statSync(replaced)];
+  const [created, reference] = [lstatSync(path), statSync(replaced)];
   if (!created.isFile() || created.nlink !== 1) return;
-  ifPermitted(() => chmodSync(path, model.mode & 0o777));
-  ifPermitted(() => changeOwner(path, created, model));
+  ifPermitted(() => chmodSync(path, reference.mode & 0o777));
+  ifPermitted(() => changeOwner(path, created, reference));
 }
 
 function changeOwner(path: string, before: Stats, { uid, gid }: Stats): void {

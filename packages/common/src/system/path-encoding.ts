@@ -6,11 +6,11 @@ import { dirname } from "node:path";
 /** The flags of all programs that take a path, or a URL or list that can contain one. */
 const pathFlag = /(^|-)(dir|file|cert|cacert|key|ca|outputs?|urls?|addr|endpoints)$|^(auth-token|as-etcd)$/;
 
-const isMisread = (text: string): boolean => text.includes("\ufffd") || !text.isWellFormed();
+const hasInvalidUtf8 = (text: string): boolean => text.includes("\ufffd") || !text.isWellFormed();
 
 /** @returns why a path cannot be used, if its bytes are not UTF-8. */
 export function findPathProblem(path: string): string | undefined {
-  if (!isMisread(path)) return undefined;
+  if (!hasInvalidUtf8(path)) return undefined;
   return `the path ${path.toWellFormed()} is not valid UTF-8, or contains the replacement character U+FFFD: rename the file or directory`;
 }
 

@@ -18,9 +18,9 @@ export interface SystemCalls {
   addressOf(bytes: Uint8Array): bigint;
 }
 
-type Foreign = SystemCall & { async(...values: readonly unknown[]): void };
+type ForeignFunction = SystemCall & { async(...values: readonly unknown[]): void };
 type Koffi = Readonly<{
-  load(path: null): { func(prototype: string): Foreign };
+  load(path: null): { func(prototype: string): ForeignFunction };
   errno(): number;
   address(bytes: Uint8Array): bigint;
 }>;
@@ -29,12 +29,12 @@ class MissingCall extends Error {
   readonly code = "system/unavailable";
 }
 
-const declined: readonly unknown[] = ["EINVAL", "ENOSYS", "ENOTSUP", "EPERM", "ESPIPE"];
+const unavailableCodes: readonly unknown[] = ["EINVAL", "ENOSYS", "ENOTSUP", "EPERM", "ESPIPE"];
 const loaded = new Map<string, SystemCalls>();
 
 /** Whether an error says that a call cannot be made here, rather than that it has failed. */
 export function isUnavailable(error: unknown): boolean {
-  return error instanceof MissingCall || declined.includes((error as { code?: unknown } | undefined)?.code);
+  return error instanceof MissingCall || unavailableCodes.includes((error as { code?: unknown } | undefined)?.code);
 }
 
 /** Runs calls that the program can do without. @returns undefined if one of them is unavailable. */
@@ -52,10 +52,10 @@ export function ifAvailable<Result>(calls: () => Result): Result | undefined {
  * @param from the URL of a module whose package depends on koffi. This package does not, because clients use it too.
  * @throws an error for which `isUnavailable` holds.
  */
-export function loadSystemCalls(from: string): SystemCalls {
+export function loadSystemCalls(moduleUrl: string): SystemCalls {
   try {
-    const system = loaded.get(from) ?? systemOf(createRequire(from)("koffi") as Koffi);
-    loaded.set(from, system);
+    const system = loaded.get(moduleUrl) ?? systemCallsFrom(createRequire(moduleUrl)("koffi") as Koffi);
+    loaded.set(moduleUrl, system);
     return system;
   } catch (cause) {
     const message = "the koffi package, which is needed for system calls, is not available on this platform";
@@ -64,10 +64,10 @@ export function loadSystemCalls(from: string): SystemCalls {
 }
 
 /** The C library behind an addon that is loaded already. */
-export function systemOf(koffi: Koffi): SystemCalls {
+export function systemCallsFrom(koffi: Koffi): SystemCalls {
   const library = koffi.load(null);
-  const functions = new Map<string, Foreign>();
-  const find = (prototype: string): Foreign => {
+  const functions = new Map<string, ForeignFunction>();
+  const find = (prototype: string): ForeignFunction => {
     try {
       const found = functions.get(prototype) ?? library.func(prototype);
       functions.set(prototype, found);

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import process from "node:process";
 import type { PeerCertificate, SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
 import { withCode } from "../coded-error.js";
-import { acceptedNames, announcedName, checkServerName, type SocketPlace } from "../net/server-address.js";
+import { acceptedNames, sniNameOf, checkServerName, type SocketPlace } from "../net/server-address.js";
 import { type Authorities, authoritiesOf, loadPeerVerifier } from "./verify-peer.js";
 import { verificationErrorOf, verifyServerChain } from "./openssl-verdict.js";
 import { presentedCertificates } from "./presented-certificates.js";
@@ -31,11 +31,11 @@ export type ClientTls = Readonly<{
 export function clientContext(options: SecureContextOptions): Pick<ClientTls, "context" | "authorities" | "separated"> {
   // Loaded lazily, so that a command that uses no TLS starts faster.
   const { createSecureContext } = process.getBuiltinModule("node:tls");
-  const whole = { context: createSecureContext(options), authorities: authoritiesOf(options) };
-  if (whole.authorities === undefined || options.cert === undefined) return whole;
+  const combined = { context: createSecureContext(options), authorities: authoritiesOf(options) };
+  if (combined.authorities === undefined || options.cert === undefined) return combined;
   const trustStore = (): SecureContext =>
     createSecureContext({ ca: options.ca, allowPartialTrustChain: true, minVersion: "TLSv1.2" });
-  return { ...whole, separated: { identity: createSecureContext({ ...options, ca: [] }), trustStore } };
+  return { ...combined, separated: { identity: createSecureContext({ ...options, ca: [] }), trustStore } };
 }
 
 /**
@@ -43,18 +43,18 @@ export function clientContext(options: SecureContextOptions): Pick<ClientTls, "c
  * @param signal aborts a handshake that is still in progress.
  */
 export async function connectTls(
-  plain: Socket,
+  plainSocket: Socket,
   { place, tls }: { place: SocketPlace; tls: ClientTls },
   signal: AbortSignal,
 ): Promise<TLSSocket> {
   const { context, authorities, separated, verifiesServer, serverName, checkServer, protocol = "h2" } = tls;
-  plain.on("error", () => {}); // It is reported below.
+  plainSocket.on("error", () => {}); // It is reported below.
   const verify = verifiesServer && authorities !== undefined ? await loadPeerVerifier() : undefined;
   signal.throwIfAborted();
-  if (plain.destroyed) throw plain.errored ?? closedEarly("before");
-  const servername = announcedName(serverName);
+  if (plainSocket.destroyed) throw plainSocket.errored ?? closedEarly("before");
+  const servername = sniNameOf(serverName);
   const socket = process.getBuiltinModule("node:tls").connect({
-    socket: plain,
+    socket: plainSocket,
     host: serverName,
     ...(servername === undefined ? {} : { servername }),
     secureContext: separated?.identity ?? context,
@@ -63,7 +63,7 @@ export async function connectTls(
     checkServerIdentity: (_, certificate) => checkServerName(place, serverName, certificate),
   });
 
-  async function refusal(): Promise<Error | undefined> {
+  async function findVerificationError(): Promise<Error | undefined> {
     if (!verifiesServer) return undefined;
     // This must be read first, because Node 22 discards the certificate when the chain is read.
     const certificate = socket.getPeerCertificate();
@@ -84,20 +84,20 @@ export async function connectTls(
   }
 
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => void socket.destroy(withCode("net/aborted", new Error("given up")));
-    signal.addEventListener("abort", giveUp, { once: true });
+    const onAbort = (): void => void socket.destroy(withCode("net/aborted", new Error("given up")));
+    signal.addEventListener("abort", onAbort, { once: true });
     socket.on("error", (error) => {
       reject(error);
       socket.destroy(); // After a corrupt record, Node would keep it open and buffer all further input.
     });
-    socket.once("close", () => signal.removeEventListener("abort", giveUp));
+    socket.once("close", () => signal.removeEventListener("abort", onAbort));
     socket.once("secureConnect", async () => {
       // A second handshake could bring another certificate. Go refuses it too.
       socket.on("secureConnect", () =>
         socket.destroy(withCode("net/tls-renegotiated", new Error("tls: the server renegotiated the connection"))),
       );
-      const error = await refusal().catch((cause: Error) => cause);
-      signal.removeEventListener("abort", giveUp);
+      const error = await findVerificationError().catch((cause: Error) => cause);
+      signal.removeEventListener("abort", onAbort);
       if (error === undefined && !socket.destroyed) return resolve(socket);
       socket.destroy();
       reject(error ?? socket.errored ?? closedEarly("during"));

@@ -20,19 +20,19 @@ export function verifyServerChain(
   chain: readonly X509Certificate[],
   trustStore: SecureContext,
 ): Promise<string | undefined> {
-  const [near, far] = process.getBuiltinModule("node:stream").duplexPair();
+  const [clientSide, serverSide] = process.getBuiltinModule("node:stream").duplexPair();
   const flight = serverFlight(chain);
   const client = process
     .getBuiltinModule("node:tls")
-    .connect({ socket: near, secureContext: trustStore, rejectUnauthorized: false });
+    .connect({ socket: clientSide, secureContext: trustStore, rejectUnauthorized: false });
   return new Promise<string | undefined>((resolve) => {
     client.on("error", () => resolve("CERT_REJECTED"));
-    far.once("data", () => {
+    serverSide.once("data", () => {
       // The client's own listener was added earlier, so it has processed the data when this one runs.
-      near.once("data", () =>
+      clientSide.once("data", () =>
         resolve(client.getPeerCertificate()?.raw ? verificationErrorOf(client) : "CERT_REJECTED"),
       );
-      far.write(flight);
+      serverSide.write(flight);
     });
   }).finally(() => client.destroy());
 }

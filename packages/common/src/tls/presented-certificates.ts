@@ -22,21 +22,21 @@ export class ChainReader {
   }
 
   read(socket: TLSSocket): Chain {
-    if (this.#isLeaking !== true || socket.isSessionReused()) return this.#readWhole(socket);
-    const linked = linkedByNode(socket);
+    if (this.#isLeaking !== true || socket.isSessionReused()) return this.#readFullChain(socket);
+    const linked = readLinkedChain(socket);
     const key = [socket.authorizationError, ...linked.map(({ fingerprint256 }) => fingerprint256)].join();
     const known = this.#known.get(key);
     if (known === undefined && this.#leakedBytes >= this.#limits.leakedBytesMax) {
       return linked.map(({ raw }) => new X509Certificate(raw));
     }
-    const chain = known ?? this.#readWhole(socket);
+    const chain = known ?? this.#readFullChain(socket);
     this.#known.delete(key);
     this.#known.set(key, chain);
     if (this.#known.size > this.#limits.knownChainsMax) this.#known.delete(this.#known.keys().next().value ?? key);
     return chain;
   }
 
-  #readWhole(socket: TLSSocket): Chain {
+  #readFullChain(socket: TLSSocket): Chain {
     const chain: X509Certificate[] = [];
     for (let one = socket.getPeerX509Certificate(); one !== undefined; one = one.issuerCertificate) {
       if (chain.length > 0) this.#leakedBytes += one.raw.length;
@@ -48,27 +48,27 @@ export class ChainReader {
 }
 
 const reader = new ChainReader();
-const ofSockets = new WeakMap<TLSSocket, Chain>();
+const chainsBySocket = new WeakMap<TLSSocket, Chain>();
 
 /**
  * The certificates that the other end sent, in its order. A resumed session has only the first, and a client's none.
  * @param restored the chain of the session that this connection resumes. Later calls return it too.
  */
 export function presentedCertificates(socket: TLSSocket, restored?: Chain): Chain {
-  const chain = restored ?? ofSockets.get(socket) ?? reader.read(socket);
-  ofSockets.set(socket, chain);
+  const chain = restored ?? chainsBySocket.get(socket) ?? reader.read(socket);
+  chainsBySocket.set(socket, chain);
   socket.getPeerX509Certificate = () => chain[0];
   return chain;
 }
 
 /** Early versions of Node 24 crash when they describe a key on a curve such as secp256k1, which anybody can send as an intermediate. */
-const mayLink = process.versions.node.startsWith("22.");
+const canReadLinkedChain = process.versions.node.startsWith("22.");
 
 /** The chain as Node's older interface links it, which is complete for certificates in the usual order, or only the leaf. */
-function linkedByNode(socket: TLSSocket): DetailedPeerCertificate[] {
+function readLinkedChain(socket: TLSSocket): DetailedPeerCertificate[] {
   const linked: DetailedPeerCertificate[] = [];
   for (
-    let one = socket.getPeerCertificate(mayLink) as DetailedPeerCertificate;
+    let one = socket.getPeerCertificate(canReadLinkedChain) as DetailedPeerCertificate;
     one?.raw && !linked.includes(one);
     one = one.issuerCertificate
   ) {

@@ -56,7 +56,8 @@ export async function loadPeerVerifier(): Promise<PeerVerifier> {
       role: peer.role,
       nowMs: Date.now(),
       // Harmless deviations from Go's rules pass only where OpenSSL alone would admit the peer, and under the same names.
-      isTolerant: peer.isAuthorized && (peer.role === "server" || !hasAmbiguousNames(leaf)) && commonNames(leaf) < 2,
+      isTolerant:
+        peer.isAuthorized && (peer.role === "server" || !hasAmbiguousNames(leaf)) && countCommonNames(leaf) < 2,
     });
     if (problem !== undefined || peer.role === "client") return problem;
     if (peer.hostnames.some((host) => matchesHostname(leaf.subjectAltName, host))) return undefined;
@@ -75,7 +76,7 @@ export async function findIncompatibilities(
   return (await import("./x509/incompatibilities.js")).incompatibilitiesOf(certificates, use);
 }
 
-function commonNames({ subject }: X509Certificate): number {
+function countCommonNames({ subject }: X509Certificate): number {
   return subject?.match(/(?:^| \+ )CN=/gm)?.length ?? 0;
 }
 

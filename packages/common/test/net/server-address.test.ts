@@ -1,6 +1,6 @@
 import type { PeerCertificate } from "node:tls";
 import { describe, expect, it } from "vitest";
-import { announcedName, authorityOf, checkServerName, serverNameOf } from "../../src/net/server-address.js";
+import { sniNameOf, authorityOf, checkServerName, serverNameOf } from "../../src/net/server-address.js";
 
 describe("the names of a server", () => {
   it.each([
@@ -9,7 +9,7 @@ describe("the names of a server", () => {
     [{ host: "fe80::1%eth0", port: 1 }, "[fe80::1]:1", "fe80::1", undefined],
     [{ path: "/run/db.test:2379" }, "localhost", "db.test", "db.test"],
   ])("at %j are %s in requests, %s in its certificate and %s in the handshake", (place, authority, name, announced) => {
-    expect([authorityOf(place), serverNameOf(place), announcedName(name)]).toEqual([authority, name, announced]);
+    expect([authorityOf(place), serverNameOf(place), sniNameOf(name)]).toEqual([authority, name, announced]);
   });
 });
 

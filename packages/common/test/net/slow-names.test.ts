@@ -2,7 +2,7 @@ import dns from "node:dns";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { lookUpDirectly } from "../../src/net/direct-lookup.js";
 import { isSystemLookupRunning, lookUpAddresses } from "../../src/net/name-lookup.js";
-import { RecentAnswers } from "../../src/net/recent-answers.js";
+import { LookupCache } from "../../src/net/lookup-cache.js";
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -35,23 +35,24 @@ describe("a recent answer", () => {
       const timer = setImmediate(run);
       return { cancel: () => clearImmediate(timer) };
     };
-    const answers = new RecentAnswers({ monotonicMs: () => time.nowMs, after });
-    await answers.get("m", async () => ["old"]);
-    return { answers, time };
+    const responses = new LookupCache({ monotonicMs: () => time.nowMs, after });
+    await responses.get("m", async () => ["old"]);
+    return { answers: responses, time };
   }
   const slow = () => new Promise<string[]>((resolve) => setImmediate(() => setImmediate(resolve, ["new"])));
 
   it("stands in only for a slow lookup", async () => {
-    const { answers } = await build();
-    expect(await answers.get("m", async () => ["moved"])).toEqual(["moved"]);
-    expect(await answers.get("m", slow)).toEqual(["moved"]);
+    const { answers: responses } = await build();
+    expect(await responses.get("m", async () => ["moved"])).toEqual(["moved"]);
+    expect(await responses.get("m", slow)).toEqual(["moved"]);
   });
 
   it.each(["a minute", "a failure", "many other names"])("is forgotten after %s", async (event) => {
-    const { answers, time } = await build();
+    const { answers: responses, time } = await build();
     if (event === "a minute") time.nowMs = 60_001;
-    else if (event === "a failure") await expect(answers.get("m", () => Promise.reject(new Error()))).rejects.toThrow();
-    else for (let n = 0; n < 1_024; n += 1) await answers.get(`${n}`, async () => ["other"]);
-    expect(await answers.get("m", slow)).toEqual(["new"]);
+    else if (event === "a failure")
+      await expect(responses.get("m", () => Promise.reject(new Error()))).rejects.toThrow();
+    else for (let n = 0; n < 1_024; n += 1) await responses.get(`${n}`, async () => ["other"]);
+    expect(await responses.get("m", slow)).toEqual(["new"]);
   });
 });

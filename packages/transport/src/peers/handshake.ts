@@ -2,7 +2,7 @@
 // statement (where its data came from). The receiver checks them before it handles the call, so that members of
 // different clusters, incompatible versions or conflicting data never exchange Raft messages.
 import type { ClusterId, LogFields, MemberId } from "@quorate/common";
-import { formatId, joinHostPort, type OriginJudge } from "@quorate/common/internal";
+import { formatId, joinHostPort, type OriginChecker } from "@quorate/common/internal";
 import type { CallInfo } from "../grpc/call.js";
 import { Code, type Status } from "../grpc/status.js";
 
@@ -45,7 +45,7 @@ const name = {
 export function callHeaders(
   identity: PeerIdentity,
   to: MemberId,
-  origins?: OriginJudge,
+  origins?: OriginChecker,
 ): readonly (readonly [string, string])[] {
   return [
     [name.cluster, formatId(identity.cluster)],
@@ -75,7 +75,7 @@ export function admit(
   call: Pick<CallInfo, "metadata" | "peer">,
   identity: PeerIdentity,
   isRemoved: (member: MemberId) => boolean,
-  origins?: OriginJudge,
+  origins?: OriginChecker,
 ): Admission {
   const { metadata } = call;
   const given = {

@@ -9,7 +9,7 @@ import {
   type Random,
   type Timer,
 } from "@quorate/common";
-import { formatId, RefusalLog } from "@quorate/common/internal";
+import { formatId, RejectionLog } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
 import { backoffMs, partly } from "./backoff.js";
 import { capabilitiesHeader, encodeDeclaration } from "./declaration.js";
@@ -75,7 +75,7 @@ export class PeerLink {
   private questions = 0;
   private readonly prober: Prober;
   private readonly pathCheck: PathCheck;
-  private readonly overflowLog: RefusalLog;
+  private readonly overflowLog: RejectionLog;
   /** True if the peer rejected the handshake of the last attempt. */
   private isTurnedAway = false;
   private readonly toLabel: Readonly<{ To: string }>;
@@ -111,7 +111,7 @@ export class PeerLink {
       { member, limits, ask: (timeoutMs) => this.unary(peerMethods.probe, noBytes, timeoutMs) },
       host,
     );
-    this.overflowLog = new RefusalLog("dropped internal Raft message since sending buffer is full", host);
+    this.overflowLog = new RejectionLog("dropped internal Raft message since sending buffer is full", host);
     this.pathCheck = new PathCheck(
       {
         dial: (signal) => dialPeer(this.url, signal),

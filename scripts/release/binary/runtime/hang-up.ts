@@ -1,5 +1,5 @@
 import { isatty } from "node:tty";
-import { systemOf } from "../../../../packages/common/dist/system/system-calls.js";
+import { systemCallsFrom } from "../../../../packages/common/dist/system/system-calls.js";
 import { loadAddon } from "./addons.ts";
 
 // Linux on x64, as glibc's headers have them.
@@ -15,7 +15,7 @@ const hasRestorer = 0x0400_0000;
 export function wasHangUpIgnored(): boolean {
   if (process.arch === "x64") {
     try {
-      const system = systemOf(loadAddon("koffi") as Parameters<typeof systemOf>[0]);
+      const system = systemCallsFrom(loadAddon("koffi") as Parameters<typeof systemCallsFrom>[0]);
       const action = Buffer.alloc(actionBytes);
       if (system.call("int sigaction(int signal, const void *action, void *old)")(hangUp, null, action) === 0) {
         return (action.readUInt32LE(flagsOffset) & hasRestorer) !== 0;

@@ -1,7 +1,7 @@
 import type { MemberId, PeerReceiver } from "@quorate/common";
-import type { OriginJudge } from "@quorate/common/internal";
+import type { OriginChecker } from "@quorate/common/internal";
 
-type Side = Readonly<{ judge: OriginJudge | undefined; isRunning(): boolean }>;
+type Side = Readonly<{ judge: OriginChecker | undefined; isRunning(): boolean }>;
 
 /** The handshake of the real peer network: nothing arrives from a process before its claim has been admitted. */
 export class Handshakes {

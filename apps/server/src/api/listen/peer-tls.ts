@@ -1,5 +1,5 @@
 import type { Logger } from "@quorate/common";
-import { commonNameOf, matchesHostname, trustedBySystem } from "@quorate/common/internal";
+import { commonNameOf, matchesHostname, systemCaCertificates } from "@quorate/common/internal";
 import type { PeerTls } from "@quorate/transport";
 import type { Config } from "../../config/config.js";
 import { isAllowed, notAllowed } from "./client-certificate.js";
@@ -10,7 +10,7 @@ import { tlsContextReader } from "./tls-context.js";
  * is sent.
  */
 export function peerTlsOf({ peerTls }: Pick<Config, "peerTls">, ports: { logger: Logger }): PeerTls {
-  if (peerTls === undefined) return { context: () => ({ ca: trustedBySystem(), allowPartialTrustChain: true }) };
+  if (peerTls === undefined) return { context: () => ({ ca: systemCaCertificates(), allowPartialTrustChain: true }) };
   const { clientCertFile: certFile, clientKeyFile: keyFile } = peerTls;
   const verifiesServer = peerTls.ownCertificate === undefined;
   return {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
 import { type Logger, readTlsFiles, type TlsFiles } from "@quorate/common";
-import { equalBytes, trustedBySystem } from "@quorate/common/internal";
+import { equalBytes, systemCaCertificates } from "@quorate/common/internal";
 import type { TlsSettings } from "../../config/config.js";
 import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";
 import { keepLastGood } from "./last-good.js";
@@ -44,7 +44,7 @@ function contextOf(
   const material = readTlsFiles(files);
   return {
     ...material,
-    ...(material.ca === undefined && trustsSystem ? { ca: trustedBySystem() } : {}),
+    ...(material.ca === undefined && trustsSystem ? { ca: systemCaCertificates() } : {}),
     ...(minVersion === undefined ? {} : { minVersion }),
     ...(maxVersion === undefined ? {} : { maxVersion }),
     ciphers,

@@ -1,7 +1,7 @@
 // The interfaces between the kernel (replication and request handling, in `core/`) and the features built on it.
 // The kernel knows features only by these types.
 import type { MemberId, Wait } from "@quorate/common";
-import type { OriginJudge } from "@quorate/common/internal";
+import type { OriginChecker } from "@quorate/common/internal";
 import type { Entry } from "@quorate/raft";
 import type { ApplyContext, EntryView, EtcdRuling } from "@quorate/state-machine";
 import type { ToCore } from "./core-link.js";
@@ -23,7 +23,7 @@ export type Feature<Name extends string = string> = {
 };
 
 /** Rejects peers, and keeps clients waiting, while the origin of this member's data may differ from the cluster's. */
-export interface OriginGuard extends OriginJudge {
+export interface OriginGuard extends OriginChecker {
   /** Resolves when the data may be served. @param caughtUp resolves when this member has caught up with a leader. */
   passedAfter(caughtUp: Promise<void>): Promise<void>;
   /** Whether the log may get a snapshot record at this entry, without losing evidence of the origin. */

@@ -1,5 +1,5 @@
 import type { LeaseId } from "@quorate/common";
-import { RefusalLog } from "@quorate/common/internal";
+import { RejectionLog } from "@quorate/common/internal";
 import { LeaseGrantRequest } from "@quorate/proto";
 import { type MemberState, viewEntry } from "@quorate/state-machine";
 import type { CorePorts, Limits } from "../contract/core-options.js";
@@ -22,7 +22,7 @@ export class LeaseMemory {
   readonly #lessor: MemberState["lessor"];
   readonly #limits: Limits;
   readonly #ports: Ports;
-  readonly #refusals: RefusalLog;
+  readonly #refusals: RejectionLog;
   readonly #reserve = new Reserve();
   readonly #proposed = new Set<Reserved>();
   readonly #granted = new Set<Reserved>();
@@ -32,7 +32,7 @@ export class LeaseMemory {
     this.#lessor = lessor;
     this.#limits = limits;
     this.#ports = ports;
-    this.#refusals = new RefusalLog("refused leases", ports);
+    this.#refusals = new RejectionLog("refused leases", ports);
   }
 
   /** @param entry a lease grant that is about to be proposed. */

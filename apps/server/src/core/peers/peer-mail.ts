@@ -1,5 +1,5 @@
 import type { Clock, Logger, MemberId, MessageUrgency, PeerReceiver, Random, Term } from "@quorate/common";
-import { ByteSlab, type OriginJudge, type SnapshotSink } from "@quorate/common/internal";
+import { ByteSlab, type OriginChecker, type SnapshotSink } from "@quorate/common/internal";
 import type { EntryId, Envelope, RaftInput, RaftMessage, RaftNode } from "@quorate/raft";
 import { MessageEncoder } from "@quorate/raft/internal";
 import type { Turn } from "../../ports/turn.js";
@@ -59,7 +59,7 @@ export type MailParts = Readonly<{
   inbox: Pick<Inbox, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   questions: PeerQuestions;
-  origins?: OriginJudge;
+  origins?: OriginChecker;
   capabilities?: Pick<Capabilities, "own">;
   spans: Pick<ProposalSpans, "raft" | "isQuiet" | "leaving" | "arrived" | "returned">;
   snapshotSender: {
@@ -147,7 +147,7 @@ export class PeerMail implements PeerReceiver {
     this.#direct = parts.network.direct;
   }
 
-  get origins(): OriginJudge | undefined {
+  get origins(): OriginChecker | undefined {
     return this.#parts.origins;
   }
 

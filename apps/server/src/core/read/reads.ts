@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/common";
-import { RefusalLog, toError } from "@quorate/common/internal";
+import { RejectionLog, toError } from "@quorate/common/internal";
 import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import {
@@ -61,14 +61,14 @@ const catchUpMsMax = 1000;
 export class Reads {
   readonly #parts: ReadParts;
   readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal">;
-  readonly #timeouts: RefusalLog;
+  readonly #timeouts: RejectionLog;
   readonly #chunkBytes: number;
   #isStopped = false;
 
   constructor(parts: ReadParts, options: Pick<CoreOptions, "limits">, ports: CorePorts) {
     this.#parts = parts;
     this.#ports = ports;
-    this.#timeouts = new RefusalLog(
+    this.#timeouts = new RejectionLog(
       "timed out waiting for read index response (local node might have slow network)",
       ports,
     );

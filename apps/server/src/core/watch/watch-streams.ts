@@ -1,5 +1,5 @@
 import type { Clock, Logger, Random, Revision, SpanContext, Timer } from "@quorate/common";
-import { RefusalLog } from "@quorate/common/internal";
+import { RejectionLog } from "@quorate/common/internal";
 import {
   type Change,
   type Committed,
@@ -133,7 +133,7 @@ export class WatchStreams {
   readonly #pacer: Pacer;
   readonly #scheduler: Scheduler;
   readonly #flows: Flows;
-  readonly #refusals: RefusalLog;
+  readonly #refusals: RejectionLog;
   readonly #streams = new Map<number, Stream>();
   #inFlightTotal = 0;
   /**
@@ -201,7 +201,7 @@ export class WatchStreams {
     this.#heap = watcherShare(options.limits, ports);
     this.#clock = ports.clock;
     this.#random = ports.random;
-    this.#refusals = new RefusalLog("refused watchers", ports);
+    this.#refusals = new RejectionLog("refused watchers", ports);
   }
 
   get streamCount(): number {

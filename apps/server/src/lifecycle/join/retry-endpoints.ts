@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/common";
-import { type EndpointFault, EndpointPolicy } from "@quorate/common/internal";
+import { type EndpointFailure, EndpointPolicy } from "@quorate/common/internal";
 import { JoinDelayed, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
 
 /** The pause doubles up to the maximum. Jitter keeps members that join at once from colliding again. */
@@ -45,7 +45,7 @@ export async function retryEndpoints<Result>(
 }
 
 /** Checks an endpoint's health. It logs nothing, because the attempts report the errors. */
-async function probe(url: string, ports: JoinPorts, signal: AbortSignal): Promise<EndpointFault | undefined> {
+async function probe(url: string, ports: JoinPorts, signal: AbortSignal): Promise<EndpointFailure | undefined> {
   try {
     await attemptAt(ports.connect(url), (endpoint) => endpoint.list(), signal);
   } catch (failure) {

@@ -51,7 +51,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, resized
     cpuWaitMs: () => Number(pollText("/proc/self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
     isThrottled: () => cpuLimit.isThrottled,
     usedBytes: anonymousBytes,
-    roomBytes: container.roomBytes,
+    roomBytes: container.availableBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
     isEstimated: reportedAnonymousBytes() === undefined,
     apply: flagWriter(),

@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { CodedError } from "@quorate/common";
-import { formatGoBytes, messageOf, quotaForConverted, type TlsFileFault } from "@quorate/common/internal";
+import { formatGoBytes, messageOf, quotaForConverted, type TlsFileErrorDetail } from "@quorate/common/internal";
 import type { Directories } from "@quorate/datadir";
 import { directoriesOf } from "@quorate/datadir/internal";
 import type { MvccFault } from "@quorate/mvcc";
@@ -21,7 +21,7 @@ import type { RecoverFault } from "../member/recover-error.js";
 import { hasLog } from "./prepare-start.js";
 
 /** The details of every coded error that can end a start or a running member. */
-export type FatalFault = WalFault | MvccFault | RecoverFault | MigrationFault | RaftFault | TlsFileFault;
+export type FatalFault = WalFault | MvccFault | RecoverFault | MigrationFault | RaftFault | TlsFileErrorDetail;
 
 /** The fields of the last log line: the error's own message followed by its cause in words, and the next step. */
 export type Explanation = Readonly<{ error: string; advice: string }>;

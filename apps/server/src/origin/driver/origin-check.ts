@@ -1,5 +1,5 @@
 import type { Clock, Logger, MemberId, Timer } from "@quorate/common";
-import type { OriginJudge } from "@quorate/common/internal";
+import type { OriginChecker } from "@quorate/common/internal";
 import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
@@ -77,7 +77,7 @@ const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id 
  *
  * A member that cannot be part of a quorum with its data fails to start.
  */
-export class OriginCheck implements OriginJudge {
+export class OriginCheck implements OriginChecker {
   readonly #parts: OriginParts;
   readonly #name: string;
   readonly #ports: OriginPorts;
@@ -136,7 +136,7 @@ export class OriginCheck implements OriginJudge {
     return undefined;
   }
 
-  readonly mismatch: NonNullable<OriginJudge["mismatch"]> = (call) =>
+  readonly mismatch: NonNullable<OriginChecker["mismatch"]> = (call) =>
     this.#objection(this.#own(), { ...call, claim: decodeClaim(call.claim) });
 
   /**

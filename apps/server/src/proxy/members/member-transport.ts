@@ -12,7 +12,7 @@ import {
   type UnaryOutcome,
 } from "@quorate/client/internal";
 import { clientContext, type Clock, proxyFor } from "@quorate/common";
-import { authorityOf, reloading, serverNameOf, trustedBySystem } from "@quorate/common/internal";
+import { authorityOf, reloading, serverNameOf, systemCaCertificates } from "@quorate/common/internal";
 import { type CallChannel, type CallChannelOptions, createCallChannel } from "@quorate/transport";
 import { type ClientTls, openSocket } from "@quorate/transport/internal";
 
@@ -85,6 +85,6 @@ export class MemberTransport implements Transport {
 
 function secure(host: string, { ca, cert, key, serverName = host, insecureSkipVerify }: MemberTls = {}): ClientTls {
   const own = cert === undefined || key === undefined ? {} : { cert, key };
-  const trust = clientContext({ ca: ca ?? trustedBySystem().join("\n"), ...own, allowPartialTrustChain: true });
+  const trust = clientContext({ ca: ca ?? systemCaCertificates().join("\n"), ...own, allowPartialTrustChain: true });
   return { ...trust, verifiesServer: insecureSkipVerify !== true, serverName };
 }

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
-import { type EndpointFault, EndpointPolicy, joinHostPort } from "@quorate/common/internal";
+import { type EndpointFailure, EndpointPolicy, joinHostPort } from "@quorate/common/internal";
 import { MemberProbe, type ProbeOptions, rejectsProbes } from "./member-probe.js";
 import type { Route } from "./routes.js";
 
@@ -59,7 +59,7 @@ export class MemberHealth {
     this.#note(route, fault);
   }
 
-  #note(route: Route, fault: EndpointFault | undefined): void {
+  #note(route: Route, fault: EndpointFailure | undefined): void {
     const { logger } = this.#ports;
     const address = joinHostPort(route.host, route.port);
     if (fault === undefined) {

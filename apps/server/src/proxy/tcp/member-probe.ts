@@ -1,6 +1,12 @@
 import { probeEndpoint } from "@quorate/client/internal";
 import { clientContext, type Clock, dial } from "@quorate/common";
-import { authorityOf, type EndpointFault, type HostPort, type ProbeKind, serverNameOf } from "@quorate/common/internal";
+import {
+  authorityOf,
+  type EndpointFailure,
+  type HostPort,
+  type ProbeKind,
+  serverNameOf,
+} from "@quorate/common/internal";
 import { type CallChannel, createCallChannel } from "@quorate/transport";
 import { openSocket } from "@quorate/transport/internal";
 import { reasonOf } from "../../failure/system-error.js";
@@ -19,7 +25,7 @@ const limits = { connectTimeoutMs: 20_000, answerBytesMax: 1 << 20, pings: undef
  * The result for a member that accepts connections but rejects probes. It may only require a client certificate. But it
  * may also be a learner, or a port forwarder whose member is gone, so it ranks like a member without a leader.
  */
-export const rejectsProbes: EndpointFault = { reason: "it rejects health probes", responds: true };
+export const rejectsProbes: EndpointFailure = { reason: "it rejects health probes", responds: true };
 
 /**
  * Probes whether one member is serving. The gateway does not know whether members use TLS, so it tries with and
@@ -33,7 +39,7 @@ export class MemberProbe {
   #isTls = false;
   #connection: CallChannel | undefined;
   /** The last check of a member that rejects probes. */
-  #lastCheck: Readonly<{ atMs: number; fault: EndpointFault }> | undefined;
+  #lastCheck: Readonly<{ atMs: number; fault: EndpointFailure }> | undefined;
 
   constructor(address: HostPort, options: ProbeOptions, ports: { clock: Clock }) {
     this.#address = address;
@@ -47,7 +53,7 @@ export class MemberProbe {
   }
 
   /** Never rejects. */
-  async run(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFault | undefined> {
+  async run(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFailure | undefined> {
     const last = this.#lastCheck;
     if (last !== undefined && this.#clock.monotonicMs() - last.atMs < this.#options.retryMs) return last.fault;
     try {
@@ -59,7 +65,7 @@ export class MemberProbe {
     }
   }
 
-  connectionFailed(fault: EndpointFault): void {
+  connectionFailed(fault: EndpointFailure): void {
     if (this.isRejected) this.#lastCheck = { atMs: this.#clock.monotonicMs(), fault };
   }
 
@@ -68,7 +74,7 @@ export class MemberProbe {
     this.#connection = undefined;
   }
 
-  async #ask(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFault | undefined> {
+  async #ask(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFailure | undefined> {
     // A connection that has just broken says nothing about TLS.
     const ways = [...(this.#connection === undefined ? [] : [this.#isTls]), this.#isTls, !this.#isTls];
     for (const isTls of ways) {

@@ -50,7 +50,7 @@ export function readFlags<const Table extends FlagTable>(words: readonly string[
   for (const item of scanGoFlags(words, table)) {
     // The argument after an unknown flag may be its value, so it is not reported separately.
     const isValue = mayBeValue && item.kind === "argument";
-    mayBeValue = item.kind === "unknown" && item.word === `--${item.name}`;
+    mayBeValue = item.kind === "unknown" && item.arg === `--${item.name}`;
     if (isValue) continue;
     if (item.kind === "flag") {
       const { name, text } = item;
@@ -61,12 +61,12 @@ export function readFlags<const Table extends FlagTable>(words: readonly string[
       }
       values.set(name, parsed.value);
       given.add(name);
-    } else if (item.word === "-h" || item.word === "--help") return { kind: "help" };
+    } else if (item.arg === "-h" || item.arg === "--help") return { kind: "help" };
     else if (item.kind === "no-value") mistakes.push(`flag needs an argument: --${item.name}`);
     else if (item.kind === "unknown" && item.name !== "") {
       const nearest = nearestName(item.name, Object.keys(table));
       mistakes.push(`unknown flag: --${item.name}${nearest === undefined ? "" : ` (did you mean --${nearest}?)`}`);
-    } else mistakes.push(`${quoteGoText(item.word)} is not a flag`);
+    } else mistakes.push(`${quoteGoText(item.arg)} is not a flag`);
   }
   if (mistakes.length > 0) return { kind: "wrong", message: mistakes.join("; ") };
   return { kind: "values", values: Object.fromEntries(values) as FlagValues<Table> };

@@ -45,17 +45,18 @@ const ids = {
   authorityAccess: "1.3.6.1.5.5.7.1.1",
 } as const;
 
-type Syntax = (value: Element) => boolean;
+type SyntaxCheck = (value: Element) => boolean;
 
 /** A sequence whose children have the tags of a pattern, and each pass a check. */
-function sequence(shape: RegExp, each: Syntax = () => true): Syntax {
+function sequence(shape: RegExp, each: SyntaxCheck = () => true): SyntaxCheck {
   return (value) => value.tag === tags.sequence && shape.test(shapeOf(value)) && value.children.every(each);
 }
 
-const isCount: Syntax = ({ content }) => isMinimalInteger(content) && content.length <= 4 && (content[0] ?? 0) < 0x80;
+const isCount: SyntaxCheck = ({ content }) =>
+  isMinimalInteger(content) && content.length <= 4 && (content[0] ?? 0) < 0x80;
 
 /** Extensions that restrict a certificate. One that cannot be read makes the certificate unusable. */
-const restricting: Readonly<Record<string, Syntax>> = {
+const restrictingExtensions: Readonly<Record<string, SyntaxCheck>> = {
   [ids.keyUsage]: ({ tag }) => tag === tags.bits,
   // OpenSSL would also read a DNS name in constructed form, which Go and the name constraints do not see.
   [ids.altNames]: sequence(/^((a0|81|82|a3|a4|a5|86|87|88) )*$/),
@@ -67,7 +68,7 @@ const restricting: Readonly<Record<string, Syntax>> = {
   [ids.inhibitAnyPolicy]: (value) => value.tag === tags.integer && isCount(value),
 };
 
-const informative: Readonly<Record<string, Syntax>> = {
+const informativeExtensions: Readonly<Record<string, SyntaxCheck>> = {
   [ids.subjectKeyId]: ({ tag }) => tag === tags.octets,
   [ids.authorityKeyId]: sequence(/^/),
   [ids.policies]: sequence(/^/, sequence(/^6 /)),
@@ -86,11 +87,12 @@ export function readExtensions(extensions: readonly Extension[]): Extensions {
   const seen = new Set<string>();
   const malformed: string[] = [];
   for (const { extnID: id, critical, extnValue } of extensions) {
-    const syntax = restricting[id] ?? informative[id];
+    const syntax = restrictingExtensions[id] ?? informativeExtensions[id];
     const bytes = new Uint8Array(extnValue.buffer);
     const value = syntax === undefined ? undefined : tryDecode(bytes);
     if (seen.has(id) || (syntax !== undefined && (value === undefined || !syntax(value.element)))) {
-      if (id in restricting) throw withCode("tls/malformed-certificate", new Error(`invalid extension ${id}`));
+      if (id in restrictingExtensions)
+        throw withCode("tls/malformed-certificate", new Error(`invalid extension ${id}`));
       malformed.push(id);
     } else if (value !== undefined) {
       values.set(id, value);

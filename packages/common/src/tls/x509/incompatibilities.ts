@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { quoteName, whyWeakKey, whyWeakRsaKey } from "../certificate-problems.js";
 import type { Incompatibility } from "../types.js";
 import { parseCertificate } from "./parse-certificate.js";
-import { foreignConstraints, hasForeignConstraints, insecureSignature } from "./validate-path.js";
+import { unsupportedConstraintsMessage, hasUnsupportedConstraints, insecureSignatureMessage } from "./validate-path.js";
 
 export function incompatibilitiesOf(
   certificates: readonly X509Certificate[],
@@ -15,12 +15,12 @@ export function incompatibilitiesOf(
     add(whyWeakKey(certificate), true);
     try {
       const parsed = parseCertificate(certificate);
-      if (hasForeignConstraints(parsed)) add(foreignConstraints(parsed), false);
+      if (hasUnsupportedConstraints(parsed)) add(unsupportedConstraintsMessage(parsed), false);
       // Nobody verifies the signature of a trust anchor.
       if (use === "authorities" || (parsed.isSelfIssued && (index > 0 || certificate.ca))) continue;
       // The authority is usually not presented, but its signature shows the size of its key.
       if (parsed.issuerRsaBits !== undefined) add(whyWeakRsaKey(parsed.issuerRsaBits, certificate.issuer), true);
-      if (parsed.signatureClass === "insecure") add(insecureSignature(parsed), true);
+      if (parsed.signatureClass === "insecure") add(insecureSignatureMessage(parsed), true);
       if (use === "client" || index > 0) continue;
       if (parsed.names.dns.length + parsed.names.ips.length === 0) {
         add(`${name} names no host, and its common name does not count: reissue it with a subjectAltName`, false);

@@ -100,7 +100,7 @@ function findViolation(path: Path, { role, nowMs }: PathOptions): string | undef
     const weakKey = whyWeakKey(certificate);
     if (weakKey !== undefined) return weakKey;
     if (!isAnchor && one.signatureClass === "insecure") {
-      return insecureSignature(one);
+      return insecureSignatureMessage(one);
     }
     if (!allowsPurpose(one.purposes, role)) return "certificate specifies an incompatible key usage";
     if (depth === 0) continue;
@@ -127,7 +127,7 @@ function isLegacyRoot({ version, isSelfIssued, purposes, names }: ParsedCertific
   return version < 3 || (isSelfIssued && purposes === undefined && names.dns.length + names.ips.length === 0);
 }
 
-export function insecureSignature({ certificate }: ParsedCertificate): string {
+export function insecureSignatureMessage({ certificate }: ParsedCertificate): string {
   return `certificate ${quoteName(certificate.subject)} is signed with an insecure algorithm (SHA-1 or MD5): reissue it with SHA-256`;
 }
 
@@ -149,7 +149,7 @@ function findDeviation(path: Path, { intermediates }: PathOptions): string | und
     if (child.issuer !== one.subject) return "issuer name does not match subject from issuing certificate";
     if (one.version === 3 && one.basicConstraints === undefined) return notAnAuthority;
     if (depth - 1 > (one.basicConstraints?.pathLength ?? depth)) return tooManyIntermediates;
-    if (hasForeignConstraints(one)) return foreignConstraints(one);
+    if (hasUnsupportedConstraints(one)) return unsupportedConstraintsMessage(one);
     const isRepeated = ({ subject, publicKey, rawNames }: ParsedCertificate): boolean =>
       subject === one.subject && publicKey === one.publicKey && rawNames === one.rawNames;
     if (path.slice(0, depth).some(isRepeated)) return "certificate signed by unknown authority";
@@ -158,11 +158,11 @@ function findDeviation(path: Path, { intermediates }: PathOptions): string | und
 }
 
 /** Go ignores such constraints unless they are critical. OpenSSL enforces them, and its refusal stands. */
-export function hasForeignConstraints({ constraints }: ParsedCertificate): boolean {
+export function hasUnsupportedConstraints({ constraints }: ParsedCertificate): boolean {
   return constraints !== undefined && constraints.permitted.others + constraints.excluded.others > 0;
 }
 
-export function foreignConstraints({ certificate }: ParsedCertificate): string {
+export function unsupportedConstraintsMessage({ certificate }: ParsedCertificate): string {
   const remedy =
     'its certificates must pass "openssl verify -purpose sslclient" and "-purpose sslserver", or be reissued';
   return `authority ${quoteName(certificate.subject)} constrains directory names or other names that etcd does not check: ${remedy}`;

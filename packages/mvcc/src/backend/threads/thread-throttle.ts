@@ -1,4 +1,4 @@
-import { restAfter } from "@quorate/common/internal";
+import { pauseMsAfter } from "@quorate/common/internal";
 
 /** Shorter pauses are accumulated, because timers have no finer resolution. */
 const pauseMsMin = 1;
@@ -18,7 +18,7 @@ export class ThreadThrottle {
   /** Pauses as long as the work since the previous call requires. */
   pause(): void {
     if (this.#pacing === undefined) return;
-    this.#owedMs += restAfter(this.#pacing, performance.now() - this.#sliceFromMs);
+    this.#owedMs += pauseMsAfter(this.#pacing, performance.now() - this.#sliceFromMs);
     if (this.#owedMs >= pauseMsMin) {
       Atomics.wait(this.#neverNotified, 0, 0, this.#owedMs);
       this.#owedMs = 0;

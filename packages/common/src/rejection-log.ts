@@ -6,7 +6,7 @@ const pauseMs = 10_000;
 /**
  * A rate-limited warning about rejections. The first is logged at once, and then one line at most every ten seconds.
  */
-export class RefusalLog {
+export class RejectionLog {
   readonly #message: string;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
   /** The number of rejections since the last log line. */

@@ -2,9 +2,9 @@
 const bytesMin = 65_536;
 /** How much of the underlying buffer may lie outside the view. This allows for the trailer of a stored record. */
 const unusedBytesMax = 16;
-const holders = Symbol("answers that hold this memory");
+const referenceCount = Symbol("answers that hold this memory");
 
-type Memory = ArrayBufferLike & { [holders]?: number };
+type Memory = ArrayBufferLike & { [referenceCount]?: number };
 
 /**
  * Marks a large buffer as referenced only by a response, so that `free` can release it as soon as that is sent. Left to
@@ -13,8 +13,8 @@ type Memory = ArrayBufferLike & { [holders]?: number };
  */
 export function giveAway(bytes: Uint8Array): Uint8Array {
   const memory: Memory = bytes.buffer;
-  const isWhole = memory.byteLength - bytes.length <= unusedBytesMax;
-  if (bytes.length >= bytesMin && isWhole) memory[holders] = (memory[holders] ?? 0) + 1;
+  const coversBuffer = memory.byteLength - bytes.length <= unusedBytesMax;
+  if (bytes.length >= bytesMin && coversBuffer) memory[referenceCount] = (memory[referenceCount] ?? 0) + 1;
   return bytes;
 }
 
@@ -22,8 +22,8 @@ export function giveAway(bytes: Uint8Array): Uint8Array {
 export function free(bytes: Uint8Array): void {
   if (bytes.length < bytesMin) return;
   const memory: Memory = bytes.buffer;
-  const count = memory[holders];
+  const count = memory[referenceCount];
   if (count === undefined || !(memory instanceof ArrayBuffer)) return;
-  memory[holders] = count - 1;
+  memory[referenceCount] = count - 1;
   if (count === 1) memory.transfer(0);
 }
